@@ -58,10 +58,10 @@ export const count = (description: string, options: { minimum?: number; maximum?
 /** A whole number that may outgrow 32 bits, such as a generation. */
 export const longCount = (description: string, minimum = 0) => Type.Integer({ description, format: 'int64', minimum })
 
-/** How long, in hours, minutes and seconds: `90m`, `1h30m`, `30s`. */
+/** A duration in hours, minutes and seconds: `90m`, `1h30m`, `30s`. */
 export const duration = (description: string) => text(description, { pattern: DURATION, maxLength: 64 })
 
-/** When, as RFC 3339. */
+/** An RFC 3339 timestamp. */
 export const timestamp = (description: string) => text(description, { format: 'date-time' })
 
 /** One of a closed set of strings. */

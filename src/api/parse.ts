@@ -49,7 +49,7 @@ export function strictParser<T>(schema: StructuralSchema): (value: unknown) => P
   }
 }
 
-/** Is it an object of that kind at all? Both fields may be left out. */
+/** Checks `apiVersion` and `kind`. Either may be omitted. */
 function identityErrors(kind: KindName, value: unknown): ParseError[] {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return [{ field: '', message: `must be an object of kind ${kind}` }]
@@ -61,7 +61,7 @@ function identityErrors(kind: KindName, value: unknown): ParseError[] {
     .map((field) => ({ field, message: `must be ${wanted[field]}` }))
 }
 
-/** Compiled schemas: derived from constants alone, so that sharing them changes nothing. */
+/** Compiled schemas are derived only from constants, so they are safe to share. */
 const compiled = new Map<string, ValidateFunction>()
 
 /** Compiles on first use: most programs parse one or two kinds. */
@@ -91,7 +91,7 @@ function lengthFirst(schema: StructuralSchema): StructuralSchema {
   return Object.assign(rest, { if: { not: { maxLength: rest.maxLength } }, else: { pattern } })
 }
 
-/** The schema with every object closed for fields it does not name. */
+/** Returns the schema with unknown fields forbidden in every object. */
 function closed(schema: StructuralSchema): StructuralSchema {
   const below = mapChildren(schema, closed)
   return below.properties !== undefined && below.additionalProperties === undefined

@@ -1,6 +1,6 @@
 /**
- * From the schema of a kind to the structural schema that a CRD holds. Two things change: what belongs to TypeBox alone goes,
- * and a field with a default is no longer required, since the API server fills it in before it checks.
+ * Converts a kind's schema to the structural schema of a CRD. TypeBox-specific parts are removed, and a field with a default is no longer
+ * required, because the API server fills it in before it validates.
  */
 import type { TSchema } from '@sinclair/typebox'
 

@@ -19,7 +19,7 @@ import type { SpecInputs } from './pool/spec-inputs.ts'
 
 export { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches } from './caches.ts'
 
-/** Configuration of the operator that shapes members: source 2 of the spec hash, and what `createdWith` records. */
+/** The operator configuration that affects members. It is source 2 of the spec hash, and is recorded in `createdWith`. */
 export interface OperatorFacts {
   readonly version: string
   /** `KOBE_SYNC_IMAGE`; vkobe pools only. */

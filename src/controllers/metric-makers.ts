@@ -24,8 +24,8 @@ interface LabelledMetric {
 }
 
 /**
- * Removes every series of the metric whose label has that value. prom-client removes one exact label set at a time; histograms
- * answer a row per bucket, whose `le` is not a label to remove.
+ * Removes every series of the metric whose label has that value. prom-client removes one exact label set at a time. Histograms return one
+ * row per bucket, whose `le` label must be left out of that set.
  */
 export async function removeSeries(metric: LabelledMetric, label: string, value: string): Promise<void> {
   const { values } = await metric.get()

@@ -8,17 +8,17 @@ export interface Finding {
   readonly message: string
 }
 
-/** By type of condition, in the order of the status. Without a finding the condition goes: for those present only while true. */
+/** Findings by condition type, in status order. A type without a finding is removed, which suits conditions that exist only while true. */
 export type Findings = readonly (readonly [type: string, finding: Finding | undefined])[]
 
 interface FindingContext {
-  /** `metadata.generation` of the object they are true of. */
+  /** The `metadata.generation` of the object that the findings describe. */
   readonly generation: number | undefined
   /** Epoch milliseconds. */
   readonly now: number
 }
 
-/** The conditions with these set or removed, all others untouched and in place. */
+/** Sets or removes these conditions, and leaves all others unchanged and in place. */
 export function withFindings(
   before: readonly Condition[] | undefined,
   findings: Findings,

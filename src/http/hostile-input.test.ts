@@ -1,4 +1,4 @@
-/** Input that is broken, too large, or means to do harm: each a clean 4xx that names the part at fault, on every route. */
+/** Malformed, oversized or malicious input gets a 4xx that names the offending part, on every route. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createHttpWorld, type HttpWorld } from '../../test/support/http-world.ts'
 
@@ -81,7 +81,7 @@ describe('a body', () => {
     expect(await post(payload)).toMatchObject({ status, reason, field })
   })
 
-  it('with fields nobody knows is taken, and the answer names them; on request it is refused', async () => {
+  it('with unknown fields is accepted with a warning that names them, or refused on request', async () => {
     const body = JSON.stringify({ profile: 'p', colour: 'red', 'x\r\ny': 1, idle_timout: '5m' })
     const taken = await post(body)
     expect(taken.status).toBe(202)
@@ -129,7 +129,7 @@ const IDS = [
 ]
 
 describe('an id', () => {
-  it.each(IDS)('%s is a lease nobody has, on every route, and the API server is not asked', async (id) => {
+  it.each(IDS)('%s is an unknown lease on every route, without a request to the API server', async (id) => {
     const asked: string[] = []
     world.kube.beforeCall = (call) => {
       asked.push(JSON.stringify(call))

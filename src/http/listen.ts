@@ -15,7 +15,7 @@ import type { ServingTls } from './serving-tls.ts'
 
 interface HttpsListener extends ServingTls {
   readonly host: string
-  /** 0: any free port. */
+  /** Port 0 selects any free port. */
   readonly port: number
 }
 

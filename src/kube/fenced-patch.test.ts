@@ -62,7 +62,7 @@ describe('a fenced status patch', () => {
     expect(patch).toEqual({ type: 'merge', body: { metadata: fence, status: { phase: 'Ready', error: null } } })
   })
 
-  it('is none when nothing changed: no change, no write', () => {
+  it('is not made when nothing changed', () => {
     expect(fencedStatusPatch<object>({ metadata, status: { phase: 'Ready' } }, { phase: 'Ready' })).toBeUndefined()
     expect(fencedStatusPatch<object>({ metadata }, {})).toBeUndefined()
   })

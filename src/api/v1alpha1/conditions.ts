@@ -54,7 +54,7 @@ export const ConditionType = {
 } as const
 export type ConditionType = (typeof ConditionType)[keyof typeof ConditionType]
 
-/** A condition without its time: what a planner knows. */
+/** A condition without its timestamp, as a planner produces it. */
 type ConditionInput = Omit<Condition, 'lastTransitionTime'>
 
 export function findCondition<T extends { readonly type: string } = Condition>(
@@ -65,8 +65,8 @@ export function findCondition<T extends { readonly type: string } = Condition>(
 }
 
 /**
- * The conditions with this one added or replaced, the others untouched and in place.
- * `lastTransitionTime` moves only when `status` flips. `now` is epoch milliseconds.
+ * Adds or replaces this condition, and leaves the others unchanged and in place. `lastTransitionTime` changes only when `status` changes.
+ * `now` is epoch milliseconds.
  */
 export function setCondition(
   conditions: readonly Condition[] | undefined,
@@ -80,7 +80,7 @@ export function setCondition(
   return (conditions ?? []).map((existing) => (existing === before ? after : existing))
 }
 
-/** The conditions without the one of that type: for those that are present only while true. */
+/** Removes the condition of that type. Use it for conditions that exist only while true. */
 export function removeCondition(conditions: readonly Condition[] | undefined, type: string): Condition[] {
   return (conditions ?? []).filter((condition) => condition.type !== type)
 }

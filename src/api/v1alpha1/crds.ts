@@ -6,7 +6,7 @@ import { ConditionType } from './conditions.ts'
 import { KIND_NAMES, KINDS, type Kind } from './kinds.ts'
 import { Reason } from './reasons.ts'
 
-/** Fresh objects: the caller may change them. */
+/** Returns new objects, which the caller may modify. */
 export function customResourceDefinitions(): Draft<CustomResourceDefinition>[] {
   return KIND_NAMES.map((name) => structuredClone(definition(KINDS[name])))
 }

@@ -31,14 +31,14 @@ const HEALTH_CHECK_TYPES = [
   'cel',
 ] as const
 
-/** These need a block of their own name. */
+/** These check types need a block with the same name as the type. */
 const PLUG_INS = ['http', 'prometheus', 'job', 'cel'] as const
 
 /** How a number is compared with the wanted one. */
 export const COMPARISONS = ['Below', 'AtMost', 'AtLeast', 'Above'] as const
 export type Comparison = (typeof COMPARISONS)[number]
 
-/** No user and password: a URL is shown in messages. */
+/** Rejects a user and password, because URLs appear in messages. */
 const WEB_URL = '^https?://[^/?#@\\s]+([/?][^\\s]*)?$'
 
 export const url = (description: string) => name(description, { maxLength: 2048, pattern: WEB_URL })

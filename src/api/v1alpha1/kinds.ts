@@ -48,7 +48,7 @@ interface Column {
   readonly type: 'string' | 'integer' | 'date'
   readonly jsonPath: string
   readonly description: string
-  /** 1: with `-o wide` only. */
+  /** A column with priority 1 is shown only with `-o wide`. */
   readonly priority?: number
 }
 

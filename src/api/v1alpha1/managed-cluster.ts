@@ -68,7 +68,7 @@ const ConnectionSchema = withRules(
   ],
 )
 
-/** Blocks of the types are named after them; each provider parses its own. */
+/** Each provider's block is named after its type, and is parsed by that provider. */
 const ProviderSchema = withRules(
   object('The machine provider.', {
     type: choice(PROVIDER_TYPES, 'Which provider.'),

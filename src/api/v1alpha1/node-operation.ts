@@ -34,7 +34,7 @@ const onlyFor = (field: string, types: readonly string[]): Rule => ({
   fieldPath: `.${field}`,
 })
 
-/** Keeps its first value, absence included. */
+/** Makes a field immutable, even when it is absent. */
 const fixed = (field: string): Rule => ({
   rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   message: `${field} is immutable: cancel this operation and create another`,

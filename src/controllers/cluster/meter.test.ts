@@ -136,7 +136,7 @@ describe('the meter of managed clusters', () => {
     expect(await world.scraped('kobe_node_batch_duration_seconds')).toContain('_sum{outcome="done"} 30')
   })
 
-  it('a drain or a batch that fails is told apart; what another operator began has its whole time', async () => {
+  it('distinguishes failed drains and batches, and counts the whole time of those that another operator started', async () => {
     await using world = await startMeter()
     await world.clock.advance(60_000)
     const batch = { startedAt: '2026-01-01T00:00:00Z', group: 'workers', nodes: [] }
@@ -173,7 +173,7 @@ describe('the meter of managed clusters', () => {
     ])
   })
 
-  it('tells answers of evictions and results of health checks', async () => {
+  it('counts eviction responses and health check results', async () => {
     await using world = await startMeter()
     for (const answer of ['Accepted', 'Gone', 'Budget', 'Throttled', 'Denied', 'NoAnswer'] as const)
       world.meter.evicted('prod', answer)
@@ -191,7 +191,7 @@ describe('the meter of managed clusters', () => {
     ])
   })
 
-  it('series of a cluster go with it, and gauges when this operator does not lead any more', async () => {
+  it("removes a cluster's series with the cluster, and resets gauges when leadership is lost", async () => {
     await using world = await startMeter()
     world.meter.evicted('prod', 'Accepted')
     await world.cluster({ state: 'Running', groups })

@@ -56,7 +56,7 @@ function world() {
 }
 
 describe('the session of a cluster', () => {
-  it('is one, however many look for it at once', async () => {
+  it('is shared by concurrent callers', async () => {
     const { sessions, log } = world()
     const [first, second] = await Promise.all([sessions.of(cluster), sessions.of(cluster)])
     expect(first).toBe(second)
@@ -64,7 +64,7 @@ describe('the session of a cluster', () => {
     expect(log).toEqual(['session 1 opened', 'session 1 closed'])
   })
 
-  it('is current while its watches are open, and tells when that changes', async () => {
+  it('is current while its watches are open, and reports when that changes', async () => {
     const { sessions, clock, kube, refuse } = world()
     const told: string[] = []
     sessions.on((key) => told.push(key))
@@ -94,7 +94,7 @@ describe('the session of a cluster', () => {
     await sessions.close()
   })
 
-  it('is opened anew when it has been behind for a minute: its credentials may be new', async () => {
+  it('is reopened after a minute out of sync, because its credentials may have changed', async () => {
     const { sessions, clock, log, refuse } = world()
     await sessions.of(cluster)
     await clock.advance(1_000)
@@ -111,7 +111,7 @@ describe('the session of a cluster', () => {
     await sessions.close()
   })
 
-  it('is opened anew when its cluster is reached in another way', async () => {
+  it("is reopened when the cluster's connection changes", async () => {
     const { sessions, log } = world()
     await sessions.of(cluster)
     const connection = { ...cluster.spec.connection, endpoints: ['https://other.example'] }

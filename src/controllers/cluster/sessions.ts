@@ -36,7 +36,7 @@ interface SessionsOptions {
 }
 
 export interface Sessions {
-  /** The session of a cluster, opened when there is none. @throws when it cannot be reached at all */
+  /** Returns the cluster's session, and opens it if needed. @throws if the cluster cannot be reached at all */
   of(cluster: ManagedCluster): Promise<ClusterSession>
   /** Calls the listener with a cluster's key whenever one of its nodes or pods has changed, or `notify` was called. */
   on(listener: (cluster: string) => void): () => void

@@ -1,4 +1,4 @@
-/** Addons, readiness gates and bootstraps of one member, as its pool wants them now. */
+/** Runs the addons, readiness gates and bootstraps of one member, according to its pool's current spec. */
 import type { GateEvidence } from '../../core/instance/observed.ts'
 import { requiredGates } from '../../core/instance/required-gates.ts'
 import type { ServedMember } from './member-target.ts'

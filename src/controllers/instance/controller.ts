@@ -80,7 +80,7 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
         controller.enqueue(objectKey(naming))
     }),
     caches.pools.on(({ object, old }) => {
-      // Its status changes all the time and means nothing to its members.
+      // The pool's status changes constantly and does not affect its members.
       if (old !== undefined && old.metadata.generation === object.metadata.generation) return
       for (const instance of caches.instances.byIndex(BY_POOL, object.metadata.name)) {
         controller.enqueue(objectKey(instance))
@@ -96,7 +96,7 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
   ]
 }
 
-/** A member made of host objects was just leased: its backend has to be asked again, to protect them. */
+/** Whether a member made of host objects was just leased. Its backend must be called again to protect those objects. */
 const needsProtection = ({ status }: ClusterInstance, old: ClusterInstance | undefined): boolean =>
   status?.creationManifest !== undefined && status.phase === InstancePhase.Leased && old?.status?.phase !== status.phase
 

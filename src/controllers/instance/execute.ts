@@ -1,6 +1,6 @@
 /**
- * Executes an instance plan: side effects first, what they answer becomes evidence; then one fenced status write.
- * Returns whether there is something new to plan from.
+ * Executes an instance plan: first the side effects, whose results become evidence, then one fenced status write. Returns whether there is
+ * new evidence to plan from.
  */
 
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -172,7 +172,7 @@ async function probe(pass: InstancePass): Promise<void> {
 async function destroy(pass: InstancePass): Promise<void> {
   const member = memberOf(pass.deps, pass.observed.instance)
   const at = pass.deps.clock.now()
-  // Never stamped: the backend was never asked for anything.
+  // The member was never stamped, so the backend has created nothing for it.
   if (member === undefined) return note(pass, { destroy: { gone: true, remaining: [], at } })
   if (member.backend === undefined) {
     const error = `this operator has no backend ${member.target.backend.type}: it cannot destroy the cluster`

@@ -6,7 +6,7 @@ export interface InstanceMemory {
   evidence: Evidence
   /** How often the backend said that the member may have changed. */
   changes: number
-  /** Our finalizer is off: the object is on its way out of the cache. */
+  /** Kobe's finalizer was removed, so the object is about to leave the cache. */
   released: boolean
   /** UID of a lease that was read and found gone: it never comes back. */
   goneLease: string | undefined
@@ -16,9 +16,9 @@ export interface InstanceMemory {
 
 export interface InstanceMemories {
   of(uid: string): InstanceMemory
-  /** The member may have changed: what the backend said of it before is worth nothing. */
+  /** Drops the backend's earlier results, because the member may have changed. */
   memberChanged(uid: string): void
-  /** Its Secret was deleted: what this process published is gone. */
+  /** Records that the kubeconfig Secret that this process published was deleted. */
   kubeconfigLost(uid: string): void
   forget(uid: string): void
 }

@@ -1,6 +1,6 @@
 /**
- * Everything `planInstance` may know. Caches first; what ends the use of a member (a lease or a pool that seems to be gone) is
- * read from the API, as a cache may lag behind the write that bound it.
+ * Collects the input of `planInstance`, mostly from the caches. Anything that would end a member's use (a lease or pool that seems to be
+ * gone) is read from the API server, because a cache may lag behind the write that bound it.
  */
 
 import type { KubeObject } from '../../api/resource.ts'
@@ -74,7 +74,7 @@ async function namedLease(
   return { state: 'absent' }
 }
 
-/** An ended lease never lives again, so a cache that shows the end cannot be behind in what matters. */
+/** An ended lease never becomes active again, so a cached end can be trusted. */
 const isOver = ({ metadata, status }: ClusterLease, uid: string | undefined): boolean =>
   metadata.uid === uid && (status?.phase === LeasePhase.Released || status?.phase === LeasePhase.Expired)
 

@@ -22,7 +22,7 @@ export async function publishKubeconfig(
     await client.create(SECRETS, secret)
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
-    // Left by a predecessor of the same name, or by ourselves before a crash: written again, fenced to what is there.
+    // The Secret is from an earlier member of the same name, or from before a crash. Replace it, fenced by its current version.
     const present = await client.get(SECRETS, {
       name: secret.metadata.name ?? '',
       namespace: secret.metadata.namespace ?? '',

@@ -1,4 +1,4 @@
-/** The real controllers on a virtual clock: what they ask of a provider and a cluster over minutes. */
+/** Runs the real controllers on a virtual clock, and checks their requests to a provider and a cluster over several minutes. */
 import { expect, test } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { type SyntheticOptions, startSyntheticCluster } from '../../../test/support/synthetic-cluster.ts'

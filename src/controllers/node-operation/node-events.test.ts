@@ -13,7 +13,7 @@ function recorderTo(events: string[]): EventRecorder {
   }
 }
 
-it('ends of nodes stand at the Node, failures at the operation as well, steps nowhere', () => {
+it('node outcomes are recorded on the Node, failures also on the operation, and steps nowhere', () => {
   const host: string[] = []
   const guest: string[] = []
   const node = { metadata: { name: 'w1', uid: 'node-uid' } }

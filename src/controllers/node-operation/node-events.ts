@@ -13,7 +13,7 @@ import { recordEvent } from '../note-publisher.ts'
 
 export interface NodeEventTargets {
   readonly operation: NodeOperation
-  /** Of the host. */
+  /** Records Events in the host cluster. */
   readonly recorder: EventRecorder
   /** Undefined while the cluster is unreachable; its nodes then get no Events. */
   readonly session: Pick<ClusterSession, 'nodes' | 'recorder'> | undefined
@@ -30,7 +30,7 @@ export function recordNodeEvents(targets: NodeEventTargets, notes: readonly Note
   }
 }
 
-/** Machines of an external etcd have none. */
+/** Skips machines without a Node, such as those of an external etcd. */
 function recordAtNode({ operation, session }: NodeEventTargets, name: string, note: Note): void {
   const node = session?.nodes.get(undefined, name)
   if (session === undefined || node === undefined) return

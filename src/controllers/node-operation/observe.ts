@@ -1,4 +1,4 @@
-/** Everything `planNodeOperation` may know of one run; nothing here decides. */
+/** Collects the input of `planNodeOperation` for one run. It makes no decisions. */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'

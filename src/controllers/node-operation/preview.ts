@@ -22,12 +22,12 @@ import { drainPolicyOf } from './drain/policy.ts'
 import { type TryEvictions, tryEvictions } from './drain/try-evictions.ts'
 import type { OperationView } from './observe.ts'
 
-/** A run over a large cluster says the worst of it, not everything. */
+/** Limits the notes in a large cluster to the most serious ones. */
 const MOST_NOTES = 20
 
 interface DrainsPreview {
   readonly findings: readonly Finding[]
-  /** How much was tried. */
+  /** Notes that say how many evictions were tried. */
   readonly notes: readonly Note[]
 }
 
@@ -105,7 +105,7 @@ export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): 
   }
 }
 
-/** Undefined unless the operation has just taken its cluster, and has not begun with a node. */
+/** Returns undefined unless the operation has just claimed its cluster and has not started on any node. */
 function factsAtStart({ observed }: OperationView, now: number): RunFacts | undefined {
   const holder = observed.cluster.status?.operation
   if (holder?.uid !== observed.operation.metadata.uid) return undefined

@@ -18,7 +18,7 @@ export interface PoolPass {
 /** For a backend that this operator does not have: it supports nothing and creates nothing. */
 const NO_CAPABILITIES: PoolCapabilities = { gates: new Set(), runsBootstrapJobs: false, maxConcurrentCreates: 0 }
 
-/** Member names grow with their numbers, so a pool's name is judged with room to spare. */
+/** Member names grow with their numbers, so a pool's name is validated with a high number. */
 const HIGH_MEMBER_NUMBER = 999_999
 
 /** Returns undefined if the pool is gone. */

@@ -29,7 +29,7 @@ function observe({ deps, expectations, observed }: PoolPass): PoolObserved | und
   return observePool(deps, expectations, { namespace, name })
 }
 
-/** The leases are looked at after the list: one that chose a member while it was read will take it any moment. */
+/** Leases are read after the list, because a lease that chose a member during the list is about to take it. */
 async function observeExactly(pass: PoolPass): Promise<PoolObserved | undefined> {
   const before = observe(pass)
   if (before === undefined) return undefined

@@ -38,7 +38,7 @@ export interface SpecInputs {
   forget(key: string): void
 }
 
-/** The template of before and the present one. */
+/** The previous template and the current one. */
 const KEPT = 2
 
 export function createSpecInputs(): SpecInputs {
@@ -60,7 +60,7 @@ export function createSpecInputs(): SpecInputs {
   }
 }
 
-/** A BootstrapConfig that cannot be read right now holds decisions about drift; it never changes the hash. */
+/** An unreadable BootstrapConfig postpones drift decisions. It never changes the hash. */
 function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInputs): SpecHashState {
   const found: BootstrapConfig[] = []
   for (const { name } of pool.spec.bootstraps) {

@@ -1,4 +1,4 @@
-/** Reads the triggers for a reconcile. Freezes that cannot be read never pass for none. */
+/** Reads the triggers for a reconcile. Freezes that cannot be read are never treated as absent. */
 import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { freezeName, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
@@ -18,7 +18,7 @@ export async function readTriggers(
   } catch (error) {
     if (!isKubeError(error, 'Forbidden')) throw error
     const reason = `freezes cannot be read: the operator needs list and watch on configmaps in namespace ${cluster.metadata.namespace}; apply deploy/rbac or upgrade the chart`
-    // Under any other name, a rotation that froze by itself would take its freeze for deleted.
+    // With any other name, an automatically frozen rotation would conclude that its freeze was deleted.
     const name = freezeName(cluster, 'autofreeze')
     const standIn = renderFreeze(cluster, { name, reason })
     return [{ ...standIn, metadata: { ...standIn.metadata, name, uid: '' } }]

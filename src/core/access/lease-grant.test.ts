@@ -80,7 +80,7 @@ describe('what a lease is granted', () => {
   })
 })
 
-/** Few names, so that they meet. */
+/** There are few names, so that generated rules and claims often match. */
 const CLAIMS = ['team', 'user'] as const
 const value = fc.constantFrom('a', 'b', 'c')
 const rules = fc.array(
@@ -99,8 +99,8 @@ const rules = fc.array(
 const claims = fc.record({ team: fc.oneof(value, fc.uniqueArray(value)), user: value }, { requiredKeys: [] })
 
 describe('a lease', () => {
-  test('is granted what its requester would be granted if it came again, whatever became of the policy', () => {
-    // Both ask for a claim of each name: what no rule asked for when the lease was made is not known of it.
+  test('is granted what its requester would be granted on a new request, however the policy has changed', () => {
+    // Both policies match on every claim name, because a lease records only the claims that a rule used when it was created.
     const askForBoth: Rules = CLAIMS.map((claim) => ({
       match: { claim, value: 'nobody' },
       pools: [],

@@ -2,8 +2,8 @@
 import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.ts'
 
 /**
- * The same principal has the same key. The policy is part of it: two policies may both know a `ci`, and neither may see the
- * leases of the other. The matched claim value is not: a principal that moves to another rule keeps its leases.
+ * Returns the same key for the same principal. The key includes the policy, because two policies may both have an identity `ci`, and
+ * neither may see the other's leases. It excludes the matched claim value, so a principal that moves to another rule keeps its leases.
  */
 export const ownerKey = ({ type, identity }: Pick<Requester, 'type' | 'identity'>): string =>
   `${splitType(type).policyName}/${identity}`

@@ -19,7 +19,7 @@ function whois(rules: Rules, claims: Claims, identity = '{sub}', method: AuthMet
   return principalOf({ policy, method, claims })
 }
 
-describe('whose rule it is', () => {
+describe("selecting the caller's rule", () => {
   const [team, anybody] = [rule('8h', 'team', 'web'), rule('1h')]
 
   test.each<[string, Rules, Claims, [type: string, maxTtl: string] | undefined]>([
@@ -43,7 +43,7 @@ describe('whose rule it is', () => {
   })
 })
 
-describe('who it is', () => {
+describe("deriving the caller's identity", () => {
   test.each<[string, AuthMethod, string, string | undefined]>([
     ['a template without its claim names the holder of a token all the same', 'token', '{email}', '_missing_email_'],
     ['of a ServiceAccount too: its policy has no other', 'serviceAccount', '{email}', '_missing_email_'],
@@ -55,18 +55,18 @@ describe('who it is', () => {
   })
 })
 
-describe('what is kept of the claims on a lease', () => {
+describe('the claims stored on a lease', () => {
   const kept = (rules: Rules, claims: Claims) =>
     requesterOf(whois(rules, claims)!).claims?.map(({ claim, value }) => `${claim}=${value}`)
 
-  test('is what the rules ask for, and first what decides', () => {
+  test('are those that the rules refer to, matching ones first', () => {
     const rules = [rule('1h', 'group', 'b'), rule('1h', 'team', 'web'), rule('1h')]
     const claims = { email: 'a@example.com', group: ['a', 'b'], team: 'web' }
     expect(kept(rules, claims)).toEqual(['group=b', 'team=web', 'group=a'])
     expect(kept([rule('1h')], claims)).toEqual([])
   })
 
-  test('is never more than fits', () => {
+  test('never exceed the limit', () => {
     const groups = Array.from({ length: 50 }, (_, index) => `g${index}`)
     const found = kept([rule('1h', 'group', 'g40')], { group: ['x'.repeat(600), ...groups] })
     expect([found?.length, found?.[0], found?.[1]]).toEqual([16, 'group=g40', 'group=g0'])

@@ -7,7 +7,7 @@ import { firstRule } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
 
-/** A credential that was proven, and the policy that accepts it. */
+/** A verified credential, and the policy that accepts it. */
 export interface Proof {
   readonly policy: AccessPolicy
   readonly method: AuthMethod
@@ -33,7 +33,7 @@ export function principalOf({ policy, method, claims }: Proof): Principal | unde
   return { policyName, rule, type, identity: renderIdentity(template, claims), claims: claimsToKeep(policy, claims) }
 }
 
-/** What is written to `spec.requester` of its leases; `leaseGrant` finds the rule again by it. */
+/** Returns the `spec.requester` of the principal's leases. `leaseGrant` uses it to find the rule again. */
 export const requesterOf = ({ type, identity, claims = [] }: Principal): Requester => ({ type, identity, claims })
 
 /** A claim may be one value or a list of them, such as groups. */
@@ -42,7 +42,7 @@ function valuesOf(claims: Proof['claims'], claim: string): string[] {
   return (Array.isArray(value) ? value : [value]).filter(isSingle).map(String)
 }
 
-/** Of the claims that the rules ask for; first those that a rule matches, in the order of the rules. */
+/** Returns the claims that the rules refer to. Those that match a rule come first, in the order of the rules. */
 function claimsToKeep(policy: AccessPolicy, claims: Proof['claims']): RequesterClaim[] {
   const asked = policy.spec.rules.flatMap(({ match }) => match ?? [])
   const held = [...new Set(asked.map(({ claim }) => claim))].flatMap((claim) =>

@@ -30,7 +30,7 @@ const SECRET: Decision = { ...administrator("reads a Secret in Kobe's namespace"
 const UPLOAD = own('is supplied by the caller')
 const API_SERVER = own("gets only Kubernetes requests over TLS, with the caller's own credentials")
 
-/** Simulated machines live in a ConfigMap of the host. This is the one that a grant on the cluster covers. */
+/** The name of the host ConfigMap that stores a cluster's simulated machines. A grant on the cluster covers only this one. */
 export const ownMachines = (cluster: string): string => `${cluster}-machines`
 
 /** By path in the body of `POST /v1/clusters`, in which `kubeconfig` is parsed. `[]` stands for each item of a list. */

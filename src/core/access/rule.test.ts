@@ -21,7 +21,7 @@ describe('what a rule grants on pools', () => {
     expect(mayUsePool({ ...rule(), pools }, name)).toBe(granted)
   })
 
-  it('is an hour where its longest life cannot be read', () => {
+  it('defaults to one hour if maxTtl cannot be parsed', () => {
     expect([maxTtlMs({ ...rule(), maxTtl: '30m' }), maxTtlMs({ ...rule(), maxTtl: '9000h' })]).toEqual([
       1_800_000, 3_600_000,
     ])
@@ -29,7 +29,7 @@ describe('what a rule grants on pools', () => {
 })
 
 describe('what a rule grants on clusters', () => {
-  it('is nothing when it says nothing, whatever it grants on pools', () => {
+  it('is nothing without cluster entries, whatever it grants on pools', () => {
     expect(mayOnCluster(rule(), 'view', 'prod')).toBe(false)
     expect(mayOnCluster(rule([]), 'view', 'prod')).toBe(false)
   })
@@ -45,7 +45,7 @@ describe('what a rule grants on clusters', () => {
     expect(mayOnCluster(rule([{ names: [pattern], verbs: ['view'] }]), 'view', name)).toBe(granted)
   })
 
-  it('adds up over entries, and no verb stands for another', () => {
+  it('adds up across entries, and no verb implies another', () => {
     const both = rule([
       { names: ['*'], verbs: ['view'] },
       { names: ['test-*'], verbs: ['rollout', 'set'] },

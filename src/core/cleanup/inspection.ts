@@ -4,7 +4,7 @@ import { MAX_MANIFEST_ENTRIES, type ManifestEntry } from '../../api/v1alpha1/clu
 import { errorMessage } from '../../base/error-message.ts'
 
 export interface SubjectState {
-  /** The role of the thing, such as `serverStatefulSet` or `process`. */
+  /** The role of the resource, such as `serverStatefulSet` or `process`. */
   readonly subject: string
   /** Absent for a search that found nothing, or failed. */
   readonly entry?: ManifestEntry | undefined

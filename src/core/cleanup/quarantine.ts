@@ -1,4 +1,4 @@
-/** What a person can ask of a quarantined member. Requests are annotations, so kubectl and the HTTP API work alike. */
+/** The requests that can be made for a quarantined member. They are annotations, so kubectl and the HTTP API work alike. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 

@@ -1,4 +1,4 @@
-/** What a drain remembers of its requests, and when it asks again. One counter per pod, whatever the answer was. */
+/** Records a drain's requests and decides when to retry. Each pod has one attempt counter, regardless of the responses. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -21,7 +21,7 @@ interface RecordContext {
   readonly jitter: number
 }
 
-/** The memory after one more answer. */
+/** Returns the memory with one more response recorded. */
 export function recordAnswer(
   memory: DrainMemory,
   uid: string,
@@ -68,7 +68,7 @@ function baseWaitMs(answer: Answer, attempts: number, policy: DrainPolicy): numb
   }
 }
 
-/** Asking again cannot help: a permission is missing, or the API serves no pod with more than one budget. */
+/** Whether a retry cannot help: a permission is missing, or the eviction API refuses a pod with more than one budget. */
 export function isPermanent(
   memory: PodMemory | undefined,
   pod: TrimmedPod,

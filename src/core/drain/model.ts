@@ -153,7 +153,7 @@ const BLOCK_CAUSES = {
 } as const
 export type BlockCause = keyof typeof BLOCK_CAUSES
 
-/** What keeps pods on the node, one entry per cause. */
+/** One cause that keeps pods on the node. */
 export interface Blocker {
   readonly cause: BlockCause
   /** `namespace/name`, sorted. */

@@ -14,9 +14,9 @@ import type { DrainObserved } from './model.ts'
 import { claimsOf, isCritical, podName } from './pod.ts'
 
 export interface Pending {
-  /** To be evicted. */
+  /** The pods to evict. */
   readonly evict: readonly TrimmedPod[]
-  /** Ending, or left to finish. */
+  /** The pods that are terminating, or are allowed to finish. */
   readonly wait: readonly TrimmedPod[]
 }
 

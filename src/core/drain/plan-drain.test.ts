@@ -39,7 +39,7 @@ const answered = (...answers: [string, Answer][]): DrainMemory =>
   )
 
 describe('the rules of the drain helper', () => {
-  test('D1: there is one counter of attempts, whatever the answers were', () => {
+  test('D1: there is one attempt counter, regardless of the responses', () => {
     const memory = answered(['a', 'Budget'], ['a', 'NoAnswer'], ['a', 'ServerError'])
     expect(memory.get('a')?.attempts).toBe(3)
     expect(planDrain(observe({ pods: [pod('a')], memory }), 1).blockers).toMatchObject([{ attempts: 3 }])
@@ -72,7 +72,7 @@ describe('the rules of the drain helper', () => {
     expect(plan.requeueAfterMs).toBe(3_000)
   })
 
-  test('D5: the failure names the node, the pods, their budgets and what was said last', () => {
+  test('D5: the failure names the node, the pods, their budgets and the last response', () => {
     const budgets = [
       {
         metadata: { namespace: 'default', name: 'app', uid: 'uid-app' },
@@ -120,7 +120,7 @@ describe('the order of a drain', () => {
 })
 
 describe('what ends a drain early, and what does not', () => {
-  test('one pod that must not go keeps all others where they are', () => {
+  test('one pod that must not be evicted prevents all evictions', () => {
     const plan = planDrain(observe({ pods: [pod('a'), pod('b', 'unmanaged')] }), 0)
     expect(plan).toMatchObject({
       outcome: 'Failed',
@@ -158,7 +158,7 @@ describe('what ends a drain early, and what does not', () => {
 })
 
 describe('nodes that do not answer', () => {
-  test('pods of a silent kubelet are asked to go, and not awaited beyond their grace', () => {
+  test('pods of an unreachable kubelet are evicted, and not awaited beyond their grace period', () => {
     const node = { name: 'n1', reachable: false, machineOff: false }
     expect(asked(planDrain(observe({ node, pods: [pod('a')] }), 0))).toEqual(['Evict a'])
     const pods = [ending(pod('a'), '1970-01-01T00:00:30Z')]
@@ -166,7 +166,7 @@ describe('nodes that do not answer', () => {
     expect(planDrain(observe({ node, pods }), 30_000).outcome).toBe('Drained')
   })
 
-  test('on a machine that is off pods are deleted: a budget could only be in the way', () => {
+  test('pods on a machine that is off are deleted, regardless of their budgets', () => {
     const node = { name: 'n1', reachable: false, machineOff: true }
     const pods = [pod('a', 'critical'), ending(pod('b')), pod('c', 'unmanaged'), pod('d', 'daemon')]
     const daemonSets = new Set(['default/agent'])
@@ -183,7 +183,7 @@ test('the memory forgets pods that are gone', () => {
 
 describe('pods that come back to the cordoned node', () => {
   const tolerant = (name: string): TrimmedPod => ({ ...pod(name), spec: { tolerations: [{ operator: 'Exists' }] } })
-  /** Each round's first pod is evicted; answers what is observed in the last round. */
+  /** Evicts the first pod of each round, and returns the observation of the last round. */
   const afterRounds = (...rounds: TrimmedPod[][]): DrainObserved =>
     rounds.reduce((before, pods) => {
       const memory = answered([before.pods[0]?.metadata.uid ?? '', 'Accepted'])

@@ -29,12 +29,12 @@ interface DrainState {
   readonly observed: DrainObserved
   readonly now: number
   readonly judged: readonly ClassifiedPod[]
-  /** All that must be gone and is not. */
+  /** The pods that still have to leave the node. */
   readonly left: readonly TrimmedPod[]
   readonly deadline: number
 }
 
-/** The drain's own, and never later than the operation's. Without a timeout (0) only the operation's. */
+/** Returns the earlier of the drain's and the operation's deadline. With a timeout of 0, only the operation's applies. */
 function drainDeadline({ policy, startedAt, operationDeadline }: DrainObserved): number {
   return policy.timeoutMs <= 0 ? operationDeadline : Math.min(startedAt + policy.timeoutMs, operationDeadline)
 }
@@ -99,7 +99,7 @@ function mayAskAgain({ observed, now }: DrainState, { metadata }: TrimmedPod): b
   return known === undefined || known.notBefore <= now
 }
 
-/** Never 0, which would not even wait for the container to end: two writers of one volume could be the outcome. */
+/** Never returns 0: the deletion would not wait for the container to stop, and a volume could end up with two writers. */
 function shortGrace({ policy }: DrainObserved, { spec }: TrimmedPod): number {
   const wanted = policy.gracePeriodSeconds < 0 ? (spec?.terminationGracePeriodSeconds ?? 30) : policy.gracePeriodSeconds
   return Math.max(1, wanted)

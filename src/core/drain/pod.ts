@@ -31,7 +31,7 @@ export function isTerminating({ metadata }: TrimmedPod): boolean {
   return metadata.deletionTimestamp !== undefined
 }
 
-/** Its grace period is over: a kubelet that worked would have removed it. `deletionTimestamp` includes the grace. */
+/** Whether the grace period is over, so a working kubelet would have removed the pod. `deletionTimestamp` includes the grace period. */
 export function isOverdue({ metadata }: TrimmedPod, now: number): boolean {
   const due = parseTimestamp(metadata.deletionTimestamp)
   return due !== undefined && due <= now
@@ -41,7 +41,7 @@ export function controllerOf({ metadata }: TrimmedPod): OwnerReference | undefin
   return metadata.ownerReferences?.find(({ controller }) => controller === true)
 }
 
-/** The cluster's own services depend on it: it leaves last. */
+/** Whether the cluster's own services depend on the pod. Such pods are evicted last. */
 export function isCritical({ spec }: TrimmedPod): boolean {
   return CRITICAL_CLASSES.has(spec?.priorityClassName ?? '')
 }

@@ -29,7 +29,7 @@ const preview = (changes: Partial<PreviewInput>) =>
     0,
   )
 
-test('counts what goes and what stays', () => {
+test('counts the pods that are evicted and those that stay', () => {
   const pods = [podOf('managed', 'a', 'a'), podOf('daemon', 'b', 'b'), podOf('mirror', 'c', 'c')]
   expect(preview({ pods })).toMatchObject([{ node: 'n1', evicts: [pods[0]], stays: 2, findings: [] }])
 })

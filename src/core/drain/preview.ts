@@ -15,14 +15,14 @@ import { hasEmptyDir, isFinished, podName, toleratesCordon } from './pod.ts'
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */
   ZeroBudget: 'ZeroBudget',
-  /** The budget allows none now. */
+  /** The budget allows no eviction now. */
   ClosedBudget: 'ClosedBudget',
-  /** The eviction API serves no pod under two budgets. */
+  /** The eviction API refuses to evict a pod that has more than one budget. */
   SeveralBudgets: 'SeveralBudgets',
   Unmanaged: 'Unmanaged',
   EmptyDir: 'EmptyDir',
   DaemonSetUnknown: 'DaemonSetUnknown',
-  /** Its end is awaited. */
+  /** The drain waits for the pod to finish. */
   LongJob: 'LongJob',
   /** It asks not to be disrupted. */
   DoNotDisrupt: 'DoNotDisrupt',
@@ -34,7 +34,7 @@ export const FINDINGS = {
   Denied: 'Denied',
   /** The operator may not evict it. */
   Forbidden: 'Forbidden',
-  /** The API server failed at it. */
+  /** The API server returned an error for the eviction. */
   ServerError: 'ServerError',
 } as const
 export type FindingKind = keyof typeof FINDINGS
@@ -55,12 +55,12 @@ export interface Finding {
 export interface PreviewInput {
   /** Nodes to be drained. */
   readonly nodes: readonly string[]
-  /** Of the whole cluster. */
+  /** All pods of the cluster. */
   readonly pods: readonly TrimmedPod[]
   readonly budgets: readonly DisruptionBudget[]
   readonly daemonSets: ReadonlySet<string> | undefined
   readonly policy: DrainPolicy
-  /** Of the pool members that run on this cluster. */
+  /** The leases of the pool members that run on this cluster. */
   readonly leases?: readonly ClusterLease[]
 }
 
@@ -68,7 +68,7 @@ export interface NodePreview {
   readonly node: string
   /** Pods that would be evicted. */
   readonly evicts: readonly TrimmedPod[]
-  /** Pods that stay: mirror pods, daemons, labelled ones. */
+  /** The number of pods that stay: mirror pods, DaemonSet pods and pods labelled `skip`. */
   readonly stays: number
   readonly findings: readonly Finding[]
 }

@@ -1,6 +1,6 @@
 /**
- * Pods that their controller recreates on the node being drained, because they tolerate the cordon or set `nodeName`. Evicting them
- * would never end, so once they have come back they stay, like DaemonSet pods.
+ * Pods that their controller recreates on the node being drained, because they tolerate the cordon or set `nodeName`. Evicting them would
+ * never end, so once they have come back they stay, like DaemonSet pods.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'

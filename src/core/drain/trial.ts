@@ -15,10 +15,7 @@ const MOST_TRIALS = 50
 /** By UID of the pod. */
 export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>
 
-/**
- * One pod of each workload first, in the order of the nodes, as its budgets and webhooks are mostly those of the others too; then
- * the rest.
- */
+/** Returns one pod of each workload first, in node order, because its other pods usually share budgets and webhooks. The rest follow. */
 export function podsToTry(previews: readonly NodePreview[], most = MOST_TRIALS): readonly PodRef[] {
   const pods = previews.flatMap(({ evicts }) => evicts)
   const firstOfEach = [...Map.groupBy(pods, workloadOf).values()].flatMap((own) => own.slice(0, 1))
@@ -39,7 +36,7 @@ const SAME: Partial<Readonly<Record<FindingKind, readonly FindingKind[]>>> = {
   ServerError: ['SeveralBudgets'],
 }
 
-/** What the answers add, node by node. */
+/** Returns the additional findings from the dry runs, node by node. */
 export function trialFindings(previews: readonly NodePreview[], answers: TrialAnswers): readonly Finding[] {
   return previews.flatMap((preview) => {
     const asked = preview.evicts.flatMap((pod) => {
@@ -60,7 +57,7 @@ export function trialFindings(previews: readonly NodePreview[], answers: TrialAn
 const isKnown = ({ findings }: NodePreview, pod: string, kind: FindingKind): boolean =>
   findings.some((finding) => (SAME[kind] ?? []).includes(finding.kind) && finding.pods.includes(pod))
 
-/** How much was tried, in a sentence. */
+/** Returns a sentence that says how many evictions were tried. */
 export function describeTrials(previews: readonly NodePreview[], answers: TrialAnswers): string {
   const evicts = previews.flatMap((preview) => preview.evicts)
   const responses = evicts.flatMap(({ metadata }) => answers.get(metadata.uid) ?? [])

@@ -1,7 +1,7 @@
 /**
- * Creating, one stage after the other; each pass does the first that is not done:
- * stamped by the pool, made by the backend, its objects recorded, kubeconfig published, addons + gates + bootstraps passed, Ready.
- * Each stage polls. The pool limits the total time (rule 5).
+ * Plans the Creating phase. Each pass runs the first unfinished stage: the pool stamps the member, the backend creates it, its objects are
+ * recorded, its kubeconfig is published, its addons, gates and bootstraps pass, and it becomes Ready. Each stage polls. The pool limits the
+ * total time (rule 5).
  */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -56,7 +56,7 @@ function provisioning(observed: InstanceObserved, member: MemberEvidence, now: n
   const reason = blocked ? Reason.Unschedulable : Reason.Provisioning
   const before = statusOf(instance)
   const wasBlocked = findCondition(before.conditions, ConditionType.Provisioned)?.reason === Reason.Unschedulable
-  // Time without a place on the host does not count against it.
+  // Time spent waiting for room on the host does not count towards the creation timeout.
   const stateSince = wasBlocked && !blocked ? formatTimestamp(now) : before.stateSince
   const status = { ...before, ...(stateSince === undefined ? {} : { stateSince }) }
   const notice = problemOf(member)

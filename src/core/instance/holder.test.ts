@@ -23,7 +23,7 @@ function observe(instance: ClusterInstance, ...leases: ClusterLease[]) {
   return { instance, lease, pool: { state: 'found' as const, pool: aPool() }, evidence: { member }, watchingSince: T0 }
 }
 
-/** What `kubectl edit --subresource=status` leaves; undefined: the field is taken out. */
+/** Simulates `kubectl edit --subresource=status`. An undefined value removes the field. */
 const changed = (
   by: { [K in keyof InstanceStatus]?: InstanceStatus[K] | undefined },
   from = leased,
@@ -34,7 +34,7 @@ const changed = (
   ) as InstanceStatus,
 })
 
-describe('a leased member whose status was changed by hand is given back to its lease', () => {
+describe('a leased member whose status was edited is restored from its lease', () => {
   const other = { name: 'lease-2', uid: 'uid-lease-2' }
   test.each<[string, Parameters<typeof changed>[0]]>([
     ['free', { leaseRef: undefined, binding: undefined, phase: 'Ready' }],
@@ -63,7 +63,7 @@ describe('a leased member whose status was changed by hand is given back to its 
     expect(settled.status.phase).toBe('Leased')
   })
 
-  test('of two leases that are bound to it the one that it names keeps it, else the first', () => {
+  test('of two leases bound to it, the one that it names keeps it, otherwise the earliest', () => {
     const [first, second] = [boundTo(leased, 'lease-1'), boundTo(leased, 'lease-2', '2026-01-05T11:00:00Z')]
     expect(holderOf(leased, [second, first])).toBe(first)
     expect(holderOf(aReady({ n: 1 }), [first, second])).toBe(second)

@@ -10,7 +10,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../findings.ts'
 import { sameStatus } from '../status-equality.ts'
 
-/** What is true of a new instance before anything was written. */
+/** The status of a new instance before the first write. */
 export const NEW_STATUS: InstanceStatus = {
   phase: InstancePhase.Creating,
   provisioned: false,
@@ -21,11 +21,11 @@ export const NEW_STATUS: InstanceStatus = {
 
 export const statusOf = (instance: ClusterInstance): InstanceStatus => ({ ...NEW_STATUS, ...instance.status })
 
-/** Why the instance is as it is: reason and sentence of its conditions, and `status.message`. */
+/** The cause of the instance's state. It provides the reason and message of its conditions, and `status.message`. */
 export interface Cause {
   readonly reason: Reason
   readonly message: string
-  /** Set when this is more than normal progress: the reason of the `Notice` condition, which the pool passes on. */
+  /** The reason of the `Notice` condition, which the pool passes on. It is unset during normal progress. */
   readonly notice?: Reason | undefined
 }
 
@@ -97,14 +97,14 @@ export interface InstanceStamp {
   readonly createdWith: CreatedWith
 }
 
-/** Out of use and to be destroyed. The reason of its Ready condition says why for as long as it lasts. */
+/** Returns the status of a member that is to be destroyed. Its Ready condition keeps the cause until the member is gone. */
 export function recyclingStatus(instance: ClusterInstance, cause: Cause, now: number): InstanceStatus {
   const { idleSince: _idle, activeBootstrap: _bootstrap, ...before } = statusOf(instance)
   const status = { ...before, phase: InstancePhase.Recycling, stateSince: formatTimestamp(now) }
   return settle(instance, status, cause, now)
 }
 
-/** Reserved for a lease; the compare-and-swap of a binding writes this. */
+/** Returns the status of a member that is reserved for a lease. A binding writes it with compare-and-swap. */
 export function leasedStatus(
   instance: ClusterInstance,
   binding: NonNullable<InstanceStatus['binding']>,

@@ -1,6 +1,6 @@
 /**
- * Leased: kept running until the lease ends or its data is lost, regardless of health, drift or deletion. When the lease is
- * released, expired or gone the member goes to Recycling, never back to Ready: a used member is never offered again.
+ * Plans the Leased phase. The member keeps running until its lease ends or its data is lost, regardless of health, drift or deletion. When
+ * the lease is released, expired or gone, the member goes to Recycling, never back to Ready: a used member is never offered again.
  */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'

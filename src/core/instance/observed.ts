@@ -26,7 +26,7 @@ export interface MemberEvidence {
   readonly at: number
 }
 
-/** The last probe, and how many failed in a row up to it. Made by `foldProbe`. */
+/** The last probe and the number of consecutive failures, as built by `foldProbe`. */
 export interface ProbeEvidence {
   readonly healthy: boolean
   readonly message?: string

@@ -57,7 +57,7 @@ describe('Creating', () => {
     expect(deeds(observe(anInstance({ finalizers: [] })))).toEqual(['AddFinalizer'])
   })
 
-  test('nothing is made before it is recorded what it is made with', () => {
+  test('nothing is created before its creation settings are recorded', () => {
     const { status, ...rest } = anInstance()
     const { createdWith: _none, ...unstamped } = status!
     expect(deeds(observe({ ...rest, status: unstamped }))).toEqual([])
@@ -127,14 +127,14 @@ describe('Creating', () => {
     expect(requiredGates(observe(anInstance(), running, { defaultGates, pool }))).toEqual(own)
   })
 
-  test('what cannot come up is Failed', () => {
+  test('a member that cannot start becomes Failed', () => {
     expect(next(observe(anInstance(), { member: member('Failed') }))).toMatchObject({
       phase: 'Failed',
       stateSince: at(T0),
     })
   })
 
-  test('time without a place on the host does not count against it', () => {
+  test('time spent waiting for room on the host does not count towards the timeout', () => {
     const blocked = next(observe(anInstance({ since: T0 - MINUTE }), { member: member('Unschedulable') }))
     expect(findCondition(blocked.conditions, 'Provisioned')).toMatchObject({ status: 'False', reason: 'Unschedulable' })
     expect(blocked.stateSince).toBe(at(T0 - MINUTE))
@@ -148,7 +148,7 @@ describe('Creating', () => {
 describe('Ready', () => {
   const due = nextProbeAt('uid-1', 30 * SECOND, T0)
 
-  test('is asked for once after a restart, and probed once per interval', () => {
+  test('is ensured once after a restart, and probed once per interval', () => {
     expect(deeds(observe(aReady()))).toEqual(['EnsureMember'])
     const evidence = { member: member('Running') }
     expect(planInstance(observe(aReady(), evidence), T0).requeueAfterMs).toBe(due - T0)
@@ -179,7 +179,7 @@ describe('Ready', () => {
     )
   })
 
-  test('failures are written, recovered from, and at the threshold it goes', () => {
+  test('probe failures are recorded, cleared on recovery, and recycle the member at the threshold', () => {
     const failing = (failuresInARow: number, healthy = false) => ({
       member: member('Running'),
       probe: { healthy, failuresInARow, message: 'connection refused', at: T0 },
@@ -201,7 +201,7 @@ describe('Ready', () => {
     expect(foldProbe(2, { healthy: true }, T0).failuresInARow).toBe(0)
   })
 
-  test('the threshold and interval of the pool as it is now count', () => {
+  test("uses the pool's current threshold and interval", () => {
     const pool = { state: 'found', pool: aPool({ healthCheck: { intervalSeconds: 5, failureThreshold: 1 } }) } as const
     const probe = { healthy: false, failuresInARow: 1, at: T0 }
     expect(next(observe(aReady(), { probe }, { pool })).phase).toBe('Recycling')
@@ -213,7 +213,7 @@ describe('Ready', () => {
     expect(probePolicy(observe(aReady(), {}, { pool }))).toEqual({ intervalMs: 30_000, failureThreshold: 3 })
   })
 
-  test('one that the backend gave up goes at once', () => {
+  test('a member that the backend reports as failed is recycled at once', () => {
     expect(next(observe(aReady(), { member: member('Failed') })).phase).toBe('Recycling')
   })
 })

@@ -26,7 +26,7 @@ import { planTeardown } from './teardown.ts'
 import { whyUnmanaged } from './unmanaged.ts'
 import { bindingToProve } from './verified-teardown.ts'
 
-/** How long an instance without a pool stays Failed before it is destroyed; a pool decides for its members at once. */
+/** How long an instance without a pool stays Failed before it is destroyed. A pool recycles its failed members at once. */
 const STANDALONE_FAILED_MS = 300_000
 
 /** `now` is epoch milliseconds. */
@@ -65,7 +65,7 @@ function stepOf(observed: InstanceObserved, now: number): Step {
   return phase === InstancePhase.Ready ? planReady(observed, now) : failed(observed, now)
 }
 
-/** Why a member that nobody uses has to go; undefined while it may stay. */
+/** Returns why an unused member must be recycled, or undefined if it may stay. */
 function endOfService(observed: InstanceObserved): Cause | undefined {
   const { instance, pool } = observed
   if (instance.metadata.deletionTimestamp !== undefined) {
@@ -80,14 +80,14 @@ function endOfService(observed: InstanceObserved): Cause | undefined {
 const hadLease = ({ instance, lease }: InstanceObserved): boolean =>
   lease.state === 'found' && takenBy(lease.lease) === instance.metadata.uid
 
-/** Whoever changed the status did not end the lease: its requester still works in the cluster. */
+/** Editing the member's status does not end the lease, whose requester is still using the cluster. */
 function repairFromLease({ instance, lease }: InstanceObserved, now: number): Step | undefined {
   if (lease.state !== 'found' || heldBy(lease.lease) !== instance.metadata.uid) return undefined
   const { binding } = lease.lease.status ?? {}
   if (binding === undefined || !needsRepair(instance, lease.lease)) return undefined
   const message = `its status did not name lease ${binding.lease.name}; restored from the lease`
   const repaired = note({ reason: Reason.StatusChanged, message }, 'Warning')
-  // Leased since the binding, not since the repair: a scaling pool would take that for new demand.
+  // Use the time of the binding, not of the repair, which a scaling pool would take for new demand.
   const stateSince = lease.lease.status?.boundAt || formatTimestamp(now)
   return { status: { ...leasedStatus(instance, binding, now), stateSince }, notes: [repaired] }
 }

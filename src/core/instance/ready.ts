@@ -31,7 +31,7 @@ export function planReady(observed: InstanceObserved, now: number): Step {
   }
 }
 
-/** The policy of the pool as it is now, else of the instance itself, else the defaults. */
+/** Returns the probe policy from the pool's current spec, else from the instance's spec, else the defaults. */
 export function probePolicy(observed: InstanceObserved): ProbePolicy {
   const spec = currentSpec(observed).healthCheck
   if (spec === undefined) return DEFAULT_PROBE_POLICY

@@ -13,7 +13,7 @@ import type { InstanceObserved } from './observed.ts'
 export interface Step {
   readonly actions?: readonly InstanceAction[]
   readonly notes?: readonly Note[]
-  /** Absent: the status stays as it is. */
+  /** If absent, the status is unchanged. */
   readonly status?: InstanceStatus
   /** Times at which something may change without an event. */
   readonly wakeAt?: readonly (number | undefined)[]
@@ -22,8 +22,8 @@ export interface Step {
 export const note = (cause: Cause, level: Note['level'] = 'Info'): Note => ({ ...cause, level })
 
 /**
- * To Recycling. Nothing is destroyed in the same pass: the status must be written first, and it may be lost to a lease that
- * took the member in the meantime.
+ * Moves the member to Recycling. Nothing is destroyed in the same pass: the status must be written first, and that write may lose to a
+ * lease that has taken the member in the meantime.
  */
 export const toRecycling = ({ instance }: InstanceObserved, cause: Cause, now: number): Step => ({
   status: recyclingStatus(instance, cause, now),
@@ -56,7 +56,7 @@ export const ENSURE_POLL_MS = 2_000
 export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<Step, 'actions' | 'wakeAt'> {
   const { member, kubeconfigPublished } = evidence
   if (member?.state === 'Failed') return {}
-  // Somebody deleted the Secret: without it nobody gets in.
+  // Publish the kubeconfig again if its Secret was deleted, because the cluster cannot be accessed without it.
   if (member?.state === 'Running')
     return kubeconfigPublished === false ? { actions: [{ kind: 'PublishKubeconfig' }] } : {}
   const due = member === undefined ? now : member.at + ENSURE_POLL_MS

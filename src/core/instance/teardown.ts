@@ -1,7 +1,7 @@
 /**
- * Recycling: the backend is told to destroy until it *observes* that nothing is left; then the object goes, finalizer last.
- * IMPORTANT: a member whose lease is still live is not touched, however it came to be in Recycling; ending that lease is the
- * lease planner's business, and the pass after it goes on here.
+ * Plans the Recycling phase. The backend's destroy is called until it *observes* that nothing is left. Then the object is deleted, and its
+ * finalizer is removed last. IMPORTANT: a member with a live lease is not touched, however it entered Recycling. The lease planner ends
+ * that lease, and the teardown continues in the next pass.
  */
 
 import { parseTimestamp } from '../../api/timestamp.ts'

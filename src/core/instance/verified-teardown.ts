@@ -169,7 +169,9 @@ function hold(observed: InstanceObserved, { subjects, at }: Attempt, receipt: Te
   }
 }
 
-/** The instance goes in a later pass, once the receipt is seen on the lease. Without a lease only the audit log gets it. */
+/**
+ * The instance is deleted in a later pass, once the receipt is seen on the lease. Without a lease, the receipt is only logged for audit.
+ */
 function finish(observed: InstanceObserved, receipt: TeardownReceipt): Step {
   const lease = recipient(observed)
   const issue: InstanceAction = { kind: 'IssueReceipt', receipt, lease }

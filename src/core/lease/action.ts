@@ -1,7 +1,7 @@
 /**
- * What a lease pass may do. The executor runs the actions in order, then writes the status of the plan (fenced by
- * resourceVersion, only when it differs). IMPORTANT: it stops at the first action that is lost to another writer, writes no
- * status, and plans again at once: a half-done binding is resumed or given up from what is observed then.
+ * The actions of a lease pass. The executor runs them in order, then writes the planned status if it differs, fenced by resourceVersion.
+ * IMPORTANT: at the first action that loses to another writer, it stops, writes no status and plans again at once. A half-done binding is
+ * then resumed or abandoned based on the new observation.
  */
 
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'

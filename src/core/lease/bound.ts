@@ -21,7 +21,7 @@ export function planBound(observed: LeaseObserved, now: number): LeaseStep {
   if (lease.metadata.deletionTimestamp !== undefined) {
     return end(observed, 'Released', { reason: Reason.Released, message: 'the lease was deleted' }, now)
   }
-  // An owner may be named at any time; whatever deletes the lease then only ends it.
+  // An owner reference can be added at any time. With the finalizer, deleting the lease then only ends it.
   if (needsFinalizer(lease, observed.pool)) return { actions: [{ kind: 'AddFinalizer' }] }
   const repaired = repairedStatus(observed, now)
   if (repaired === undefined) return keepOrEnd(observed, now)

@@ -24,7 +24,7 @@ export interface Candidate {
   readonly index: number
 }
 
-/** Free members that no half-done binding of the pending leases has chosen and that are not `taken`, best first. */
+/** Returns the free members, best first, without those that are `taken` or chosen by a pending lease's half-done binding. */
 export function candidatesOf(
   pool: ClusterPool,
   instances: readonly ClusterInstance[],
@@ -49,7 +49,7 @@ export const compareCandidates = (left: Candidate, right: Candidate): number =>
 
 const compareText = (left: string, right: string): number => (left === right ? 0 : left < right ? -1 : 1)
 
-/** Undefined: it is not free, or lacks what a binding has to name. */
+/** Returns undefined if the instance is not free, or lacks a field that a binding records. */
 export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candidate | undefined {
   if (!isFree(instance) || !isBindable(pool, instance)) return undefined
   const { metadata, status } = instance
@@ -62,7 +62,7 @@ export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candi
   }
 }
 
-/** Everything a binding has to name is there. What is missing is unusable, and skipped: it never blocks the others. */
+/** Whether the instance has every field that a binding records. One that does not is skipped, so it never blocks the others. */
 function isBindable(pool: ClusterPool, { metadata, spec, status }: ClusterInstance): boolean {
   const samePool = spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid
   const known = status?.specHash !== undefined && status.createdWith?.configDigest !== undefined
@@ -74,7 +74,7 @@ export const acceptsStale = (lease: ClusterLease): boolean => lease.spec.allowSt
 
 export const accepts = (lease: ClusterLease, candidate: Candidate): boolean => acceptsStale(lease) || candidate.current
 
-/** The record of a pairing; undefined when the instance or the pool lacks what it has to name. */
+/** Returns the binding record, or undefined if the instance or the pool lacks a field that it needs. */
 export function bindingOf(
   lease: ClusterLease,
   pool: ClusterPool,

@@ -72,7 +72,7 @@ describe('diagnostics', () => {
     [true, plain, true],
     [false, pool, false],
     [true, undefined, true],
-  ])('a lease that says %s wants what it says, else what its pool says', (diagnostics, of, wanted) => {
+  ])("a lease that says %s overrides its pool, or else uses the pool's setting", (diagnostics, of, wanted) => {
     expect(wantsDiagnostics(ended({}, diagnostics === undefined ? {} : { diagnostics }), of)).toBe(wanted)
   })
 
@@ -84,7 +84,7 @@ describe('diagnostics', () => {
     expect(deeds(ended({}, { diagnostics: false }))).toEqual([])
   })
 
-  test('that are stored, or cannot be, stand in a condition, and are not made again', () => {
+  test('record their outcome in a condition, and are not captured again', () => {
     const stored = plan(ended(), { state: 'stored', complete: true })
     expect(stored.status.diagnosticsUrl).toBe('/v1/leases/lease-1/diagnostics/bundle')
     expect(captured(ended(), { state: 'stored', complete: false })).toMatchObject({
@@ -118,7 +118,7 @@ describe('diagnostics', () => {
   })
 })
 
-describe('a lease that must not vanish before its end was seen to', () => {
+describe('a lease that needs work after its end', () => {
   const bound = (over: Partial<ClusterLease['metadata']> = {}, spec: Partial<ClusterLease['spec']> = {}) => {
     const lease = ended({ phase: 'Bound', boundAt: at(T0), expiresAt: at(T0 + 3_600_000) }, spec)
     return { ...lease, metadata: { ...lease.metadata, ...over } }
@@ -128,7 +128,7 @@ describe('a lease that must not vanish before its end was seen to', () => {
   const first = (lease: ClusterLease, over: Partial<LeaseObserved> = {}) =>
     planLease(observe(lease, { pool: { ...plain, status: { currentSpecHash: HASH_A } as never }, ...over }), T0)
 
-  test('is marked before it is bound, and later when an owner is named later', () => {
+  test('gets a finalizer before it is bound, or later if an owner is added', () => {
     const pending = aLease({})
     const owned = { ...pending, metadata: { ...pending.metadata, ownerReferences } }
     expect(first(owned, { bound: { state: 'none' } }).actions).toEqual([{ kind: 'AddFinalizer' }])

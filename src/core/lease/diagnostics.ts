@@ -11,7 +11,7 @@ import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 
-/** Longest time that the end of a lease is held up by its diagnostics, whatever becomes of them. Milliseconds. */
+/** The longest time that diagnostics can delay the end of a lease, whatever their outcome, in milliseconds. */
 export const DIAGNOSTICS_WAIT_MS = 60_000
 
 /** The state of the capture in this process. */
@@ -19,16 +19,16 @@ export type CaptureState =
   /** Not started. */
   | { readonly state: 'none' }
   | { readonly state: 'running' }
-  /** `complete` false: a bound cut something off. */
+  /** `complete` is false if a limit truncated the bundle. */
   | { readonly state: 'stored'; readonly complete: boolean }
-  /** There are none, and there will be none. */
+  /** No diagnostics were stored, and the capture is not retried. */
   | { readonly state: 'failed'; readonly message: string }
 
-/** What the requester asks for, else what the pool says. A verified cleanup leaves no copy behind. */
+/** The lease's setting overrides the pool's. A lease with a verified cleanup gets no diagnostics, so that no copy remains. */
 export const wantsDiagnostics = (lease: ClusterLease, pool: ClusterPool | undefined): boolean =>
   !wantsProof(lease) && (lease.spec.diagnostics ?? pool?.spec.diagnostics?.enabled ?? false)
 
-/** Until when the member of an ended lease has to be left as it is, epoch milliseconds; undefined: no longer, or not at all. */
+/** Returns until when an ended lease's member must be kept for diagnostics, in epoch milliseconds, or undefined if it need not be. */
 export function diagnosticsDue(lease: ClusterLease, pool: ClusterPool | undefined, now: number): number | undefined {
   const { status } = lease
   if (status?.binding === undefined || !wantsDiagnostics(lease, pool)) return undefined
@@ -38,7 +38,7 @@ export function diagnosticsDue(lease: ClusterLease, pool: ClusterPool | undefine
   return deadline !== undefined && now < deadline ? deadline : undefined
 }
 
-/** One that is being deleted ends as soon as its planner sees it. */
+/** A lease that is being deleted counts as ended from its deletion, because its planner ends it as soon as it sees it. */
 function endOf({ metadata, status }: ClusterLease): number | undefined {
   const over = status?.phase === LeasePhase.Released || status?.phase === LeasePhase.Expired
   return parseTimestamp(over ? status.endedAt : metadata.deletionTimestamp)
@@ -65,7 +65,7 @@ export function capturedStatus(
 const storedText = (complete: boolean): string =>
   complete ? 'diagnostics are stored' : 'diagnostics are stored; a bound on size or time cut something off'
 
-/** Where the HTTP API serves them. */
+/** The path at which the HTTP API serves a lease's diagnostics. */
 const diagnosticsPath = (lease: string): string => `/v1/leases/${lease}/diagnostics/bundle`
 
 /**

@@ -40,14 +40,14 @@ describe('estimateWait', () => {
     expect(estimate(1, { creations, leases: [held(-10, 60), held(-10, 30)] })?.seconds).toBe(45)
   })
 
-  it('takes a lease to be held as long as those that lived as long as it has, and never past its expiry', () => {
+  it("estimates a lease's duration from past leases that reached its age, capped at its expiry", () => {
     const holds = seconds(60, 100, 600)
     expect(estimate(1, { creations, holds, leases: [held(-10, 3600)] })?.seconds).toBe(259)
     expect(estimate(1, { creations, holds, leases: [held(-300, 3600)] })?.seconds).toBe(315)
     expect(estimate(1, { creations, holds, leases: [held(-10, 20)] })?.seconds).toBe(35)
   })
 
-  it('adds a whole round of hold and creation for every turn of the places in front', () => {
+  it('adds one lease duration and one creation for each round of leases ahead in the queue', () => {
     const situation = { creations, holds: seconds(85), instances: [creating(-5), creating(-12)] }
     expect([1, 2, 3, 4, 5].map((place) => estimate(place, situation)?.seconds)).toEqual([3, 10, 103, 110, 203])
   })
@@ -66,7 +66,7 @@ describe('estimateWait', () => {
     expect(estimate(1, { creations, instances: [creating(-100)] })?.seconds).toBe(1)
   })
 
-  it('says nothing when nothing was measured or nothing is to come', () => {
+  it('returns no estimate without measurements or expected clusters', () => {
     expect(estimate(1, { instances: [creating(-5)] })).toBeUndefined()
     expect(estimate(1, { creations })).toBeUndefined()
     expect(estimate(2, { creations, instances: [creating(-5)] })).toBeUndefined()
@@ -82,7 +82,7 @@ describe('estimateWait', () => {
   })
 })
 
-describe('what a waiting lease says of it', () => {
+describe('the estimate of a waiting lease', () => {
   it('comes from creations and holds that this server has seen, each counted once', async () => {
     let ahead = 0
     await using world = await createHttpWorld({
@@ -108,7 +108,7 @@ describe('what a waiting lease says of it', () => {
     await world.synced()
     await world.kube.delete(CLUSTER_LEASES, { name: over.id, namespace: NAMESPACE })
     await world.synced()
-    // A look at the pool serves a burst of requests.
+    // Advance the clock, because a burst of requests shares one cached outlook of the pool.
     ahead = 1000
     const { body, headers } = await world.call('POST', '/v1/leases', { profile: 'p' })
     expect(body.estimate_basis).toEqual({

@@ -26,9 +26,9 @@ export interface OutlookInput {
 }
 
 export interface Outlook {
-  /** When clusters of the pool come free, epoch milliseconds, soonest first. */
+  /** When the pool's clusters become free, in epoch milliseconds, soonest first. */
   readonly places: readonly number[]
-  /** From one lease of a place to the next, milliseconds; absent: nothing tells. */
+  /** The time between two consecutive leases of one slot, in milliseconds. Absent if unknown. */
   readonly roundMs?: number
   readonly basis: Estimate['basis']
 }
@@ -71,7 +71,7 @@ export function outlookOf({ instances, leases, times, now }: OutlookInput): Outl
   })
 }
 
-/** `position` 1 is next. `undefined` when nothing is known to come, or nothing was measured that tells when. */
+/** `position` 1 is next in the queue. Returns undefined if no cluster is expected, or there are no measurements to estimate from. */
 export function estimateWait(outlook: Outlook, position: number, now: number): Estimate | undefined {
   const { places, roundMs, basis } = outlook
   const before = Math.max(1, position) - 1
@@ -84,7 +84,7 @@ export function estimateWait(outlook: Outlook, position: number, now: number): E
 
 const LONGEST_PAUSE_SECONDS = 10
 
-/** When to ask again: no later than the estimate says, and often enough to see that it was wrong. */
+/** Returns when the client should poll again: no later than the estimate, and often enough to notice a wrong one. */
 export const retryAfterSeconds = (estimateSeconds: number | undefined): number =>
   Math.min(LONGEST_PAUSE_SECONDS, Math.max(1, estimateSeconds ?? 1))
 

@@ -1,4 +1,4 @@
-/** Changes of a lease status: each gives the whole new status, so that one write makes one step. */
+/** Lease status transitions. Each returns the whole new status, so that one write makes one step. */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
@@ -48,7 +48,7 @@ function withConditions(lease: ClusterLease, status: LeaseStatus, standing: Leas
     reason: cause.reason,
     message: cause.message,
   })
-  // An ended lease never becomes Ready again, whatever anybody waits for; a refused one not before a person acts.
+  // An ended lease never becomes Ready again, and a refused one not until someone intervenes, so both are Stalled.
   const ended = status.phase === LeasePhase.Released || status.phase === LeasePhase.Expired
   const conditions = withFindings(
     status.conditions,
@@ -63,7 +63,7 @@ function withConditions(lease: ClusterLease, status: LeaseStatus, standing: Leas
   return { ...status, ...generation, conditions }
 }
 
-/** Waiting in the queue, with the reason. A binding that came to nothing is cleared. */
+/** Returns the status of a queued lease, with the reason why it waits. A failed binding is cleared. */
 export function waitingStatus(lease: ClusterLease, position: number, cause: LeaseCause, now: number): LeaseStatus {
   const { binding: _lost, ...before } = leaseStatusOf(lease)
   const status = { ...before, queuePosition: position, message: cause.message }
@@ -94,7 +94,7 @@ const boundTo = (instance: string | undefined): LeaseCause => ({
   message: `bound to ${instance}`,
 })
 
-/** A bound lease whose cluster is down for this cause, or without one is up again. */
+/** Returns the status of a bound lease whose cluster is down because of `outage`, or is up again if that is undefined. */
 export function readinessStatus(
   lease: ClusterLease,
   outage: Omit<Finding, 'status'> | undefined,
@@ -107,7 +107,7 @@ export function readinessStatus(
   return omitUndefined({ ...before, conditions, message: outage?.message })
 }
 
-/** Ended. `binding` stays: it says which instance has to be let go. */
+/** Returns the status of an ended lease. `binding` is kept, because it names the instance to release. */
 export function endedStatus(
   lease: ClusterLease,
   phase: 'Released' | 'Expired',
@@ -120,7 +120,7 @@ export function endedStatus(
   return withConditions(lease, status, { bound: false, satisfiable, cause }, now)
 }
 
-/** What the requester does when it gives the cluster back, or cancels its place in the queue. */
+/** Returns the status after the requester releases the cluster or cancels a queued lease. */
 export function releasedStatus(lease: ClusterLease, now: number): LeaseStatus {
   const bound = leaseStatusOf(lease).phase === LeasePhase.Bound
   const cause = bound
@@ -129,7 +129,7 @@ export function releasedStatus(lease: ClusterLease, now: number): LeaseStatus {
   return endedStatus(lease, LeasePhase.Released, cause, now)
 }
 
-/** How long the lease lives: `min(asked or pool ttl, policy maxTtl)`, and whether what was asked could not be read. */
+/** Returns the TTL, `min(requested or pool TTL, policy maxTtl)`, and whether the requested one could not be parsed. */
 export function ttlOf({ lease, pool, policy }: Pick<LeaseObserved, 'lease' | 'pool' | 'policy'>): {
   readonly ttlMs: number
   readonly unreadable: boolean

@@ -35,7 +35,7 @@ const ahead = (observed: LeaseObserved, now = T0) =>
 const binding = aLeased({ n: 1 }).status!.binding!
 const bound = { phase: 'Bound', binding, boundAt: at(T0), expiresAt: at(T0 + 60 * MINUTE) } as const
 
-describe('what is ahead of a lease, soonest first', () => {
+describe('the upcoming deadlines of a lease, soonest first', () => {
   test.each<[string, LeaseObserved, [string, number][]]>([
     ['waiting in a pool that scales: the end of its patience', observe({}), [['QueueTimeout', 5]]],
     ['waiting in a pool of fixed size: nothing has a time', observe({}, { pool: aPool() }), []],
@@ -71,7 +71,7 @@ describe('what is ahead of a lease, soonest first', () => {
     expect(ahead(observed)).toEqual(expected)
   })
 
-  test('tells how many extensions are left, and nothing that is past', () => {
+  test('reports the remaining extensions, and omits past deadlines', () => {
     const [expires] = leaseMoments(observe({ ...bound, extensionsCount: 1 }), T0)
     expect(expires?.message).toContain('1 more time(s)')
     expect(leaseMoments(observe(bound), T0 + 241 * MINUTE)).toEqual([])

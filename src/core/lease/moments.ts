@@ -35,7 +35,7 @@ interface LeaseMoment {
   readonly message: string
 }
 
-/** Soonest first; what is past is left out. `now` is epoch milliseconds. */
+/** Returns the future deadlines, soonest first. `now` is epoch milliseconds. */
 export function leaseMoments(observed: LeaseObserved, now: number): readonly LeaseMoment[] {
   return momentsOf(observed, now)
     .filter(({ at }) => at > now)

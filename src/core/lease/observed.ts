@@ -37,8 +37,8 @@ export interface LeaseObserved {
   /** Last probes by instance UID. */
   readonly probes: ReadonlyMap<string, LastProbe>
   /**
-   * When a requester (`ownerOf`) was last given a member of this pool, epoch milliseconds. A hint for the order of the
-   * queue only: what is not known counts as never.
+   * When each requester (`ownerOf`) was last given a member of this pool, in epoch milliseconds. It is only a hint for the queue order, and
+   * an unknown requester counts as never served.
    */
   readonly lastServed: LastServed
   /** Whether the backend of the pool can prove a cleanup. */

@@ -1,4 +1,4 @@
-/** Pending: ends early, or is bound, or is told why it waits. A binding that was begun is finished or given up before that. */
+/** Plans a Pending lease: it ends early, is bound, or reports why it waits. A half-done binding is finished or abandoned first. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -24,7 +24,7 @@ import { waitReason } from './wait-reason.ts'
 
 /** How long a lease waits for a pool that does not exist: long enough for manifests applied in any order. */
 const POOL_MISSING_TIMEOUT_MS = 300_000
-/** How long it waits for an AccessPolicy that grants it nothing: long enough for one that is replaced, or fixed. */
+/** How long a lease waits while its AccessPolicy grants it nothing: long enough to replace or fix the policy. */
 const NOT_ALLOWED_TIMEOUT_MS = 300_000
 
 export function planPending(observed: LeaseObserved, now: number): LeaseStep {
@@ -100,12 +100,12 @@ const queueTimeout = ({ lease }: LeaseObserved) => ({
   message: ['waited in the queue for too long', lease.status?.message].filter(Boolean).join(': '),
 })
 
-/** When a lease that still waits gives up, epoch milliseconds; undefined: never. */
+/** Returns when a queued lease times out, in epoch milliseconds, or undefined if it never does. */
 export function queueDeadline(observed: LeaseObserved): number | undefined {
   return earliest(queueTimeoutAt(observed), refusalEnd(observed))
 }
 
-/** A refused lease is Stalled since it was first seen so. */
+/** The wait starts when the refusal was first seen, which is when the lease became Stalled. */
 function refusalEnd({ lease, refusal }: LeaseObserved): number | undefined {
   if (refusal === undefined) return undefined
   const since = findCondition(lease.status?.conditions, ConditionType.Stalled)?.lastTransitionTime
@@ -180,7 +180,7 @@ function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAct
   return { kind: 'ReserveInstance', name, uid, resourceVersion, binding }
 }
 
-/** The rest of a binding: what is left to do on the instance, the token, and Bound on the lease. */
+/** Finishes a binding: completes the instance's side, creates the token, and sets the lease to Bound. */
 function finish(observed: LeaseObserved, binding: LeaseBinding, first: readonly LeaseAction[], now: number): LeaseStep {
   const token: LeaseAction[] = observed.connectTokenExists ? [] : [{ kind: 'CreateConnectToken' }]
   const { ttlMs, unreadable } = ttlOf(observed)
@@ -201,7 +201,7 @@ function wait(observed: LeaseObserved, queue: QueueView, notes: readonly Note[],
   return {
     status: waitingStatus(lease, position, cause, now),
     notes: [...notes, leaseNote(cause, 'Debug')],
-    // When members that failed their probe just now may be tried again, and when a pause of the pool is over.
+    // Wake up when members that just failed a probe may be tried again, and when the pool's pause ends.
     wakeAt: [queueDeadline(observed), ...queue.retryAt, parseTimestamp(pool?.status?.nextAttemptAt)],
   }
 }

@@ -19,11 +19,11 @@ describe('planExtension', () => {
     })
   })
 
-  test('exactly up to the longest life is allowed', () => {
+  test('allows an extension exactly up to the maximum TTL', () => {
     expect(planExtension(bound(), policy, 180 * MINUTE, T0).allowed).toBe(true)
   })
 
-  test('without a longest life there is no end', () => {
+  test('has no upper limit without a maximum TTL', () => {
     expect(planExtension(bound(), { maxExtensions: 2 }, 1e9, T0).allowed).toBe(true)
   })
 

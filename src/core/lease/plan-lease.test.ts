@@ -338,7 +338,7 @@ describe('a lease that its policy grants nothing', () => {
 })
 
 describe('bound', () => {
-  test('is left alone, and looked at again when it expires', () => {
+  test('is left alone, and reconciled again when it expires', () => {
     expect(deeds(live())).toEqual([])
     expect(silent(live())).toBe(true)
     expect(planLease(live(), T0).requeueAfterMs).toBe(60 * MINUTE)
@@ -389,7 +389,7 @@ describe('bound', () => {
     expect(boundCause(observed, now)).toMatchObject({ status: 'False', reason })
   })
 
-  test('stays when somebody changed the status of its member, which is put right in a moment', () => {
+  test("stays bound when its member's status was edited and is about to be repaired", () => {
     for (const changed of [
       aReady({ n: 1 }),
       { ...instance, status: { ...instance.status!, phase: 'Failed' as const } },
@@ -406,13 +406,13 @@ describe('bound', () => {
     )
   })
 
-  test('a missing expiry is made good from the binding', () => {
+  test('a missing expiry is restored from the binding', () => {
     const { expiresAt: _none, ...status } = live().lease.status!
     const observed = live()
     expect(next({ ...observed, lease: { ...observed.lease, status } }).expiresAt).toBe(at(T0 + 60 * MINUTE))
   })
 
-  test('an instance that looks free is an old view of it: nothing is ended for that', () => {
+  test('does not end because a stale view shows its instance as free', () => {
     const observed = live({}, { bound: { state: 'found', instance: aReady({ n: 1 }) } })
     expect(silent(observed)).toBe(true)
     expect(planLease(observed, T0).requeueAfterMs).toBe(SECOND)
@@ -429,13 +429,13 @@ describe('ended', () => {
     bound: { state: 'found', instance: { ...instance, status: { ...instance.status!, phase: 'Recycling' as const } } },
   } as const
 
-  test('a lease that was given back stays until its instance is let go, and its token goes with it', () => {
+  test('a released lease stays until its instance is recycled, and its token is deleted with it', () => {
     expect(deeds(released())).toEqual([])
     expect(deeds(released(letGo))).toEqual(['DeleteLease'])
     expect(deeds(released({ bound: { state: 'absent' } }))).toEqual(['DeleteLease'])
   })
 
-  test('where the lease stays for longer its token goes at once', () => {
+  test('the token is deleted at once if the lease is kept for longer', () => {
     const expired = live()
     const status = next(expired, T0 + 60 * MINUTE)
     expect(deeds({ ...expired, lease: { ...expired.lease, status } }, T0 + 60 * MINUTE)).toEqual(['DeleteConnectToken'])
@@ -444,12 +444,12 @@ describe('ended', () => {
     expect(deeds({ ...proven, lease: { ...proven.lease, spec } })).toEqual(['DeleteConnectToken'])
   })
 
-  test('what was never bound holds nothing and goes at once', () => {
+  test('a lease that was never bound is deleted at once', () => {
     const lease = aLease()
     expect(deeds(observe({}, { lease: { ...lease, status: releasedStatus(lease, T0) } }))).toEqual(['DeleteLease'])
   })
 
-  test('what the operator ended stays readable for five minutes', () => {
+  test('a lease that the operator ended stays readable for five minutes', () => {
     const expired = { ...live({}, letGo), connectTokenExists: false }
     const lease = { ...expired.lease, status: next(live(), T0 + 60 * MINUTE) }
     expect(deeds({ ...expired, lease }, T0 + 61 * MINUTE)).toEqual([])
@@ -457,7 +457,7 @@ describe('ended', () => {
     expect(deeds({ ...expired, lease }, T0 + 65 * MINUTE)).toEqual(['DeleteLease'])
   })
 
-  test('a finalizer of ours comes off last, a receipt is kept until it was read', () => {
+  test("Kobe's finalizer is removed last, and a receipt is kept until it is acknowledged", () => {
     const over = { ...letGo, connectTokenExists: false }
     const deleting = released(over)
     const metadata = { ...deleting.lease.metadata, deletionTimestamp: at(T0), finalizers: [Finalizer.leaseCleanup] }

@@ -17,7 +17,7 @@ function view({ instances, ...input }: Partial<Omit<QueueInput, 'instances'>> & 
 }
 
 describe('the view of a queue', () => {
-  test('gives each lease its place and the first ones the members there are', () => {
+  test('gives each lease its position, and assigns the free members to the first ones', () => {
     const pending = [waiting('a', 'alice', 1), waiting('b', 'bob', 2), waiting('c', 'carol', 3)]
     const queue = view({ pending, instances: [aReady({ n: 1 }), aReady({ n: 2 })] })
     expect(pending.map(({ metadata }) => queue.position(metadata.uid!))).toEqual([1, 2, 3])
@@ -25,13 +25,13 @@ describe('the view of a queue', () => {
     expect(queue.position('uid-of-nobody')).toBe(0)
   })
 
-  test('gives nobody a member that another lease has, whatever the member says of itself', () => {
+  test("never assigns a member that another lease holds, regardless of the member's status", () => {
     const instances = [aReady({ n: 1 }), aReady({ n: 2 })]
     const queue = view({ pending: [waiting('a', 'alice', 1)], instances, taken: new Set(['uid-1']) })
     expect(queue.memberFor('uid-a')?.metadata.uid).toBe('uid-2')
   })
 
-  test('passes over a requester that holds all it may: those behind it get what is free', () => {
+  test('skips a requester that is at its quota, and serves those behind it', () => {
     const pending = [waiting('a1', 'alice', 1), waiting('b', 'bob', 2), waiting('a2', 'alice', 3)]
     const allowance = ({ spec }: (typeof pending)[number]) => (spec.requester.identity === 'alice' ? 0 : undefined)
     const queue = view({ pending, instances: [aReady({ n: 1 }), aReady({ n: 2 })], allowance })

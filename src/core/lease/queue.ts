@@ -8,7 +8,7 @@ import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { ownerOf } from '../access/owner.ts'
 import { phaseOf } from './lease-state.ts'
 
-/** Waits for a member and has not chosen one. */
+/** Whether the lease waits for a member and has not chosen one. */
 export const isQueued = (lease: ClusterLease): boolean =>
   phaseOf(lease) === LeasePhase.Pending &&
   lease.status?.binding === undefined &&
@@ -53,7 +53,7 @@ function withTurns(leases: readonly ClusterLease[]): Waiting[] {
 
 type QueueEntry = Pick<Waiting, 'lease' | 'createdAt'>
 
-/** Times on the wire have whole seconds; of equal ages the name decides, so that every pass sees the same order. */
+/** Timestamps have whole seconds, so ties are broken by name and every pass sees the same order. */
 const byAge = (left: QueueEntry, right: QueueEntry): number =>
   compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name, right.lease.metadata.name)
 
@@ -62,8 +62,8 @@ const compare = <T extends number | string>(left: T, right: T): number => (left 
 const createdAt = ({ metadata }: ClusterLease): string => metadata.creationTimestamp ?? ''
 
 /**
- * The position to write into `status.queuePosition`. Exact for the next three; further back it is written again only when it has
- * halved (or got worse), so a queue of n leases costs n log n writes and not n squared. Never understated.
+ * Returns the position to write to `status.queuePosition`. It is exact for the first three leases. Further back it changes only when it has
+ * halved or become worse, so a queue of n leases costs n log n writes instead of n squared. It is never understated.
  */
 export function positionToRecord(recorded: number, actual: number): number {
   const stillGood = actual > 3 && recorded >= actual && recorded < 2 * actual

@@ -7,7 +7,7 @@ import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { expiryOf, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 
-/** Undefined: nothing is missing, or nothing can be recovered. */
+/** Returns undefined if nothing is missing, or nothing can be recovered. */
 export function repairedStatus(observed: LeaseObserved, now: number): LeaseStatus | undefined {
   const { lease, bound } = observed
   const status = leaseStatusOf(lease)

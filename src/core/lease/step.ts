@@ -8,7 +8,7 @@ import type { LeaseObserved } from './observed.ts'
 export interface LeaseStep {
   readonly actions?: readonly LeaseAction[]
   readonly notes?: readonly Note[]
-  /** Absent: the status stays as it is. */
+  /** If absent, the status is unchanged. */
   readonly status?: LeaseStatus
   /** Times at which something may change without an event. */
   readonly wakeAt?: readonly (number | undefined)[]

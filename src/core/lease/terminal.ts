@@ -50,7 +50,7 @@ function deletionNotice({ lease }: LeaseObserved, { status, notes: [kept] = [] }
   return { status: { ...before, message, conditions }, notes: [{ ...cause, level }] }
 }
 
-/** Nobody gets in any more, and the member is still as it was left. */
+/** At this point access is revoked, and the member is still as its user left it. */
 function diagnosticsStep({ lease, pool, diagnostics = { state: 'none' } }: LeaseObserved, now: number): LeaseStep {
   const deadline = diagnosticsDue(lease, pool, now)
   if (deadline === undefined) return {}
@@ -88,7 +88,7 @@ const isHeld = ({ lease }: LeaseObserved, instance: ClusterInstance): boolean =>
 const isReceiptUnread = ({ lease }: LeaseObserved): boolean =>
   lease.status?.teardownReceipt !== undefined && !isAcknowledged(lease)
 
-/** Until when an ended lease can be read, epoch milliseconds; 0: it goes at once. */
+/** Returns until when an ended lease stays readable, in epoch milliseconds, or 0 if it is deleted at once. */
 export function retainedUntil({ lease }: LeaseObserved): number {
   if (!endedByOperator(lease)) return 0
   const reason = whyEnded(lease)?.reason

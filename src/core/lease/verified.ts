@@ -36,7 +36,7 @@ export const beginVerifiedBinding = (lease: ClusterLease, binding: LeaseBinding)
   status: { ...leaseStatusOf(lease), binding },
 })
 
-/** Undefined: the inspection is complete, and the member may be reserved. */
+/** Returns undefined once the inspection is complete and the member may be reserved. */
 export function awaitInventory(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, inspection = [] } = observed
   const retained = inspection.find(({ state }) => state === 'retained')

@@ -12,7 +12,7 @@ export interface ClusterRef {
 
 const NEEDS_A_PERSON: readonly NotificationEvent[] = ['AutoFrozen', 'Failed']
 const RESOLVES: readonly NotificationEvent[] = ['Resumed', 'Succeeded']
-/** Only on request: a receiver written for the other events expects an operation. */
+/** These are sent only on request, because a receiver written for the other events expects an operation. */
 const ABOUT_THE_CLUSTER: readonly NotificationEvent[] = ['Alert', 'Recovered']
 const PAGERDUTY_SUMMARY_LENGTH = 1_024
 
@@ -35,7 +35,10 @@ export function subscribes({ type, events }: Receiver, event: NotificationEvent)
   return [...(events ?? NEEDS_A_PERSON), ...RESOLVES].includes(event === 'Recovered' ? 'Alert' : event)
 }
 
-/** An alert stays open while a node on which an operation failed is not repaired. A success says so itself: the status of the cluster follows it. */
+/**
+ * An alert stays open until the nodes on which an operation failed are repaired. For a success, the notification's own reason is used,
+ * because the cluster's status is written after it.
+ */
 export function resolvesTooEarly(
   { type }: Receiver,
   { event, reason }: Notification,

@@ -59,7 +59,7 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
   return rejections.length === 0 ? `all nodes: ${lack}` : `${describeRejections(rejections)}; all others: ${lack}`
 }
 
-/** The filters may be wrong either way. */
+/** Returns why the filters may be wrong for this pod, in either direction. */
 function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`

@@ -32,7 +32,7 @@ export interface OnlyCopy {
 }
 
 interface Located extends Omit<OnlyCopy, 'node'> {
-  /** Empty if nothing tells where the data is. */
+  /** Empty if the location of the data is unknown. */
   readonly nodes: readonly string[]
   /** Each of the nodes has a copy. Otherwise any of them may have the only one. */
   readonly replicated: boolean

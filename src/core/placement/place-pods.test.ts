@@ -171,7 +171,7 @@ describe('what the filters do not model', () => {
   })
 })
 
-test('a question leaves no trace, and a projection carries pods from batch to batch', () => {
+test('a query leaves the snapshot unchanged, and a projection carries pods from batch to batch', () => {
   const facts = schedulingFacts({ nodes: [n1, n2], pods: [pod('a', 'n1')] })
   const replace = { leaving: ['n1'], afterwards: [successorOf(n1)] }
   const first = placePods(facts, replace)

@@ -135,12 +135,12 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search):
 const shapeOf = ({ metadata, spec }: TrimmedPod): string =>
   JSON.stringify([metadata.namespace, metadata.labels, { ...spec, nodeName: undefined }])
 
-/** After failures have cost this many looks at nodes, speed matters more than an exact count of the reasons. */
+/** After failed searches have checked this many nodes, speed matters more than an exact count of the reasons. */
 const MOST_LOOKS = 100_000
 
 function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
   let { before } = search
-  // A failure costs a look at every node, so replicas share one until the snapshot changes.
+  // A failed search checks every node, so replicas share its result until the snapshot changes.
   const failures = new Map<string, Found>()
   const shortlistFor = createShortlister(snapshot)
   let looks = 0

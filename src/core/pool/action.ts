@@ -14,8 +14,8 @@ export type PoolAction =
   /** Removes Kobe's finalizer once the pool is being deleted and nothing of it is left. */
   | { readonly kind: 'RemoveFinalizer' }
   /**
-   * Creates the member rendered by `renderInstance`, then writes the status of `createdStatus`. An existing object of that
-   * name is fine when it is this pool's: the next pass stamps it.
+   * Creates the member rendered by `renderInstance`, then writes the status of `createdStatus`. An existing object of that name is accepted
+   * if it belongs to this pool, and the next pass stamps it.
    */
   | {
       readonly kind: 'CreateInstance'

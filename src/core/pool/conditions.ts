@@ -1,6 +1,6 @@
 /**
- * Conditions of a pool, as kstatus reads them: `Reconciling` and `Stalled` are present only while true and never together,
- * `Ready` says whether the pool is what its spec asks for. Waiting is Reconciling; only what needs a person is Stalled.
+ * The conditions of a pool, following kstatus. `Reconciling` and `Stalled` are present only while true, and never together. `Ready` reports
+ * whether the pool matches its spec. A pool that waits is Reconciling; it is Stalled only if someone has to intervene.
  */
 
 import type { PoolStatus, UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'

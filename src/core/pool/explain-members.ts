@@ -13,7 +13,7 @@ export interface MemberExplanation {
   readonly specHash?: string
   /** `unknown`: not stamped, or stamped by another algorithm. */
   readonly state: 'current' | 'drifted' | 'unknown'
-  /** Sources that differ from the present template; empty when nothing differs or nobody can tell. */
+  /** The sources that differ from the current template. Empty if nothing differs or the difference is unknown. */
   readonly sources: readonly SpecSource[]
   /** Changes of cluster, backend and resources since it was made; values that may hold secrets are left out. */
   readonly changes: readonly InputChange[]
@@ -54,7 +54,7 @@ function currentHash({ status }: ClusterPool): SpecHashState {
   return { state: 'known', hash: status.currentSpecHash, version }
 }
 
-/** From what the member was created with to what the pool says now; addons and bootstraps are not recorded with a member. */
+/** Compares the member's creation settings with the pool's current spec. Addons and bootstraps are not recorded with a member. */
 function templateChanges(pool: ClusterPool, { status }: ClusterInstance): InputChange[] {
   const { backend, cluster, resources } = status?.createdWith ?? {}
   if (backend === undefined || cluster === undefined) return []

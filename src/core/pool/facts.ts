@@ -1,4 +1,4 @@
-/** What the rules of `planPool` share: the members by bucket, the resolved settings, and what earlier rules of the pass decided. */
+/** The state that the rules of `planPool` share: members by bucket, resolved settings, and the decisions of earlier rules in the pass. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -25,14 +25,14 @@ export interface PoolFacts {
   /** UIDs of members that a lease has already chosen: neither recycled for drift nor counted as free. */
   readonly claimed: ReadonlySet<string>
   /**
-   * UIDs of members that any lease names, whatever became of it. One that still shows as Ready may have been reserved by a
-   * write that the cache does not show: it is no reserve to count on.
+   * UIDs of the members that any lease names, in any phase. One that still shows as Ready may have been reserved by a write that is not in
+   * the cache yet, so it does not count as available.
    */
   readonly named: ReadonlySet<string>
   /** Leases that wait and have neither chosen nor reserved a member yet. */
   readonly queueDepth: number
   readonly failures: FailureAccount
-  /** What the pool asks for and its backend can never give. */
+  /** The features that the pool requests and its backend does not support. */
   readonly unsupported: readonly Unsupported[]
 }
 
@@ -95,7 +95,7 @@ function byBucket(members: readonly Member[]): Record<Bucket, Member[]> {
   return by
 }
 
-/** What the rules so far decided. Each rule gets the draft of those before it and returns what it adds. */
+/** The decisions of the rules so far. Each rule receives the draft of the earlier ones and returns its additions. */
 export interface Draft {
   readonly actions: readonly PoolAction[]
   readonly notes: readonly Note[]
@@ -115,9 +115,9 @@ export interface RuleOutcome {
 
 export interface PoolRule {
   readonly name: string
-  /** Whether the rule goes on while creation is in backoff (rule 2). */
+  /** Whether the rule runs while creation is in backoff (rule 2). */
   readonly inBackoff: boolean
-  /** Whether the rule goes on while own writes have not been seen (rule 0). */
+  /** Whether the rule runs while the operator's own writes are not in the cache yet (rule 0). */
   readonly unseenWrites: boolean
   readonly apply: (facts: PoolFacts, draft: Draft) => RuleOutcome
 }
@@ -144,6 +144,6 @@ export const memberNote = (
   { reason, message, level = 'Info' }: { reason: Reason; message: string; level?: Note['level'] },
 ): Note => ({ reason, message, level, about: { kind: 'ClusterInstance', name: member.name, uid: member.uid } })
 
-/** Oldest first; equal ages by number, as times on the wire have whole seconds. */
+/** Sorts oldest first. Timestamps have whole seconds, so ties are broken by member number. */
 export const oldestFirst = (left: Member, right: Member): number =>
   left.createdAt - right.createdAt || left.index - right.index

@@ -1,9 +1,8 @@
 /**
- * Counts creation failures. A failure is a member of the present template that went to Failed or stayed Creating for longer
- * than `creatingTimeout`; a member that merely still boots is none. Each is recorded by UID in the pool status before the
- * member is recycled, so it counts once however often the operator restarts in between.
- *
- * Reset: a member that became usable after the last failure, or a changed template (a new template deserves a new try).
+ * Counts creation failures. A failure is a member of the current template that became Failed or stayed Creating for longer than
+ * `creatingTimeout`; a member that is merely still booting does not count. Each failure is recorded by UID in the pool's status before the
+ * member is recycled, so it counts once even if the operator restarts. The count is reset when a member becomes usable after the last
+ * failure, or when the template changes.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool, CreationFailure } from '../../api/v1alpha1/cluster-pool.ts'
@@ -52,7 +51,7 @@ export function accountFailures(input: FailureInput): FailureAccount {
   return omitUndefined({ consecutive, records, fresh, nextAttemptAt, lastReason })
 }
 
-/** True when the member is Creating for longer than allowed. One that the host has no room for is held, not stuck. */
+/** Whether the member has been Creating for longer than allowed. One that the host has no room for is held, not stuck. */
 export const isStuckCreating = (member: Member, options: PoolOptions, now: number): boolean =>
   member.bucket === 'creating' && !member.unschedulable && now - member.since > options.creatingTimeoutMs
 
@@ -87,7 +86,7 @@ function isReset({ status, members, specHash }: FailureInput, records: readonly 
   const template = status?.currentSpecHash
   if (template !== undefined && specHash.state === 'known' && template !== specHash.hash) return true
   const lastFailure = Math.max(0, ...records.map((record) => parseTimestamp(record.at) ?? 0))
-  // Strictly later: within one second nobody can tell which came first, and a reset too many would hide a failure.
+  // Strictly later: the order within one second is unknown, and a wrong reset would hide a failure.
   return lastFailure > 0 && members.some((member) => !member.drifted && (member.readySince ?? 0) > lastFailure)
 }
 

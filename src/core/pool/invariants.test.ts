@@ -10,7 +10,7 @@ const broken = (instances: ClusterInstance[], over = {}) => {
 }
 
 describe('invariants that a pass checks', () => {
-  test('hold of an ordinary pool', () => {
+  test('hold for an ordinary pool', () => {
     expect(
       broken([aReady({ n: 1 }), aLeased({ n: 2 }), anInstance({ n: 3 }), anInstance({ n: 4, deleting: true })]),
     ).toEqual([])

@@ -20,22 +20,22 @@ export interface Member {
   /** The n of `pool-<pool>-<n>`; 0 when the name has another form. */
   readonly index: number
   readonly bucket: Bucket
-  /** Made from another template than the present one; false while the present hash is not known. */
+  /** The member was created from an outdated template. False while the current hash is unknown. */
   readonly drifted: boolean
-  /** To be stamped again: not stamped yet, or by another algorithm. Never judged by its stamp. */
+  /** The member is not stamped yet, or was stamped by another algorithm. Its stamp is never used to detect drift. */
   readonly needsStamp: boolean
   readonly specHash?: string
   readonly createdAt: number
-  /** Since when it is in its phase. */
+  /** When the member entered its phase. */
   readonly since: number
   /** When it first became Ready. */
   readonly readySince?: number
-  /** Since when nobody has used it. */
+  /** When the member became idle. */
   readonly idleSince: number
-  /** The host has no room for it: held, neither stuck nor failed. */
+  /** The host has no room for the member. It is held, and counts as neither stuck nor failed. */
   readonly unschedulable: boolean
   readonly failed: boolean
-  /** What holds it up, as the instance controller found. */
+  /** What delays the member, as reported by the instance controller. */
   readonly notice: { readonly reason: string; readonly message: string } | undefined
   /** Why this operator leaves it alone. */
   readonly unmanaged?: string
@@ -83,8 +83,8 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
 }
 
 /**
- * The rule of the buckets, first match. A reference to a lease counts as leased even when the phase was not written yet, and a
- * used member that was made Ready by hand is as good as gone.
+ * Returns the first bucket that matches. A member that refers to a lease counts as leased even before its phase is written. A used member
+ * that was set to Ready by hand counts as recycling.
  */
 export function bucketOf(instance: ClusterInstance): Bucket {
   const { metadata, status } = instance
@@ -129,8 +129,8 @@ function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   if (specHash === undefined && current.sources !== undefined && sameStatus(status?.specHashSources, current.sources))
     return { drifted: false, needsStamp: true }
   const drift = driftOf(omitUndefined({ hash: specHash, version: specHashVersion }), current)
-  // Unstamped: the operator died between create and stamp. Nothing is provisioned before the stamp, so one that is still
-  // Creating becomes whatever it is stamped as; of a usable one nobody knows the template, so it is replaced.
+  // A member is unstamped if the operator died between creating and stamping it. Nothing is provisioned before the stamp, so one that is
+  // still Creating can be stamped now. The template of a usable one is unknown, so it is replaced.
   const creating = (status?.phase ?? 'Creating') === 'Creating'
   return {
     drifted: drift === 'drifted' || (drift === 'unstamped' && !creating),

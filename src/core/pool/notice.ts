@@ -89,7 +89,7 @@ function unsupported(facts: PoolFacts): Note | undefined {
   return warning(Reason.Unsupported, unsupportedMessage(facts.observed.pool.spec.backend.type, facts.unsupported))
 }
 
-/** Why not even an attempt at a new member is possible. */
+/** Returns why the pool cannot even try to create a member. */
 export function cannotCreate(facts: PoolFacts, draft: Draft): Note | undefined {
   const { createRefusal } = facts.observed
   const cause = unsupported(facts) ?? missingBootstrap(facts)
@@ -152,7 +152,7 @@ function impossibleUpgrade(facts: PoolFacts): Note | undefined {
   return warning(Reason.FloorNeverSatisfied, `${outdatedReady(facts)} outdated member(s) can never be replaced: ${why}`)
 }
 
-/** Every new member waits for its addons and gates for a while: worth showing only while no up-to-date member is free. */
+/** Every new member waits for its addons and gates for a while, so this is reported only while no up-to-date member is free. */
 function pendingSetup({ by }: PoolFacts): Note | undefined {
   const member = by.creating.find((one) => !one.drifted && isInSetup(one))
   if (member?.notice === undefined || by.ready.some((one) => !one.drifted)) return undefined

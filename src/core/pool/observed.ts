@@ -14,7 +14,7 @@ export type SpecHashState =
       readonly version: number
       /** A digest of each source. Without them, the source that changed is not reported. */
       readonly sources?: SpecHashSources
-      /** What differs from the template of `status.currentSpecHash`, when this process has seen that one. */
+      /** The differences from the template of `status.currentSpecHash`, if this process has seen that template. */
       readonly changes?: readonly InputChange[]
     }
   | { readonly state: 'unreadable'; readonly reason: string; readonly message: string }

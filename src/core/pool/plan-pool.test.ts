@@ -49,13 +49,13 @@ const condition = (observed: Partial<PoolObserved>, type: string): Condition | u
 const old = (n: number, over = {}) => aReady({ n, specHash: HASH_B, ...over })
 const fresh = (n: number, over = {}) => aReady({ n, ...over })
 
-describe('a pool without our finalizer', () => {
-  test('gets it first, and nothing is made before', () => {
+describe("a pool without Kobe's finalizer", () => {
+  test('gets the finalizer before anything is created', () => {
     expect(deeds({ pool: aPool({}, { metadata: { name: 'ci-small', uid: 'pool-uid' } }) })).toEqual(['AddFinalizer'])
   })
 })
 
-describe('rule 0: own writes that were not seen', () => {
+describe('rule 0: own writes that are not in the cache yet', () => {
   test('hold creates, drift recycles and scale-down', () => {
     expect(deeds({ expectationsMet: false })).toEqual([])
     expect(
@@ -116,7 +116,7 @@ describe('rule 2: backoff', () => {
     expect(deeds({ pool, instances: [stuck] })).toEqual(['recycle 1 stuck_creating'])
   })
 
-  test('is over when its time has come', () => {
+  test('ends at its deadline', () => {
     expect(deeds({ pool }, T0 + MINUTE)).toEqual(['create 1', 'create 2', 'create 3'])
   })
 
@@ -241,7 +241,7 @@ describe('rule 4: drifted Ready', () => {
     expect(rolling(spec, instances)).toEqual(expected)
   })
 
-  test('the oldest goes first, the lower number of equals', () => {
+  test('the oldest is recycled first, and ties go to the lower number', () => {
     const instances = [old(7, { createdAt: T0 - 3 * MINUTE }), old(2, { createdAt: T0 - 9 * MINUTE }), fresh(3)]
     expect(rolling({ size: 2 }, instances)[0]).toBe('recycle 2 spec_drift')
   })
@@ -264,7 +264,7 @@ describe('rule 4: drifted Ready', () => {
     expect(reasons({ instances: instances(T0 - MINUTE) })).not.toContain('RecyclingStuck')
   })
 
-  test('a Ready member that an ended lease names is no reserve: its reservation may not have been seen', () => {
+  test('a Ready member that an ended lease names is not available, because the cache may lack its reservation', () => {
     const pool = aPool({ size: 2, upgradePolicy: policy({ minReadyDuringUpgrade: 1 }) })
     const seenFree = fresh(2)
     const leases = [aLease({ phase: 'Released', binding: aBinding(seenFree) })]
@@ -278,7 +278,7 @@ describe('rule 4: drifted Ready', () => {
     expect(deeds({ pool: aPool({ size: 2 }), instances: [old(1), old(2), chosen], leases })).toEqual(['create 4'])
   })
 
-  test('the documented lines are said, with numbers and about the member', () => {
+  test("the documented log lines are emitted, with numbers and the member's name", () => {
     const held = planPool(observedPool({ pool: aPool({ size: 2 }), instances: [old(1), old(2)] }), T0).notes
     expect(held.find(({ reason }) => reason === 'HoldingForFloor')).toMatchObject({
       level: 'Info',
@@ -381,7 +381,7 @@ describe('rule 6: scale up', () => {
     expect(deeds(observed)).toEqual(expected)
   })
 
-  test('demand that outran creation is made good, while few are Ready and the leases are recent', () => {
+  test('demand that outran creation adds members while few are Ready and the leases are recent', () => {
     const pool = aPool({ scaling: scaling({ minReady: 1 }) })
     const leased = (since: number) => [1, 2].map((n) => aLeased({ n, since }))
     expect(deeds({ pool, instances: leased(T0 - MINUTE) })).toEqual(['create 3', 'create 4', 'create 5'])
@@ -445,7 +445,7 @@ describe('rule 7: scale down', () => {
 })
 
 describe('demand that outruns creation', () => {
-  test('ends without an event, so the pool asks to be woken then: what is surplus from there on has to go', () => {
+  test('ends without an event, so the pool requeues for that time to remove the surplus', () => {
     const pool = aPool({ scaling: scaling({ minReady: 1, scaleUpThreshold: 2 }) })
     const instances = [aLeased({ n: 1, since: T0 - MINUTE }), fresh(2), fresh(3)]
     expect(planPool(observedPool({ pool, instances }), T0)).toMatchObject({
@@ -459,7 +459,7 @@ describe('demand that outruns creation', () => {
 describe('a pool that is being deleted', () => {
   const deleting = aPool({}, { metadata: { ...aPool().metadata, deletionTimestamp: at(T0) } })
 
-  test('lets idle members go, keeps leased ones, creates nothing', () => {
+  test('recycles idle members, keeps leased ones and creates nothing', () => {
     expect(deeds({ pool: deleting, instances: [fresh(1), aLeased({ n: 2 }), anInstance({ n: 3 })] })).toEqual([
       'recycle 1 pool_deleted',
       'recycle 3 pool_deleted',
@@ -467,7 +467,7 @@ describe('a pool that is being deleted', () => {
     expect(deeds({ pool: deleting, instances: [aLeased({ n: 2 })], leases: [aLease()] })).toEqual([])
   })
 
-  test('goes when no member is left', () => {
+  test('is removed when no member is left', () => {
     expect(deeds({ pool: deleting })).toEqual(['RemoveFinalizer'])
   })
 })

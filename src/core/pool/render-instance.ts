@@ -1,4 +1,4 @@
-/** A new member of a pool as it is created: labelled, owned, and with its finalizer before anything is made for it. */
+/** Renders a new pool member with its labels, its owner and its finalizer, which must exist before anything is provisioned. */
 
 import { type Draft, ownerReference } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'

@@ -4,7 +4,7 @@ import type { ClusterPool, FailureBackoff } from '../../api/v1alpha1/cluster-poo
 import { type BackoffOptions, DEFAULT_BACKOFF } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 
-/** Fixed pools: members above `size`, leased and dying ones included, before creation stops. */
+/** In a fixed pool, creation stops at this many members above `size`, counting leased and recycling ones. */
 const FIXED_POOL_HEADROOM = 10
 const DEFAULT_CREATING_TIMEOUT_MS = 600_000
 
@@ -13,7 +13,7 @@ export interface PoolOptions {
   readonly scales: boolean
   /** Members kept Ready: `scaling.minReady`, else `size`. */
   readonly warm: number
-  /** Most members in any state: `scaling.maxClusters`, else `maxClusters`, else size + 10. */
+  /** The maximum number of members in any state: `scaling.maxClusters`, else `maxClusters`, else size + 10. */
   readonly ceiling: number
   /** Total Ready that a drift recycle must leave. Default: `warm`. */
   readonly floor: number
@@ -22,13 +22,13 @@ export interface PoolOptions {
   /** Members above `warm` while a drifted Ready member remains. Default 1; 0 when `warm` is 0. */
   readonly maxSurge: number
   readonly scaleUpThreshold: number
-  /** Idle time before a surplus member goes; absent: it never goes for lack of demand. */
+  /** How long a surplus member is idle before it is removed. If absent, it is never removed for lack of demand. */
   readonly scaleDownAfterMs?: number
   readonly creatingTimeoutMs: number
-  /** Longest wait of a lease in the queue; absent: no limit. */
+  /** The longest time that a lease waits in the queue. Unlimited if absent. */
   readonly queueTimeoutMs?: number
   readonly backoff: BackoffOptions
-  /** Most members Creating at once. Default: what the backend recommends. */
+  /** The maximum number of members that are Creating at once. Defaults to the backend's recommendation. */
   readonly maxConcurrentCreates: number
 }
 

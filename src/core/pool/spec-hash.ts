@@ -13,8 +13,8 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isBranch } from '../status-equality.ts'
 
 /**
- * Version of the algorithm below. IMPORTANT: raise it with *any* change of what the same manifest hashes to; members with an
- * older version are stamped again then, and no pool is rolled.
+ * The version of the algorithm below. IMPORTANT: increase it with *any* change that gives the same manifest another hash. Members with an
+ * older version are then stamped again, and no pool is rolled.
  */
 export const SPEC_HASH_VERSION = 1
 
@@ -105,9 +105,9 @@ export interface InputChange {
   readonly source: SpecSource
   /** Where in the source, such as `cluster.version` or `addons[0].url`. */
   readonly path: string
-  /** Absent: there was nothing. */
+  /** Absent if the value was added. */
   readonly before?: unknown
-  /** Absent: there is nothing any more. */
+  /** Absent if the value was removed. */
   readonly after?: unknown
 }
 

@@ -1,4 +1,4 @@
-/** The status a pool should have, computed whole in each pass, so that what no longer applies is really cleared. */
+/** Computes the whole status of a pool in each pass, so that fields which no longer apply are cleared. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'

@@ -1,4 +1,4 @@
-/** How many members should be Ready or on their way: `warm + surge + queue`, and what outrunning demand adds. */
+/** How many members should be Ready or Creating: `warm + surge + queue`, plus extra ones when demand outruns creation. */
 import { type Draft, type PoolFacts, remaining } from './facts.ts'
 
 export interface Target {

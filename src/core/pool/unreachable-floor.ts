@@ -1,7 +1,7 @@
 /** Detects upgrade policies under which no outdated member can be replaced without violating the floor. */
 import type { PoolFacts } from './facts.ts'
 
-/** Why, and what to change; undefined while an upgrade can go on. */
+/** Returns why the floor is unreachable and what to change, or undefined if an upgrade can proceed. */
 export function whyFloorUnreachable({ options }: PoolFacts): string | undefined {
   const { warm, ceiling, floor, maxSurge } = options
   // The largest possible number of members above the warm target. The ceiling can be a tighter limit than `maxSurge`.

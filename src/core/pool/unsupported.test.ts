@@ -11,7 +11,7 @@ const WITHOUT_BACKEND = {
 }
 const withBootstrap = aPool({ bootstraps: [{ name: 'seed', params: {} }] })
 
-describe('what a backend can never give', () => {
+describe('features that a backend does not support', () => {
   it.each([
     ['a bootstrap with a job', new Set(['seed']), ['spec.bootstraps']],
     ['a bootstrap of files', new Set<string>(), []],

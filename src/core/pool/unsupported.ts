@@ -1,12 +1,12 @@
-/** What a pool asks for that its backend can never give: the pool is Stalled, never silently Ready without it. */
+/** Finds features that a pool requests and its backend does not support. Such a pool is Stalled, never silently Ready without them. */
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { PoolObserved } from './observed.ts'
 
 export interface Unsupported {
-  /** Where it is asked for. */
+  /** The path of the field that requests the feature. */
   readonly path: string
   readonly what: string
-  /** Set when the backend itself is missing: those that the operator has. */
+  /** The backends that the operator has. Set only if the backend itself is missing. */
   readonly alternatives?: readonly string[]
 }
 

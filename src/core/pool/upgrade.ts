@@ -41,7 +41,7 @@ function isOver(facts: PoolFacts, draft: Draft): boolean {
   )
 }
 
-/** The most frequent hash; of equals the one that comes first in the alphabet. */
+/** Returns the most frequent hash. Ties are broken alphabetically. */
 function commonHash(members: readonly Member[]): string | undefined {
   const counts = new Map<string, number>()
   for (const { specHash } of members) if (specHash !== undefined) counts.set(specHash, (counts.get(specHash) ?? 0) + 1)

@@ -13,7 +13,7 @@ const policy = (maxSurge: number, minReadyDuringUpgrade?: number) => ({
   ...(minReadyDuringUpgrade === undefined ? {} : { minReadyDuringUpgrade }),
 })
 
-describe('knobs with which no member can ever be replaced are accepted, and said with their resolved values', () => {
+describe('settings under which no member can be replaced are accepted, and reported with their resolved values', () => {
   const never = 'FloorNeverSatisfied: No upgrade can ever replace a member:'
   test.each<[string, Partial<PoolSpec>, string[]]>([
     [
@@ -55,7 +55,7 @@ describe('knobs with which no member can ever be replaced are accepted, and said
   })
 })
 
-test('a snapshot that no backend restores is said, and its pool filled all the same', () => {
+test('a snapshot that no backend restores is reported, and its pool is still filled', () => {
   const snapshot = { ...aPool().spec.snapshot, enabled: true } as NonNullable<PoolSpec['snapshot']>
   expect(warnings({ snapshot })).toEqual([
     'Unsupported: spec.snapshot has no effect: backend embedded restores no member from a backup, each is made fresh',

@@ -11,7 +11,7 @@ const create = (index: number): PoolAction => ({
 })
 
 describe('a plan is carried out', () => {
-  it('status first, then one act after the other, new members last and at most eight at once', () => {
+  it('status first, then the actions in order, and new members last, at most eight at once', () => {
     const actions = [create(1), { kind: 'AddFinalizer' } as const, ...[2, 3, 4, 5, 6, 7, 8, 9].map(create)]
     const steps = writeOrder({ actions, notes: [], status: {} as never })
     expect(steps.map((step) => step.map(({ kind }) => kind))).toEqual([

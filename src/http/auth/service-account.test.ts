@@ -50,13 +50,13 @@ describe('a ServiceAccount token', () => {
     ['of another account than it says', { authenticated: true, user: { username: 'admin' }, audiences: ['kobe'] }],
     ['for another audience', { authenticated: true, user: { username: SUBJECT }, audiences: ['vault'] }],
     ['of a server that knows no audiences', { authenticated: true, user: { username: SUBJECT } }],
-  ])('%s opens nothing', async (_case, answer) => {
+  ])('%s is rejected', async (_case, answer) => {
     const { verify, state } = world()
     state.answer = () => answer
     expect(await verify(TOKEN)).toBeUndefined()
   })
 
-  it('that no policy could accept is not even asked about', async () => {
+  it('that no policy could accept is not sent for review', async () => {
     const { verify, asked } = world()
     for (const token of ['opaque', 'a.b.c', jwt('system:serviceaccount:ci:other'), jwt('')]) {
       expect(await verify(token)).toBeUndefined()
@@ -64,7 +64,7 @@ describe('a ServiceAccount token', () => {
     expect(asked).toEqual([])
   })
 
-  it('is asked about once in ten seconds, however many requests come at once', async () => {
+  it('is reviewed once in ten seconds, however many requests arrive at once', async () => {
     const { verify, asked, clock } = world()
     await Promise.all(Array.from({ length: 5 }, () => verify(TOKEN)))
     await clock.advance(9_999)
@@ -75,7 +75,7 @@ describe('a ServiceAccount token', () => {
     expect(asked).toHaveLength(2)
   })
 
-  it('is asked about again at once when the API server did not answer', async () => {
+  it('is reviewed again at once if the API server did not respond', async () => {
     const { verify, state } = world()
     const { answer } = state
     state.answer = () => {

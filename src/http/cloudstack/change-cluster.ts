@@ -17,7 +17,7 @@ import { parseList } from './parameters.ts'
 
 type OperationFields = Omit<CreateOperationBody, 'cluster'>
 
-/** `parameter` is named if the operation is refused for what it asks. */
+/** If the operation is refused for what it requests, the error names `parameter`. */
 async function startJob(call: Call, { metadata }: ManagedCluster, fields: OperationFields, parameter: string) {
   try {
     const asked = parseOperationRequest(call.principal, { ...fields, cluster: metadata.name }, undefined)

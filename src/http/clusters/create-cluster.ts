@@ -32,7 +32,7 @@ import { webhookCredentials } from './webhook-credentials.ts'
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 const MOST_ERRORS = 10
-/** For one identity. The operator keeps connections and caches for each cluster. */
+/** The limit per identity. The operator keeps connections and caches for each cluster. */
 const MOST_CLUSTERS = 100
 
 /** @throws ApiError, leaving nothing behind */

@@ -7,13 +7,13 @@ import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-set
 import { invalidRequest } from '../errors.ts'
 
 export interface SecretUse {
-  /** Below `provider`. */
+  /** The path of the field, relative to `provider`. */
   readonly field: string
   readonly name: string
   readonly key: string
 }
 
-/** `keys` is for references that name none. */
+/** `keys` applies to references that name no key. */
 const uses = (field: string, ref: { name: string; key?: string } | undefined, ...keys: string[]): SecretUse[] =>
   ref === undefined ? [] : keys.concat(ref.key ?? []).map((key) => ({ field, name: ref.name, key }))
 

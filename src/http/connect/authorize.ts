@@ -24,7 +24,7 @@ export interface AuthorizedAccess {
   readonly leaseName: string
   /** The cluster, with the credential that this caller gets. */
   readonly guest: Guest
-  /** For the audit line: who holds the lease, and as which ServiceAccount the request goes on. */
+  /** For the audit line: the lease's holder, and the ServiceAccount that the request is forwarded as. */
   readonly identity: string
   readonly serviceAccount?: string
   /** Adds to a refusal why the cluster is down or the lease has ended. Only for the holder of the lease's token. */

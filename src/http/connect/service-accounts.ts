@@ -1,4 +1,4 @@
-/** What a leased cluster says about the tokens of its ServiceAccounts. Its answers are a tenant's input: bounded in size and time. */
+/** Asks a leased cluster about its ServiceAccount tokens. A tenant controls the responses, so their size and duration are limited. */
 
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
@@ -19,7 +19,7 @@ export interface ServiceAccounts {
   keyIds(guest: Guest): Promise<readonly unknown[]>
 }
 
-/** Delays no revocation: the cluster authenticates every forwarded request again. */
+/** Caching does not delay a revocation, because the cluster authenticates every forwarded request again. */
 const REVIEW_TTL_MS = 10_000
 const KEYS_TTL_MS = 60_000
 /** Short, because a request that dropped the path waits for the keys of every leased cluster. */
@@ -39,7 +39,7 @@ export function keyIdOf(token: string): string | undefined {
 }
 
 interface GuestState {
-  /** Both by the digest of the token. */
+  /** Both maps are keyed by the token's digest. */
   readonly pending: Map<string, Promise<string | undefined>>
   readonly accepted: LRUCache<string, { readonly user: string; readonly until: number }>
   keys?: { readonly ids: Promise<readonly unknown[]>; until: number }

@@ -1,4 +1,4 @@
-/** The kubeconfig handed out for a bound lease: our proxy, our CA, the token of the lease. */
+/** The kubeconfig for a bound lease: Kobe's proxy, Kobe's CA and the lease's token. */
 interface LeaseKubeconfig {
   readonly leaseName: string
   readonly clusterName: string

@@ -1,4 +1,4 @@
-/** ClusterLease to wire: snake_case, absent rather than null, never two spellings of one field. */
+/** Converts a ClusterLease to its API response: snake_case, fields omitted rather than null, and one spelling for each field. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -67,6 +67,6 @@ export function waitingOf(lease: ClusterLease): WaitingView {
   }
 }
 
-/** Absolute, as clients store it. */
+/** The URL is absolute, because clients store it. */
 export const diagnosticsUrl = ({ endpoint }: Pick<HttpDeps, 'endpoint'>, id: string): string =>
   `${endpoint().publicUrl}/v1/leases/${id}/diagnostics/bundle`

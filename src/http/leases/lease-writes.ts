@@ -45,7 +45,7 @@ interface LeaseWritesDeps {
   readonly onStatusPruned?: ((error: StatusPrunedError) => void) | undefined
 }
 
-/** Status fields to set; `undefined`: leave the lease as it is. */
+/** Returns the status fields to set, or undefined to leave the lease unchanged. */
 type Change = (lease: ClusterLease) => Partial<LeaseStatus> | undefined
 
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {

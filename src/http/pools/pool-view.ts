@@ -1,4 +1,4 @@
-/** ClusterPool to wire. A counter that was never observed is 0, never null or absent. */
+/** Converts a ClusterPool to its API response. A counter that was never observed is 0, never null or absent. */
 
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'

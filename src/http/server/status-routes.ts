@@ -30,7 +30,7 @@ export function statusRoutes(app: FastifyInstance, services: RouteDeps, authenti
   app.get('/v1/status', { schema: STATUS_SCHEMA }, async (request) =>
     statusOf(services, authenticator, await services.sessions.find(request)),
   )
-  // OIDC is offered by no verifier, so there is never a login to discover.
+  // No verifier supports OIDC, so there is never a login to discover.
   app.get('/.well-known/kunobi-auth', { schema: DISCOVERY_SCHEMA }, async () => {
     throw new ApiError('auth_discovery_not_found')
   })

@@ -75,7 +75,7 @@ describe('expectations', () => {
     expect(satisfied()).toBe(true)
   })
 
-  it('end after a minute, and tell when to look again until then', async () => {
+  it('expire after a minute, and report the requeue delay until then', async () => {
     const { clock, expectations, satisfied } = make()
     expectations.expectCreated(OWNER, REF)
     await clock.advance(20_000)

@@ -28,7 +28,7 @@ async function follow(
   prepare?.(collection)
   const client = createKubeClient({ kubeconfig: kubeconfigText(collection.server.url), requestTimeoutMs: 5_000 })
   const controller = new AbortController()
-  // No random part: the first wait after trouble is 100 ms.
+  // Without jitter, the first wait after a failure is 100 ms.
   const informer = createInformer(client, CONFIG_MAPS, { random: () => 0, ...informerOptions })
   const told: string[] = []
   informer.on(({ type, object, old }) => {
@@ -88,7 +88,7 @@ describe('an informer', () => {
     expect([informer.isGone(uids[2]), informer.list()]).toEqual([true, []])
   })
 
-  it('tells what changes after that, once each and in order', async () => {
+  it('reports later changes once each, in order', async () => {
     const { collection, told, inStep } = await follow({ prepare: three })
     told.length = 0
     collection.put('a', '2')
@@ -201,7 +201,7 @@ describe('an informer', () => {
     expect(collection.lists()).toBe(1)
   })
 
-  it('tells a late listener of what is there, and a removed one of nothing', async () => {
+  it('replays existing objects to a late listener, and sends nothing to a removed one', async () => {
     const { collection, informer, inStep } = await follow({ prepare: three })
     const late: string[] = []
     const remove = informer.on(({ type, object }) => late.push(`${type} ${object.metadata.name}`))
@@ -238,9 +238,9 @@ describe('an informer', () => {
     expect([informer.hasSynced(), failures]).toEqual([false, []])
   })
 
-  it('arrives at the truth through cuts, half lines, repeats, lost history and errors', async () => {
+  it('converges despite disconnects, partial lines, duplicates, lost history and errors', async () => {
     const { collection, informer, inStep } = await follow({ prepare: three, pageSize: 7 })
-    // What listeners were told must add up to the same state, with versions of each name only growing.
+    // Replaying the events must give the same state, and each object's versions must only increase.
     const replayed = new Map<string, string>()
     const problems: string[] = []
     informer.on(({ type, object }) => {

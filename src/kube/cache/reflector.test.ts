@@ -13,7 +13,7 @@ afterEach(async () => {
 
 type Watch = (options: WatchOptions) => AsyncIterable<WatchEvent<ConfigMap>>
 
-/** A watch that says nothing until its signal aborts. */
+/** A watch that sends nothing until its signal aborts. */
 const silent: Watch = async function* ({ signal }) {
   await new Promise((resolve) => signal?.addEventListener('abort', resolve, { once: true }))
 }
@@ -106,7 +106,7 @@ describe('a reflector', () => {
     expect(watches.length).toBeLessThan(30)
   })
 
-  it('never loops hot when lists and watches are told Gone for ever', async () => {
+  it('never hot-loops when lists and watches keep returning Gone', async () => {
     const gone = () => new KubeError('Gone', 'too old', { status: 410 })
     const { clock, watches, lists } = reflect({ watch: failing(gone) })
     await clock.advance(600_000)

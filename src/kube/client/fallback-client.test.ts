@@ -40,7 +40,7 @@ function two(clock = new FakeClock()) {
 
 const ref = { name: 'p', namespace: 'default' }
 
-test('a read that finds nobody is asked of the next, which is asked first from then on', async () => {
+test('a read from an unreachable server is retried on the next one, which is then preferred', async () => {
   const { calls, a, client } = two()
   a.state.down = true
   expect(await client.get(PODS, ref)).toMatchObject({ metadata: { name: 'b' } })
@@ -58,7 +58,7 @@ test('a write is not repeated, as it may have been applied; the next request goe
   expect(calls).toEqual(['patch a', 'patch b', 'GET b'])
 })
 
-test('when none answers, each is asked once', async () => {
+test('tries each server once when none responds', async () => {
   const { calls, a, b, client } = two()
   a.state.down = true
   b.state.down = true
@@ -77,7 +77,7 @@ describe('while there is a watch', () => {
     return { ...world, ended: ended.promise }
   }
 
-  test('the server in use is asked every five seconds, and kept while it serves', async () => {
+  test('the current server is probed every five seconds, and kept while it is healthy', async () => {
     const { calls, clock } = watching()
     await clock.advance(11_000)
     expect(calls).toEqual(['GET a', 'GET a'])
@@ -95,7 +95,7 @@ describe('while there is a watch', () => {
     expect(a.state.disconnected).toBe(1)
   })
 
-  test('one that is sick is left for one that serves, and kept when there is none', async () => {
+  test('an unhealthy server is replaced by a healthy one, and kept if there is none', async () => {
     const { a, b, calls, clock, client, ended } = watching()
     a.state.sick = true
     b.state.sick = true

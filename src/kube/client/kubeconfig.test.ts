@@ -180,7 +180,7 @@ describe('TLS', () => {
     expect(made.server).toBe(scripted.url)
   })
 
-  it('a server of another authority is Unreachable, and is believed only on demand', async () => {
+  it('a server with another CA is Unreachable, unless verification is turned off', async () => {
     const scripted = await server(true)
     const { user } = data()
     const strict = client({ kubeconfig: kubeconfigText(scripted.url, user) })

@@ -107,7 +107,7 @@ describe('leader election', () => {
     expect([a.log, b.log]).toEqual([['0 started'], []])
   })
 
-  it('gives the lead away at once at shutdown, after the work has ended', async () => {
+  it('releases leadership at once at shutdown, after the work has ended', async () => {
     const clock = new FakeClock()
     const kube = createMemoryKube()
     const work = Promise.withResolvers<void>()
@@ -137,7 +137,7 @@ describe('leader election', () => {
     expect((await leaseOf(kube)).holderIdentity).toBe('a')
   })
 
-  it('makes another the leader 15 seconds after the last renewal it saw of one that vanished', async () => {
+  it('elects another leader 15 seconds after the last observed renewal of one that vanished', async () => {
     const clock = new FakeClock()
     const kube = createMemoryKube()
     await kube.create(LEASES, {
@@ -257,7 +257,7 @@ describe('leader election', () => {
     expect([a.leading, b.log]).toEqual([true, []])
   })
 
-  it('ends with the error of its work, and gives the lead away', async () => {
+  it('fails with the error of its work, and releases leadership', async () => {
     const clock = new FakeClock()
     const kube = createMemoryKube()
     const failure = new Error('a controller could not start')

@@ -71,7 +71,7 @@ describe('an event recorder', () => {
     expect(event?.involvedObject).not.toHaveProperty('namespace')
   })
 
-  it('counts a repetition on the event that is there, whether it was written or waits', async () => {
+  it('counts a repeat on the existing event, whether it is written or queued', async () => {
     const { clock, recorder, events } = make()
     recorder.record(POOL, CREATED)
     recorder.record(POOL, CREATED)

@@ -1,6 +1,6 @@
 /**
- * An expression over the objects of the cluster. Evaluation cannot be awaited, so it is cut off: an expression that goes through all
- * pairs of many pods must not hold up everything else that the operator does.
+ * Evaluates a CEL expression over the cluster's objects. Evaluation is synchronous, so it has a timeout: an expression that visits all
+ * pairs of many pods must not block the rest of the operator.
  */
 import { Script } from 'node:vm'
 import { Environment } from '@marcbachmann/cel-js'

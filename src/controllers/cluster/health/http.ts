@@ -1,4 +1,4 @@
-/** A URL that has to answer with a certain status. */
+/** Checks that a URL responds with the expected status. */
 
 import { shownUrl } from '../../../net/request.ts'
 import type { AsyncCheck } from './check.ts'

@@ -41,7 +41,7 @@ async function ends(world: HealthWorld, type: 'Complete' | 'Failed'): Promise<vo
 }
 
 describe('a Job', () => {
-  it('is made out of the template, ends by itself at the latest, and is known by its labels', async () => {
+  it('is built from the template, has a deadline, and is identified by its labels', async () => {
     const world = createHealthWorld()
     const { metadata, spec } = await begun(world)
     const labels = { 'kobe.kunobi.ninja/health-check': 'smoke', 'kobe.kunobi.ninja/managed-cluster': 'prod-uid' }
@@ -126,7 +126,7 @@ describe('a Job', () => {
     ['no operation holds the cluster', undefined],
     ['the cluster is started as a whole', { ...HOLDER, type: 'Start' as const }],
     ['the run is over', { ...HOLDER, outcome: { phase: 'Failed' as const, reason: 'x', message: 'x' } }],
-  ])('is not made while %s', async (_, holder) => {
+  ])('is not created while %s', async (_, holder) => {
     const world = createHealthWorld()
     world.holder = holder
     world.look(CHECK)

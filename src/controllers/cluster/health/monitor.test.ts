@@ -5,7 +5,7 @@ import { startScriptedServer } from '../../../../test/support/scripted-server.ts
 
 const NODES = { name: 'nodes', type: 'nodesReady' as const }
 
-describe('a check of what is gathered', () => {
+describe('a synchronous check', () => {
   it.each([true, false])('is evaluated on a follower too (ready: %s)', async (ready) => {
     const world = createHealthWorld()
     await world.monitor.stop()
@@ -13,7 +13,7 @@ describe('a check of what is gathered', () => {
     expect(world.look(NODES).passes).toBe(Number(ready))
   })
 
-  it('counts passes that lie five seconds apart, and begins anew after a failure', async () => {
+  it('counts passes that are five seconds apart, and restarts the count after a failure', async () => {
     const world = createHealthWorld()
     const passes: number[] = []
     for (const [seconds, ready] of [
@@ -39,7 +39,7 @@ describe('a check of what is gathered', () => {
       'a batch is done',
       (world) => Object.assign(world, { holder: { ...HOLDER, lastBatchAt: '2026-01-01T00:30:00Z' } }),
     ],
-  ])('begins anew when %s', async (_, happens) => {
+  ])('restarts the count when %s', async (_, happens) => {
     const world = createHealthWorld()
     world.holder = HOLDER
     world.look(NODES)
@@ -48,12 +48,12 @@ describe('a check of what is gathered', () => {
     const before = world.input(NODES)
     happens(world)
     expect(world.look(NODES).passes).toBe(1)
-    // A pass that had read the cluster before that takes nothing back.
+    // A reconcile with an older read of the cluster does not reset the count.
     expect(world.monitor.results(before)[0]?.passes).toBe(1)
   })
 })
 
-describe('a check that asks somebody', () => {
+describe('an asynchronous check', () => {
   const http = (url: string, timeout = '10s') => ({
     name: 'web',
     type: 'http' as const,
@@ -61,7 +61,7 @@ describe('a check that asks somebody', () => {
     http: { url, status: 200 },
   })
 
-  it('never waits: nothing is known at first, which is no pass; each answer wakes the run', async () => {
+  it('never blocks: it does not pass before its first result, and each result triggers a reconcile', async () => {
     await using server = await startScriptedServer((_, response) => response.writeHead(200).end())
     const world = createHealthWorld()
     world.holder = HOLDER
@@ -78,7 +78,7 @@ describe('a check that asks somebody', () => {
     expect((await world.settled(http(server.url))).passes).toBe(2)
   })
 
-  it('is unhealthy when its time is over, and when its last result is old', async () => {
+  it('is unhealthy when it times out, and when its last result is stale', async () => {
     let isSilent = false
     await using server = await startScriptedServer((_, response) => (isSilent ? undefined : response.end()))
     const world = createHealthWorld()
@@ -95,7 +95,7 @@ describe('a check that asks somebody', () => {
     expect(world.look(http(server.url))).toMatchObject({ passes: 0, message: /^no result for 31 s/ })
   })
 
-  it('says nothing of a batch that was done while it asked', async () => {
+  it('does not count a result for a batch that finished during the request', async () => {
     const held = Promise.withResolvers<void>()
     await using server = await startScriptedServer(async ({ index }, response) => {
       if (index === 0) await held.promise
@@ -111,7 +111,7 @@ describe('a check that asks somebody', () => {
     expect(after).toMatchObject({ passes: 0, message: `${server.url} answers 500, not 200` })
   })
 
-  it('is carried out by the operator that leads alone', async () => {
+  it('runs only on the leader', async () => {
     await using server = await startScriptedServer(() => undefined)
     const world = createHealthWorld()
     world.look(http(server.url))

@@ -37,7 +37,7 @@ const ASYNC_CHECKS: Partial<Record<Type, AsyncCheck>> = { controlPlane, workload
 const SYNC_INTERVAL_MS = 1_000
 /** A result is stale once the next one is overdue by this much. */
 const STALE_MS = 15_000
-/** The same for the status. An idle cluster is checked only with each scan, every 30 s. */
+/** The same limit for results in the status. An idle cluster is checked only with each scan, every 30 s. */
 const STALE_REPORT_MS = 60_000
 const TIMEOUT_MS = 10_000
 const JOB_TIMEOUT_MS = 300_000
@@ -46,7 +46,7 @@ const JOB_EVERY_MS = 60_000
 const STOP_MS = 5_000
 
 interface HealthMonitorOptions {
-  /** Of the host: Secrets, NodeOperations and the leader's Lease. */
+  /** A client of the host cluster, for Secrets, NodeOperations and the leader's Lease. */
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
@@ -66,7 +66,7 @@ export interface CheckResult {
 }
 
 export interface HealthMonitor {
-  /** From now on checks are carried out: by the operator that leads. */
+  /** Starts running checks. Only the leader calls it. */
   start(): void
   /** Returns the current result of every check without waiting. On the leader, it also starts the checks that are due. */
   results(input: CheckInput): readonly HealthFacts[]
@@ -254,7 +254,7 @@ const nothing = ({ name }: NodeHealthCheck): HealthFacts => ({
   message: 'no result yet',
 })
 
-/** Nothing of a cluster that is started or stopped as a whole waits for a Job. */
+/** Starting or stopping a whole cluster does not wait for a Job. */
 function changesNodes({ status }: ManagedCluster): boolean {
   const { type, outcome } = status?.operation ?? {}
   return outcome === undefined && (type === 'Rollout' || type === 'Upgrade' || type === 'Scale')

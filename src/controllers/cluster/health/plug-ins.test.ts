@@ -46,7 +46,7 @@ describe('R6: a query', () => {
     expect([path, sent.get('query')]).toEqual(['/prom/api/v1/query', 'rate(x[5m])'])
   })
 
-  it('an answer that is cut, or that has no end, is no data', async () => {
+  it('a truncated or endless response counts as no data', async () => {
     server.answer(({ cut }) => cut())
     expect((await createHealthWorld().settled(query())).message).toMatch(/does not answer: ECONNRESET$/)
     server.answer((_, response) => response.end(Buffer.alloc(1024 * 1024 + 1, ' ')))
@@ -105,7 +105,7 @@ describe('over TLS', () => {
     expect(server.requests).toHaveLength(requests)
   })
 
-  it('a redirect is an answer, and is not followed', async () => {
+  it('a redirect counts as the response, and is not followed', async () => {
     server.answer((_, response) => response.writeHead(302, { location: 'https://elsewhere.example/' }).end())
     const world = createHealthWorld()
     await secret(world)

@@ -14,7 +14,7 @@ const meta = (name: string, labels: Record<string, string> = {}) => ({
   labels,
 })
 
-/** Of the Deployment `web`, unless another owner is named. */
+/** The pod belongs to the Deployment `web`, unless another owner is given. */
 function pod(name: string, what: 'Pending' | 'Crash' | 'Running', over: Partial<TrimmedPod> = {}): TrimmedPod {
   const waiting = { name: 'x', ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } }
   return {
@@ -50,7 +50,7 @@ async function run(world: HealthWorld): Promise<void> {
   world.holder = HOLDER
 }
 
-/** What the check says of the objects, at the next try. */
+/** Returns the check's message for these objects at its next run. */
 async function told(
   world: HealthWorld,
   plural: string,
@@ -98,7 +98,7 @@ describe('workloads', () => {
     const world = createHealthWorld()
     await run(world)
     expect(await told(world, 'pods', [pod('a', 'Crash'), pod('b', 'Running')])).toBe('well')
-    // The same trouble under another name: its node was drained.
+    // The same problem in a recreated pod, whose node was drained.
     expect(await told(world, 'pods', [pod('c', 'Pending'), pod('b', 'Running')])).toBe('well')
     expect(await told(world, 'pods', [pod('c', 'Crash'), pod('b', 'Pending')])).toBe(
       '1 workloads have pods that crash or are Pending: Deployment default/web (2, 1 before the run)',

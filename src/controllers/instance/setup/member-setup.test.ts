@@ -57,7 +57,7 @@ const addons = (...manifests: string[]) =>
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 const WIDGET_CRD = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com'
 
-test('a member with nothing to do passes without being asked anything', async () => {
+test('a member that needs no setup passes without any request', async () => {
   expect(await setup.check(setupRequest(guest.kubeconfig))).toEqual({ passed: true, at: expect.any(Number) })
   expect(guest.server.requests).toEqual([])
 })
@@ -291,7 +291,7 @@ describe('addons by URL', () => {
     expect(fetched).toEqual([`${url}?signature=hunter2`])
   })
 
-  test('lose against a manifest', async () => {
+  test('are ignored if the addon also has a manifest', async () => {
     const both = setupRequest(guest.kubeconfig, { addons: [{ name: 'cni', url, manifest: configMap('one') }] })
     expect((await setup.check(both)).passed).toBe(true)
     expect(fetched).toEqual([])
@@ -430,7 +430,7 @@ describe('a member', () => {
     })
   })
 
-  test('that is reached elsewhere after a restart keeps what was done', async () => {
+  test('that has a new address after a restart keeps its progress', async () => {
     await setup.check(addons(configMap('one')))
     const request = addons(configMap('one'), configMap('two'))
     await guest[Symbol.asyncDispose]()
@@ -446,7 +446,7 @@ describe('a member', () => {
     expect(guest.writes()).toHaveLength(1)
   })
 
-  test('that is forgotten on the way ends the check and its connections', async () => {
+  test('that is forgotten during a check ends the check and closes its connections', async () => {
     guest.before = ({ method }) => {
       if (method !== 'PATCH') return false
       setup.forget('uid-1')

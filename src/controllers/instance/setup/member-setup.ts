@@ -25,8 +25,8 @@ export type { SetupRequest } from './setup-request.ts'
 
 export interface MemberSetup {
   /**
-   * Does what can be done now. Each request to a member has a deadline of 5 s, and no new object is begun after 5 s. Two calls
-   * for one UID at the same time are one. Never throws for anything that a member, a URL or a manifest does.
+   * Makes as much progress as possible now. Each request to a member has a 5 s deadline, and no new object is started after 5 s. Concurrent
+   * calls for one UID share one check. A problem with a member, a URL or a manifest never throws.
    */
   check(request: SetupRequest): Promise<GateEvidence>
   /** Closes the connections to a member and forgets what was done in it. */
@@ -38,13 +38,13 @@ export interface MemberSetup {
 export interface MemberSetupDeps {
   readonly clock: Clock
   readonly log: Log
-  /** Runs the jobs of bootstraps. Left out: a bootstrap with a job fails as unsupported. */
+  /** Runs the jobs of bootstraps. If absent, a bootstrap with a job fails as unsupported. */
   readonly runJob?: RunBootstrapJob
   /** Reads URLs of addons and gates. Default: public https addresses only. */
   readonly fetch?: PublicFetch
 }
 
-/** For one check, milliseconds; well below the time after which somebody would ask whether the operator still lives. */
+/** The time limit for one check, in milliseconds. It is well below the time after which the operator would appear to hang. */
 const CHECK_BUDGET_MS = 5_000
 
 type Outcome = { readonly state: 'done' } | (UnfinishedStep & { readonly bootstrap?: string })

@@ -14,7 +14,7 @@ interface Sent {
   readonly body: unknown
 }
 
-/** An API server that refuses in one way, and has this to say of the pod. */
+/** An API server that fails the eviction with `refusal`, and returns `pod` when the pod is read. */
 function server(refusal: KubeError | undefined, pod: object | KubeError = new KubeError('NotFound', 'gone')) {
   const sent: Sent[] = []
   const client = {
@@ -67,7 +67,7 @@ describe('one eviction', () => {
     ],
     ['403 of an admission webhook, which gives no reason', answered(403, {}), 'Denied'],
     ['400 of an admission webhook', answered(400, {}), 'Denied'],
-  ])('%s is told apart without reading its text', async (_, refusal, answer) => {
+  ])('%s is classified without parsing its message', async (_, refusal, answer) => {
     expect(await endPod(server(refusal).client, evict)).toMatchObject({ answer })
   })
 
@@ -82,7 +82,7 @@ describe('one eviction', () => {
     ['it is gone', new KubeError('NotFound', 'gone'), 'Gone', 'Gone'],
     ['it is as it was', { metadata: { uid: 'ours' } }, 'Conflict', 'NoAnswer'],
     ['that cannot be told either', unreachable('GET pod', new Error('reset')), 'Conflict', 'NoAnswer'],
-  ])('after a conflict, or no answer, a look tells: %s', async (_, pod, conflict, lost) => {
+  ])('after a conflict or a timeout, reading the pod decides: %s', async (_, pod, conflict, lost) => {
     expect(await endPod(server(answered(409, { reason: 'Conflict' }), pod).client, evict)).toMatchObject({
       answer: conflict,
     })

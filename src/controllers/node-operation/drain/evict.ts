@@ -24,7 +24,7 @@ export async function endPod(client: KubeClient, action: DrainAction): Promise<E
   }
 }
 
-/** Asks for the eviction, through budgets and webhooks, without carrying it out. The answer is that of this one request. */
+/** Sends a dry-run eviction, which passes through budgets and webhooks without effect. The result reflects only this one request. */
 export async function tryEviction(client: KubeClient, pod: PodRef): Promise<EvictionAnswer> {
   try {
     await evict(client, pod, { dryRun: ['All'] })
@@ -92,7 +92,7 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
     case 'AlreadyExists':
       return 'Conflict'
     case 'TooManyRequests':
-      // Without a budget as its cause it is the API server that protects itself.
+      // A 429 that no budget caused means that the API server is throttling requests.
       return has('DisruptionBudget') ? 'Budget' : 'Throttled'
     case 'Forbidden':
       return forbidden(error, has('NamespaceTerminating'))

@@ -8,7 +8,7 @@ import { createSharedTrials, tryEvictions } from './try-evictions.ts'
 const pods = (count: number): PodRef[] =>
   Array.from({ length: count }, (_none, at) => ({ namespace: 'default', name: `p${at}`, uid: `u${at}` }))
 
-/** Returns each request on the next turn, with what `refusal` says of the pod. */
+/** Responds to each request asynchronously, with the error that `refusal` returns for its path. */
 function server(refusal: (path: string) => KubeError | undefined = () => undefined) {
   const sent: { readonly path: string; readonly body: unknown }[] = []
   const load = { now: 0, most: 0 }
@@ -27,8 +27,8 @@ function server(refusal: (path: string) => KubeError | undefined = () => undefin
   return { client: client as unknown as KubeClient, sent, load }
 }
 
-describe('evictions on trial', () => {
-  test('carry the UID, and ask for nothing to be carried out', async () => {
+describe('dry-run evictions', () => {
+  test('carry the UID and the dry-run option', async () => {
     const { client, sent } = server()
     await tryEvictions({ client, clock: new FakeClock() }, pods(1))
     expect(sent).toMatchObject([
@@ -39,7 +39,7 @@ describe('evictions on trial', () => {
     ])
   })
 
-  test('go four at a time, each once, whatever the answers', async () => {
+  test('run four at a time, once per pod, regardless of the responses', async () => {
     const budget = new KubeError('TooManyRequests', 'budget', { causes: [{ reason: 'DisruptionBudget' }] })
     const { client, sent, load } = server((path) => (path.includes('/p3/') ? budget : undefined))
     const answers = await tryEvictions({ client, clock: new FakeClock() }, pods(20))
@@ -51,14 +51,14 @@ describe('evictions on trial', () => {
   test.each([
     ['protects itself', new KubeError('TooManyRequests', 'slow down')],
     ['does not answer', new KubeError('Unreachable', 'reset')],
-  ])('are over when the server %s', async (_what, refusal) => {
+  ])('stop when the server %s', async (_what, refusal) => {
     const { client, sent } = server(() => refusal)
     const answers = await tryEvictions({ client, clock: new FakeClock() }, pods(20))
     expect(sent.length).toBeLessThanOrEqual(4)
     expect(answers.size).toBe(sent.length)
   })
 
-  test('are shared by all who ask at a time, and for a moment after', async () => {
+  test('are shared by concurrent callers, and reused briefly', async () => {
     const clock = new FakeClock()
     const { client, sent } = server()
     const tryAll = createSharedTrials(clock)

@@ -6,7 +6,7 @@ import type { Clock } from '../../../kube/clock.ts'
 import { tryEviction } from './evict.ts'
 
 const PARALLEL = 4
-/** Nobody waits longer for a preview: webhooks may take their time. */
+/** The time limit for a preview's dry runs, because webhooks can be slow. */
 const LONGEST_MS = 10_000
 
 /** Results are reused for this long, since every plan would otherwise cost dozens of requests. */
@@ -14,7 +14,7 @@ const KEPT_MS = 2_000
 
 export type TryEvictions = (client: KubeClient, pods: readonly PodRef[]) => Promise<TrialAnswers>
 
-/** One trial at a time for each API server, shared by all who ask meanwhile and shortly after. */
+/** Runs one trial at a time for each API server. Callers share its result while it runs and shortly afterwards. */
 export function createSharedTrials(clock: Pick<Clock, 'monotonic'>): TryEvictions {
   const made = new WeakMap<KubeClient, { readonly at: number; readonly answers: Promise<TrialAnswers> }>()
   return async (client, pods) => {
@@ -38,7 +38,7 @@ export async function tryEvictions(
     for (let pod = left.shift(); pod !== undefined; pod = left.shift()) {
       const answer = await tryEviction(client, pod)
       answers.set(pod.uid, answer)
-      // A server that protects itself, or does not answer, is left in peace.
+      // Stop sending requests to a server that is throttling or not responding.
       const enough = answer.answer === 'Throttled' || answer.answer === 'NoAnswer' || clock.monotonic() >= until
       if (enough) left.length = 0
     }

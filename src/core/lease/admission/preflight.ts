@@ -56,7 +56,7 @@ export function poolNotFound(name: string, field = 'profile'): LeaseRefusal {
 function cannotServe(pool: ClusterPool, now: number): LeaseRefusal | undefined {
   const { status } = pool
   if (status === undefined || status.ready > 0) return undefined
-  // A pool that fails for another cause queues the lease, which is then told that cause.
+  // If the pool is failing for another cause, the lease is queued and then reports that cause.
   if (status.phase === 'Failing' && status.consecutiveFailures > 0) return refusal('pool_exhausted', pool, now)
   if (status.phase === 'Backoff' && membersOf(pool) >= poolCeiling(pool.spec))
     return refusal('capacity_blocked', pool, now)

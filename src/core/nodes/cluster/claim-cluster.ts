@@ -152,7 +152,7 @@ function unchangeable({ cluster, capabilities }: NodesObserved): string | undefi
   return undefined
 }
 
-/** One write decides who has the cluster. */
+/** Claims the cluster in a single write, which decides between competing operations. */
 function take(observed: NodesObserved, now: number): Step {
   const { operation, cluster } = observed
   const { type, settingsStored } = operation.spec
@@ -186,7 +186,7 @@ function take(observed: NodesObserved, now: number): Step {
   }
 }
 
-/** The settings are fixed now: later changes of the spec wait for the next run. */
+/** Pins the current settings. Later changes to the spec apply to the next run. */
 export function wantedNow({ cluster }: NodesObserved): NonNullable<OperationHolder['wanted']> {
   return cluster.spec.nodeGroups.map(({ name, settings }) => ({ name, settings: settings satisfies Settings }))
 }

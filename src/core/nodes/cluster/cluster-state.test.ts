@@ -27,7 +27,7 @@ describe('P4: how an operation may take a cluster', () => {
     else expect(verdict).toEqual(expected === '=' ? { allowed: true } : { allowed: true, entered: expected })
   })
 
-  it('P4: a refusal says what would be right', () => {
+  it('P4: a refusal says what would be allowed', () => {
     expect(entryOf('Rollout', 'Stopped')).toEqual({
       allowed: false,
       message: 'the cluster is Stopped; an operation of type Rollout starts from Running, Alert',

@@ -59,11 +59,11 @@ describe('the scanner', () => {
     expect(status).toMatchObject({ state: 'Updating', operation: holder, rotation: 'Rotate' })
   })
 
-  it('a cluster whose machines are all stopped is Stopped at the first look', () => {
+  it('a cluster whose machines are all stopped is Stopped at the first reconcile', () => {
     expect(next('Created', [aMember('c1', stopped), aMember('w1', stopped)])).toBe('Stopped')
   })
 
-  it('no data moves nothing', () => {
+  it('missing data changes no state', () => {
     const blind = { ...observed({ state: 'Running' }, sick), nodesKnown: false }
     expect(planManagedCluster(blind, T0).status.state).toBe('Running')
   })
@@ -107,7 +107,7 @@ describe('P6: operations that will never end', () => {
     expect(notes[0]).toMatchObject({ reason: 'OperationGone', level: 'Warning' })
   })
 
-  it('P6: a namesake of it is another one', () => {
+  it('P6: an operation with the same name and another UID is not the holder', () => {
     const namesake = aNodeOperation({}, { metadata: { name: 'roll', uid: 'op-2' } })
     expect(
       planManagedCluster(observed({ state: 'Updating', operation: holder }, well, [namesake]), T0).status.state,

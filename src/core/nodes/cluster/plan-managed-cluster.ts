@@ -79,7 +79,7 @@ interface StateChange {
   readonly state: ClusterState
   readonly notes: readonly Note[]
   readonly lastError?: string
-  /** The claim of an operation that is gone. */
+  /** Removes the claim of an operation that no longer exists. */
   readonly drops?: true
 }
 
@@ -90,7 +90,7 @@ function orphaned({ cluster, operations, members }: ManagedClusterObserved): Sta
   if (holder !== undefined) {
     if (operations.some(({ metadata }) => metadata.uid === holder.uid)) return undefined
     const lastError = `${NodeReason.OperationGone}: operation ${holder.name} was deleted before it finished${leftBehind(members)}`
-    // Only out of the state that it set itself; what is half destroyed can only be destroyed further.
+    // Leave only the state that the operation itself set. A half-destroyed cluster stays Destroying.
     const leaves = holder.entered === state && state !== ClusterState.Destroying
     const next = leaves ? ClusterState.Alert : state
     return { state: next, lastError, drops: true, notes: [note(NodeReason.OperationGone, lastError, 'Warning')] }
@@ -180,7 +180,7 @@ const goneOperation = ({ name, uid }: OperationHolder, now: number) => ({
   finishedAt: formatTimestamp(now),
 })
 
-/** What could not be read stays as it was. */
+/** Values that could not be read are omitted, so the stored ones are kept. */
 const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, 'groups' | 'capacity' | 'version'> =>
   omitUndefined({
     version: oldestKubelet(observed.members),

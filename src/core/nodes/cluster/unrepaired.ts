@@ -17,7 +17,7 @@ export function unrepairedNodes(facts: RunFacts): Member[] {
   })
 }
 
-/** For the status of the cluster when this operation releases it. */
+/** Returns the failed nodes to record in the cluster's status when this operation releases it. */
 export function failedNodesAfter(facts: RunFacts): string[] | undefined {
   const failed = facts.batch?.nodes.filter((entry) => entry.failed !== undefined) ?? []
   const names = [...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))]

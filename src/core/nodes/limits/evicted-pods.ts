@@ -22,7 +22,7 @@ import type { Problem } from './problem.ts'
 
 type Evicted = NonNullable<OperationHolder['evicted']>[number]
 
-/** A pod that the scheduler has not tried yet has no place either. One behind a scheduling gate does not ask for one. */
+/** A pod that the scheduler has not tried yet counts too. One with a scheduling gate does not, because it is not asking for a node. */
 const lacksNode = (pod: TrimmedPod): boolean =>
   !pod.spec?.nodeName &&
   !isFinished(pod) &&
@@ -65,7 +65,7 @@ const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly Trimmed
 const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
   Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)
 
-/** Turns a step that would evict pods of controllers that are not stored yet into the write that stores them. */
+/** If the step would evict pods whose controllers are not recorded yet, returns the write that records them instead. */
 export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
   if (!step.actions?.some(({ kind }) => kind === 'DrainNode')) return step
   const { holder, entries, byName, observed } = facts
@@ -88,7 +88,7 @@ export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
 /** Controllers of earlier batches whose pods are still watched. It keeps the claim small in a large cluster. */
 const KEPT = 500
 
-/** The claim as a new batch starts with it. */
+/** Returns the claim with which a new batch starts. */
 export function beforeBatch({ holdSince: _over, evicted, ...holder }: OperationHolder): OperationHolder {
   return evicted === undefined ? holder : { ...holder, evicted: evicted.slice(-KEPT) }
 }
@@ -125,7 +125,7 @@ function isBehindForeignCordon(scheduling: SchedulingFacts, uncordoned: Readonly
   )
 }
 
-/** Before the end, or before a scale-down removes `leaving`. Whoever allowed evictions without room expects pending pods then. */
+/** Checked before the operation ends, or before a scale-down removes `leaving`. With `allowNoRoom`, pending pods are expected. */
 export const strandedProblem = (facts: RunFacts, leaving: readonly string[] = []): Problem | undefined =>
   (overridesOf(facts.observed).allowNoRoom ? undefined : pendingProblem(facts, leaving)) ?? failingProblem(facts)
 

@@ -37,7 +37,7 @@ export function dataAtRisk(observed: NodesObserved, going: readonly Member[]): P
   return { reason: NodeReason.LocalData, message: `${describeOnlyCopies(copies)}: ${advice}` }
 }
 
-/** Like `dataAtRisk`, and volumes that cannot be listed are a problem too. That may pass, so it leaves no node out. */
+/** Like `dataAtRisk`, but volumes that cannot be listed are a problem too. That may be temporary, so no node is skipped for it. */
 export function dataProblem(observed: NodesObserved, going: readonly Member[]): Problem | undefined {
   const { scheduling } = observed
   if (scheduling === undefined || scheduling.volumes !== undefined) return dataAtRisk(observed, going)
@@ -56,7 +56,7 @@ export function retainedDataNotes(observed: NodesObserved, nodes: readonly strin
   return [note(NodeReason.LocalData, message, 'Warning')]
 }
 
-/** `namespace/name` of the pods that mount a discarded volume. They cannot have a place afterwards, and nobody expects it. */
+/** `namespace/name` of the pods that mount a discarded volume. They are not expected to be scheduled afterwards. */
 export function podsGivenUp(observed: NodesObserved): Set<string> {
   const { discardVolumes } = overridesOf(observed)
   if (discardVolumes === undefined || !terminates(observed)) return new Set()

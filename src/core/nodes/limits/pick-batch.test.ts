@@ -95,7 +95,7 @@ describe('C14: size of a batch', () => {
   })
 })
 
-describe('a worker stays', () => {
+describe('keeping one worker available', () => {
   it('the only worker is left out unless allowLastWorker is set', () => {
     expect(leftOut([...control, ...workers(1)])).toEqual([['w1', 'LastWorker']])
     expect(pick([...control, ...workers(1)], { operation: { allowLastWorker: true } })).toEqual(['w1'])

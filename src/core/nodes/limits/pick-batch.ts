@@ -71,7 +71,7 @@ function rankOf(member: Member): number {
 export interface BatchSelection {
   readonly group: NodeGroup
   readonly members: readonly Member[]
-  /** Why it is not larger, with the numbers. */
+  /** Why the batch is not larger, with the numbers. */
   readonly message: string
 }
 
@@ -98,7 +98,7 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   let down = unavailable.length
   for (const candidate of sparingOneWorker(facts, eligible)) {
     if (affordable.length >= size) break
-    // What is down already costs nothing: it is brought back.
+    // A node that is already down does not use more of the budget.
     if (!names.has(candidate.name)) {
       if (down + 1 > budget) break
       down += 1
@@ -152,7 +152,7 @@ function oneStatefulNode({ observed }: RunFacts, candidates: readonly Member[]):
     : candidates.filter((member) => member === first || !member.workload?.stateful)
 }
 
-/** A group none of whose nodes serves with the wanted settings yet has to show first that they work. */
+/** Whether no node of the group serves with the desired settings yet, so that they still have to be shown to work. */
 const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
   !(facts.byGroup.get(group.name) ?? []).some(
     (member) => isServing(member) && !differs(facts, member) && (!isRestart(facts) || completedRestart(facts, member)),

@@ -87,7 +87,7 @@ const removing = (more: object = {}, operation: Partial<NodeOperationSpec> = {})
   },
 })
 
-describe('a place first', () => {
+describe('room for evicted pods', () => {
   const pinned = { pods: [placementPod('app', 'w1', { nodeSelector: { [HOST]: 'w1' } })] }
   const full = { pods: workers.map(({ name }) => placementPod(`big-${name}`, name, { cpu: '3' })) }
 

@@ -37,7 +37,7 @@ const sick =
   })
 
 describe('C16: the rest of the cluster', () => {
-  it('C16: a cluster that is well lets a node go', () => {
+  it('C16: a healthy cluster allows a node to go down', () => {
     for (const name of ['c1', 'w1']) expect(problems(stacked, [name])).toEqual([])
     for (const name of ['e1', 'c1', 'w1']) expect(problems(external, [name])).toEqual([])
   })
@@ -147,7 +147,7 @@ describe('C16: etcd', () => {
     expect(found).toEqual(expected === '' ? [] : [`QuorumAtRisk: ${going}: ${expected}`])
   })
 
-  it('C16: workers do not ask for the quorum', () => {
+  it('C16: workers need no quorum check', () => {
     expect(problems(stacked, ['w1'], { over: etcd(stacked, sick('c2')) })).toEqual([])
   })
 

@@ -6,7 +6,7 @@ import { runFacts } from '../run/run-facts.ts'
 import { preflight } from './preflight.ts'
 import { quorumOf } from './quorum.ts'
 
-/** How the etcd of a machine may be: `zombie` is a member of its name that belongs to a machine that is gone. */
+/** The states of a machine's etcd member. A `zombie` has the machine's name but belongs to a machine that is gone. */
 const STATES = ['ok', 'slow', 'down', 'removed', 'zombie'] as const
 type State = (typeof STATES)[number]
 
@@ -32,7 +32,7 @@ function listed(member: Member, state: State): EtcdMemberFacts[] {
   ]
 }
 
-/** Whether the first machine may go down, as the planner says. */
+/** Whether the planner allows the first machine to go down. */
 function mayGo(type: 'c' | 'e', states: readonly State[]): boolean {
   const members = states.map((state, at) => memberOf(`${type}${at + 1}`, state))
   const others = type === 'c' ? [] : ['c1', 'c2'].map((name) => aMember(name))
@@ -69,7 +69,7 @@ describe('N2: the quorum grid', () => {
       let seen = 0
       for (const states of grid(size)) {
         seen += 1
-        // The one that goes may be down or sick itself: what counts is the others, and that etcd as a whole is ready.
+        // The first machine may itself be down or unhealthy. Only the others, and the readiness of etcd as a whole, matter.
         if (mayGo(type, states) !== isSafe(states))
           expect(`${states.join()}: ${mayGo(type, states)}`).toBe(`${isSafe(states)}`)
       }

@@ -157,7 +157,7 @@ describe('a worker that is not Ready and is not selected', () => {
   })
 })
 
-describe('scaling an unwell cluster', () => {
+describe('scaling an unhealthy cluster', () => {
   const members = [aMember('w1'), aMember('w2'), down('w3', 0), down('w4', 0)]
   const ask = (spec: Partial<NodeOperationSpec>, status: ManagedClusterStatus = { state: 'Alert' }) =>
     next(

@@ -30,7 +30,7 @@ export function isNamed({ observed }: RunFacts, { name, machine }: Member): bool
   return nodes.some((one) => one === name || one === machine?.name || one === machine?.id)
 }
 
-/** It has the image of the last rotation, and this one returns to the image before that. */
+/** Whether the member has the last rotation's image, and this rotation returns to the previous image. */
 function isRolledBack(facts: RunFacts, member: Member): boolean {
   const change = facts.observed.cluster.status?.imageChanges?.find(({ group }) => group === member.group)
   if (change === undefined || change.to !== member.machine?.settings.image) return false

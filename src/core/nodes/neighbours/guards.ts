@@ -49,7 +49,7 @@ export function renderGuards({ add = [], remove = [] }: GuardChange, now: number
   }
 }
 
-/** Undefined if the node has them all. */
+/** Returns undefined if the node has all the wanted guards. */
 export function missingGuards({ guards }: NodeFacts, wanted = GUARDS): { add: Guard[] } | undefined {
   const add = wanted.filter((guard) => guards?.[guard] === 'none')
   return add.length === 0 ? undefined : { add }
@@ -60,7 +60,7 @@ export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefin
   return missing && { kind: 'GuardNode', ...nodeFence(node), ...missing }
 }
 
-/** A record whose guard was removed by hand goes too, or it would claim the next one that somebody else sets. */
+/** Also removes the record of a guard that was removed by hand. Otherwise Kobe would claim the next guard that someone else sets. */
 export function unguardNode(node: NodeFacts): NodeWrite | undefined {
   const isRecorded = (guard: Guard): boolean => node.annotations?.[RECORDS[guard]] !== undefined
   const remove = GUARDS.filter((guard) => node.guards?.[guard] === 'ours' || isRecorded(guard))

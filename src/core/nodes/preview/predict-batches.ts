@@ -54,7 +54,7 @@ interface Prediction {
   /** What is still to be done, in its order. */
   readonly left: readonly { readonly group: BatchSelection['group']; readonly names: Set<string> }[]
   readonly leftOut: Work['leftOut']
-  /** All others serve: what holds for one worker holds for the next, except for the room for its pods. */
+  /** All other members are serving, so one worker's result applies to the next, except for the room for its pods. */
   isClean: boolean
 }
 

@@ -64,7 +64,7 @@ describe('the batches', () => {
     ])
   })
 
-  it('say of each node why it is restarted', () => {
+  it("give the reason for each node's restart", () => {
     const members = [...doneControl, aMember('w1'), aMember('w2', { ...upToDate, ...stopped }), aMember('w3')]
     expect(plan(members).batches.flatMap(({ nodes }) => nodes)).toEqual([
       {
@@ -78,7 +78,7 @@ describe('the batches', () => {
     ])
   })
 
-  it('tell what a batch would wait for, and go on as if it were recovered', () => {
+  it('report what a batch would wait for, and continue as if it had recovered', () => {
     const sick = aMember('w9', { machine: { settings: { offering: 'v2' } }, node: { ready: false } })
     const { batches, notes } = plan([...doneControl, ...named(['w1', 'w2']), sick])
     expect(batches.map(({ waitsFor }) => waitsFor)).toEqual([
@@ -255,10 +255,10 @@ function generated(seed: number): Generated {
   const chance = (share: number): boolean => random() < share
   const pick = <T>(...from: readonly T[]): T => from[Math.floor(random() * from.length)] as T
   const sizes = { etcd: pick(0, 0, 3), control: pick(1, 3, 3), worker: pick(1, 2, 4, 7) }
-  // Most clusters have no node that nobody brings back: those would only wait.
+  // In most clusters every node that is down can be brought back. In the others a run would only wait.
   const mishaps = chance(0.2) ? 0.15 : 0
   const member = (type: NodeType, at: number): SimMember => {
-    // One API server at least: without any, a run waits for it and never ends.
+    // Keep at least one API server up. Otherwise a run would wait for it forever.
     const isDown = chance(0.15) && !(type === 'control' && at === 1)
     const boot = 2
     const held = !isDown && chance(0.15)
@@ -359,7 +359,7 @@ describe('the preview matches the run', { timeout: 120_000 }, () => {
       if (order.length > 0) withWork += 1
       const sure = firstWait < 0 ? order : order.slice(0, firstWait)
       expect({ seed, batches: taken.slice(0, sure.length) }).toEqual({ seed, batches: sure })
-      // Where nothing has to be recovered, there is no more to the run than was told.
+      // If nothing has to recover, the run has exactly the previewed batches.
       if (firstWait < 0) expect({ seed, batches: taken }).toEqual({ seed, batches: order })
     }
     expect(withWork).toBeGreaterThan(CLUSTERS / 2)

@@ -49,7 +49,7 @@ export interface RolloutObserved extends ManagedClusterObserved, Pick<NodesObser
   readonly freezes: readonly Freeze[]
   /** Settings of the cluster as a whole, from before its groups had their own. */
   readonly clusterWide?: Settings
-  /** What the provider says of the settings that the groups would have, by name of the group. */
+  /** The provider's objections to the settings that the groups would have, by group name. */
   readonly problems: ProviderProblems
 }
 
@@ -143,7 +143,7 @@ const joined = (problems: readonly Problem[]): { reason: string; message: string
 
 interface PlannedBatches {
   readonly batches: readonly PlannedBatch[]
-  /** Of all batches, in order. */
+  /** The pod placements of all batches, in order. */
   readonly placements: readonly PodPlacement[]
 }
 

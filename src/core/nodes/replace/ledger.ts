@@ -116,7 +116,7 @@ export interface Ledger {
   readonly surges: Surge[] | undefined
 }
 
-/** The ledger without what is complete. Not to be stored while a batch is running. */
+/** Returns the ledger without its completed entries. Do not store the result while a batch is running. */
 export function settledLedger(view: ClusterView): Ledger {
   const { replacements, surges } = view.cluster.status ?? {}
   if (!view.machinesKnown || !view.nodesKnown) return { replacements, surges }

@@ -41,7 +41,7 @@ import { isStaying, oldMemberOf } from './old-node-step.ts'
 
 export interface Supply {
   readonly actions: readonly NodeAction[]
-  /** Absent: every replacement that is due is in service. */
+  /** Absent once every replacement that is due is in service. */
   readonly waits?: string | undefined
   readonly failure?: Problem | undefined
 }

@@ -37,7 +37,7 @@ function forNodes(
     .slice(0, WRITES_PER_PASS)
 }
 
-/** Before each batch. */
+/** Runs before each batch. */
 export function markOldNodes(facts: RunFacts): NodeAction[] {
   const old = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
   const { cordonAllOld } = facts.observed.operation.spec
@@ -48,7 +48,7 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
   })
 }
 
-/** At the end of every operation, so that the taints of a rotation that was force-deleted, and its guards, go as well. */
+/** Runs at the end of every operation, so that the taints and guards of a force-deleted rotation are removed too. */
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node, member) => unguardNode(node) ?? unmark(facts, node, member))
 
@@ -59,7 +59,7 @@ function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | 
   return carryOver(node, replacementRecordOf(facts.observed, member)) ?? (rotation && labelNode(node, rotation))
 }
 
-/** Undefined: its label stays as it is. A node that the operation does not select may be outdated by it all the same. */
+/** Returns undefined to keep the node's label. A node can be outdated even if the operation does not select it. */
 function labelAtRest(facts: RunFacts, node: NodeFacts, member: Member): RotationLabel | undefined {
   const { observed, wanted, groups } = facts
   const isOutdated = (): boolean =>

@@ -21,7 +21,7 @@ import { deleteNode, terminateMachine } from '../run/terminate.ts'
 import { isAlive, surgeOf } from './ledger.ts'
 import { labelNode } from './node-labels.ts'
 
-/** Undefined once it is gone. A cloud may hand its name to another machine. */
+/** Returns undefined once the old member is gone. A cloud may give its name to another machine. */
 export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): Member | undefined {
   const member = byName.get(name)
   return member?.machine === undefined || member.machine.id === machineId ? member : undefined
@@ -93,7 +93,7 @@ const UNLISTED: NextStep = {
   waits: 'the provider does not list its machine, but the node still responds',
 }
 
-/** Also when somebody else terminated it. */
+/** Also applies when someone else terminated the machine. */
 function afterTermination(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
   const step = 'Terminating'
   const { machine, node } = member ?? {}

@@ -45,7 +45,7 @@ export function trackAttempt(observed: RotationObserved, attempts: Attempts, now
   }
 }
 
-/** Undefined while the operation runs, or while the reading that goes with its end is not known. */
+/** Returns undefined while the operation runs, or while the reading to record with its end is unavailable. */
 function endOf(
   observed: RotationObserved,
   operation: NodeOperation,

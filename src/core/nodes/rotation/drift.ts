@@ -19,7 +19,7 @@ import type { OperationOptions } from './rotate-request.ts'
 
 export interface Drift {
   readonly cause: 'version' | 'image' | 'age' | 'settings' | 'size' | 'restart'
-  /** Nodes, or groups for a drift of size. */
+  /** The affected nodes, or the affected groups if the size has drifted. */
   readonly members: readonly { readonly name: string }[]
   readonly remedy: OperationOptions
 }

@@ -18,7 +18,7 @@ import { planTriggers } from './plan-triggers.ts'
 
 export type RotationPlan = Plan<RotationAction, ManagedClusterStatus>
 
-/** For what sends no event: health checks, node age, a provider that is back, a permission that was granted. */
+/** The poll interval for changes that send no event: health checks, node age, a recovered provider, a granted permission. */
 const RECHECK_MS = 10_000
 
 export function planRotation(observed: RotationObserved, now: number): RotationPlan {

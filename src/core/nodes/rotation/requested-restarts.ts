@@ -40,7 +40,7 @@ export const restartOptions = (cluster: ManagedCluster, due: readonly Member[], 
   restart: { ...signalsOf(cluster), when: 'Required', id: `auto-${Math.floor(now / 1_000)}` },
 })
 
-/** What there is to say about restarts while none is due. */
+/** Returns status remarks about restarts while none is due. */
 export function restartRemarks(observed: RotationObserved): string[] {
   const remark = (members: readonly Member[], text: string): string[] =>
     members.length === 0 ? [] : [`${text}: ${named(members)}`]

@@ -10,9 +10,9 @@ import type { Problem } from '../limits/problem.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
 import { DAY_MS, type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
 
-/** Why automatic work may not start. */
+/** The reason why automatic work may not start. */
 export interface Hold extends Problem {
-  /** When it ends by itself. */
+  /** When the hold expires. */
   readonly until?: number
 }
 

@@ -34,7 +34,7 @@ export interface GuardChange {
 }
 
 export type NodeAction =
-  /** Puts our finalizer on the operation. Always alone, and before the cluster is taken. */
+  /** Adds Kobe's finalizer to the operation. It is always the only action, and runs before the cluster is claimed. */
   | { readonly kind: 'AddFinalizer' }
   /** Removes the finalizer once the operation holds nothing. */
   | { readonly kind: 'RemoveFinalizer' }
@@ -99,7 +99,7 @@ export type ProviderAction = MachineAction | Extract<NodeAction, { kind: 'Create
 export const isProviderAction = (action: NodeAction): action is ProviderAction =>
   isMachineAction(action) || action.kind === 'CreateMachine' || action.kind === 'UpdateGroup'
 
-/** What a request is about. Requests with the same key are sent one at a time. */
+/** Identifies the target of a request. Requests with the same key are sent one at a time. */
 export function requestKey(action: ProviderAction): string {
   if (isMachineAction(action)) return action.machineId
   return action.kind === 'CreateMachine' ? `machine/${action.machine.name}` : `group/${action.group}`

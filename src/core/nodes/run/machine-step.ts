@@ -77,7 +77,7 @@ export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: MemberWithM
   return { ...request('Restarting', on.machine, { kind: 'RebootMachine', ...targetOf(on), bootId }), beforeStop: true }
 }
 
-/** For a stopped machine. */
+/** Returns the next step for a stopped machine. */
 export function bringUp(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
   if (entry.restoring) return restore(entry, on)
   const { member, machine } = on
@@ -87,7 +87,7 @@ export function bringUp(facts: RunFacts, entry: BatchNode, on: MemberWithMachine
   if (Object.keys(settings).length > 0) {
     if (!isRespelled(entry, machine, settings))
       return request('Changing', machine, { kind: 'ApplySettings', ...targetOf(on), settings })
-    // It will still differ when it runs, which must not look as if it had never been stopped.
+    // The machine will still be out of date once it runs, so record that it was stopped.
     if (!entry.stopped) return { step: 'Starting', change: { stopped: true } }
   }
   return request('Starting', machine, { kind: 'StartMachine', ...targetOf(on) })

@@ -33,7 +33,7 @@ it.each<[string, MemberOptions, HeldOptions, string]>([
     'Restoring: w1: Restoring',
   ],
   ['that there was nothing to do', upToDate, {}, 'UpToDate: every node was up to date'],
-])('a run tells %s', (_, w1, options, told) => {
+])('a run reports %s', (_, w1, options, told) => {
   const members = [...control, aMember('w1', w1), aMember('w2', upToDate)]
   const { notes } = planNodeOperation(heldNodes(members, options), T0)
   expect(notes.map(({ reason, message }) => `${reason}: ${message}`)).toContain(told)

@@ -34,7 +34,7 @@ interface StatusInput {
   readonly operation: NodeOperation
   readonly step: Step
   readonly now: number
-  /** Absent: the operation does not hold its cluster. */
+  /** Absent if the operation does not hold its cluster. */
   readonly facts?: RunFacts
 }
 

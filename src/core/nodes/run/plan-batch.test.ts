@@ -28,7 +28,7 @@ function plan(members: readonly Member[], options: HeldOptions, now = T0) {
     : first
 }
 
-/** What the plan does, in words. */
+/** Describes the plan's actions as text. */
 function told(actions: readonly NodeAction[]): string[] {
   return actions.map((action) => {
     if (action.kind !== 'SetCluster') return 'node' in action ? `${action.kind} ${action.node}` : action.kind
@@ -212,7 +212,7 @@ describe('C24, D6: a drain that fails', () => {
   const failed = { outcome: 'Failed' as const, message: 'budget web allows none' }
   const entry: BatchNode = { name: 'w1', bootId: 'boot-1', failed: { reason: 'DrainFailed', message: 'budget web' } }
 
-  it('C24: is written down, and the node is given back, as it never went down', () => {
+  it('C24: is recorded, and the node returns to service because it never went down', () => {
     expect(next({ node: ours, drain: failed })).toEqual(['remember [w1 DrainFailed]'])
     expect(next({ node: ours, drain: failed }, entry)).toEqual(['ReleaseNode w1'])
     expect(next({ drain: failed }, entry)).toEqual(['remember [w1 DrainFailed] Failed DrainFailed'])
@@ -334,7 +334,7 @@ describe('something else fails while a batch is under way', () => {
     ).toEqual(['ApplySettings w1'])
   })
 
-  it('N1: two stops never spend the same place of the budget', () => {
+  it('N1: two stops never use the same unit of the budget', () => {
     const two = ['w1', 'w2'].map((name) => aMember(name, { node: ours, drain: drained }))
     const all = [...rest, ...two]
     expect(told(plan(all, { batch: ['w1', 'w2'], operation: { maxUnavailable: 2 } }).actions)).toEqual([

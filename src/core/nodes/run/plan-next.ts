@@ -84,7 +84,7 @@ function isHealthy(facts: RunFacts, member: Member): boolean {
   return node.mark !== node.bootId || !differs(facts, member)
 }
 
-/** Its machine needs no more work, but it is not healthy yet. */
+/** Whether the member's machine needs no more work, but the member is not healthy yet. */
 const isOnItsWay = (facts: RunFacts, member: Member): boolean =>
   isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
 
@@ -140,7 +140,7 @@ export function freezesOf(facts: RunFacts): readonly { readonly reason: string }
   return freezes.length > 0 && isScaleUp(facts) ? [] : freezes
 }
 
-/** Nodes that an earlier run left behind and that are still on their way back are waited for. */
+/** Waits for nodes that an earlier run left behind and that are still recovering. */
 function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step['notes']>): Step {
   const unlisted = unlistedMachines(facts)
   if (unlisted.length > 0) {

@@ -56,7 +56,7 @@ describe('P1, P2: taking the cluster', () => {
     })
   })
 
-  it('P1: a namesake with another UID is another operation', () => {
+  it('P1: an operation with the same name and another UID is a different operation', () => {
     const cluster = aManagedCluster({}, { state: 'Updating', operation: { ...holder, name: 'roll' } })
     expect(enter({ cluster }).status.phase).toBe('Failed')
   })
@@ -145,7 +145,7 @@ describe('C5: storing the settings', () => {
     expect(storing({ settingsStored: false })).toMatchObject({ actions: [] })
   })
 
-  it('C5: once they are stored they are fixed for the run', () => {
+  it('C5: stored settings are pinned for the run', () => {
     expect(storing({}).actions[0]).toMatchObject({
       status: {
         operation: {
@@ -206,7 +206,7 @@ describe('between two batches', () => {
   const sick: Member[] = [...members.slice(0, 4), aMember('w2', { ...upToDate, node: { ready: false } })]
   const since = { holdSince: '2026-01-05T12:00:00Z' }
 
-  it('the rest has to be well; since when it is not is remembered', () => {
+  it('the other nodes must be healthy, and the start of the wait is recorded', () => {
     const { actions, status } = planNodeOperation(heldNodes(sick), T0)
     expect(actions[0]).toMatchObject({ status: { operation: since } })
     expect(status.message).toBe('waiting: 1 other node(s) are not Ready: w2')
@@ -220,7 +220,7 @@ describe('between two batches', () => {
     })
   })
 
-  it('bakeTime passes', () => {
+  it('waits for bakeTime', () => {
     const options = {
       spec: { pace: { bakeTime: '2m', canary: 'Off' as const } },
       holder: { lastBatchAt: '2026-01-05T12:00:00Z' },

@@ -82,7 +82,7 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
   message: message ?? '',
 })
 
-/** Adds what holds for every planner that evicts or terminates. */
+/** Applies the safeguards that every planner needs before it evicts or terminates. */
 const planGuarded = (facts: RunFacts): Step =>
   withCancellation(facts.observed, protectData(facts, recordBeforeEvicting(facts, planHeld(facts))))
 

@@ -24,7 +24,7 @@ const entry: BatchNode = { name: 'w1', bootId: 'boot-1', before: { offering: 'v1
 const kinds = (actions: readonly NodeAction[]): string[] =>
   actions.map((action) => ('node' in action ? `${action.kind} ${action.node}` : action.kind))
 
-/** Passes to the end, with what they would write written; the nodes do not change by themselves. */
+/** Runs passes until the operation ends, and applies their writes. The nodes do not change by themselves. */
 function toTheEnd(start: NodesObserved): { actions: string[]; end: NodesObserved } {
   let observed = start
   const actions: string[] = []
@@ -103,10 +103,10 @@ describe('C26: the end of a run', () => {
     expect(actions).toEqual(['ReleaseNode w1', 'SetCluster', 'RemoveFinalizer'])
   })
 
-  it('N5: released twice is released once', () => {
+  it('N5: releasing twice has the same effect as releasing once', () => {
     const first = toTheEnd(heldNodes([...control, back], { batch: [entry], holder: failed('NodeTimeout') }))
     expect(toTheEnd(first.end).actions).toEqual([])
-    // The claim was let go, and the operation does not know yet: it is not taken again.
+    // The claim was released, but the operation's status does not show it yet. The cluster must not be claimed again.
     const { status: _lost, ...operation } = first.end.operation
     const again = toTheEnd({ ...first.end, operation: { ...operation, status: { phase: 'Running' } } })
     expect(again.actions).toEqual([])
@@ -188,7 +188,7 @@ describe('C25: cancel', () => {
   })
 })
 
-describe('C27: resume is running again', () => {
+describe('C27: resuming with a new run', () => {
   const resumed = (members: readonly Member[]) => kinds(planNodeOperation(heldNodes(members), T0).actions)
 
   it('C27: a node that came back after the last run is put back in use', () => {
@@ -209,7 +209,7 @@ describe('C27: resume is running again', () => {
     expect(actions[0]).toMatchObject({ status: { operation: { batch: { nodes: [{ name: 'w2' }] } } } })
   })
 
-  it('a cordon of ours whose mark was removed is given back', () => {
+  it("a node with Kobe's cordon is released even if its mark was removed", () => {
     expect(resumed([...control, aMember('w1', { ...upToDate, node: { cordon: 'ours' } })])).toEqual(['ReleaseNode w1'])
   })
 

@@ -57,7 +57,7 @@ function canRelease(facts: RunFacts, member: Member, node: NodeFacts): boolean {
   return isBack(member, node)
 }
 
-/** A node of an earlier run: another boot ID than its mark has, or a cordon of ours that lost its mark. */
+/** Whether a node of an earlier run is back: Ready, and either with a new boot ID or with Kobe's cordon but no mark. */
 const isBack = (member: Member, node: NodeFacts): boolean =>
   member.machine?.state === 'Running' && node.ready && node.mark !== node.bootId
 
@@ -96,7 +96,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   }
 }
 
-/** What `lastError` keeps saying, and what keeps an alert open, after an operation that did not fail itself. */
+/** Describes unrepaired nodes. They stay in `lastError`, and keep an alert open, even if this operation did not fail. */
 function remainingFailure(facts: RunFacts): string[] {
   const nodes = unrepairedNodes(facts)
   return nodes.length === 0 ? [] : [`not repaired since an earlier operation failed: ${named(nodes)}`]

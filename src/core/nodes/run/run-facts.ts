@@ -73,10 +73,10 @@ export function countByType(members: readonly Member[]): RunFacts['counts'] {
 /** Our own cordons end with their batch, and a worker that is down is expected back. */
 export const isSchedulableWorker = ({ type, node }: Member): boolean => type === 'worker' && node?.cordon !== 'foreign'
 
-/** The cordon of `cordonAllOld`: that of a batch always comes with a mark. */
+/** Whether `cordonAllOld` set the cordon. A batch's cordon always comes with a mark. */
 export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
 
-/** The settings are fixed when the work begins: a group that appears later waits for the next run. */
+/** The settings are pinned when the work starts, so a group that appears later waits for the next run. */
 export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
 
 /** Where the group names no image, the one that its scaling group launches is the target. */

@@ -69,7 +69,7 @@ function shrinkage(
   return whileUnwell(observed, leaving) ?? noWorkerRemains(observed, nodes) ?? { ...target, nodes }
 }
 
-/** Otherwise the scale-down would hold the cluster for `nodeTimeout`, and keep the repair out. */
+/** Refuses to remove healthy workers from a cluster in Alert. The scale-down would hold it for `nodeTimeout` and block the repair. */
 function whileUnwell({ cluster }: NodesObserved, leaving: readonly Member[]): string | undefined {
   const healthy = leaving.filter(isServing)
   if (stateOf(cluster) !== 'Alert' || healthy.length === 0 || cluster.spec.repair?.unreadyWorkers === 'CountInGroup')

@@ -75,7 +75,7 @@ const machineName = ({ name, machine }: Member): string => machine?.name ?? name
 const describe = (pending: readonly Pending[]): string =>
   named(pending.map(({ name, message }) => `${name} (${message})`))
 
-/** Between the provider's clock and ours. */
+/** The tolerated difference between the provider's clock and the operator's. */
 const CLOCK_SKEW_MS = 30_000
 
 /** New machines whose Node has not been seen Ready. A scaling group names its own, so those are recognized by their age. */
@@ -179,7 +179,7 @@ function endAborted(facts: RunFacts, scale: ScaleTarget, aborted: Abort, remaini
   })
 }
 
-/** After a long outage of the operator, what has not been tried is still tried, unless the operation is being deleted. */
+/** After a long operator outage, requests that were never sent are still tried, unless the operation is being deleted. */
 function keepsTrying(facts: RunFacts, scale: ScaleTarget, actions: readonly NodeAction[]): boolean {
   const { observed } = facts
   if (!isOverdue(facts, scale)) return true

@@ -8,9 +8,9 @@ import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { isBehind } from '../upgrade/version.ts'
 
 /**
- * Why a restart would change the machine, in words; empty when it would not. A disk that is larger than wanted is fine, and
- * so is whatever the group does not say or the provider does not know. Images are not compared: a restart never changes them.
- * Groups that dedicate hosts are not among `affinityGroups`.
+ * Returns the changes that a restart would make to the machine, as text. A disk that is larger than desired is accepted, as is any setting
+ * that the group omits or the provider does not report. Images are not compared, because a restart never changes them. Groups that dedicate
+ * hosts are not among `affinityGroups`.
  */
 export function outOfDate(machine: MachineFacts | undefined, wanted: Settings): string[] {
   if (machine === undefined) return []

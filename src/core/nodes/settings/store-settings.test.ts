@@ -103,7 +103,7 @@ describe('C9: dedication groups', () => {
   })
 })
 
-describe('C10: types that can lose none', () => {
+describe('C10: node types that cannot lose a node', () => {
   const one = [aMember('c1', upToDate), aMember('w1', upToDate), aMember('w2', upToDate)]
   const change = { offering: 'v3' }
 
@@ -152,7 +152,7 @@ describe('C10: types that can lose none', () => {
   })
 })
 
-describe('C6: a cluster from before groups had settings', () => {
+describe('C6: a cluster that predates per-group settings', () => {
   const groups = aManagedCluster({
     nodeGroups: [
       { name: 'control', type: 'control' },

@@ -14,7 +14,7 @@ import { countByType, isStopped } from '../run/run-facts.ts'
 import { outOfDate, RESTART_SETTINGS, sameSet } from './out-of-date.ts'
 
 interface SettingsRequest {
-  /** Whether the nodes that exist are brought to them as well. */
+  /** Whether existing nodes are updated to the settings too. */
   readonly rollout: boolean
   /** The groups as they would be stored. */
   readonly nodeGroups: readonly NodeGroup[]
@@ -27,7 +27,7 @@ export interface SettingsProblem extends Problem {
   readonly fields?: readonly (keyof Settings)[]
 }
 
-/** `problems`: what names neither a group nor a type. */
+/** `problems` reports the keys that name neither a group nor a node type. */
 export function withSettings(
   groups: readonly NodeGroup[],
   asked: SettingsChanges,
@@ -70,7 +70,7 @@ export function settingsProblems(
 
 /** Where a group gets its first settings from. */
 interface BeforeGroups {
-  /** Of the cluster as a whole; absent: it has none, or its provider knows of none. */
+  /** The cluster-wide settings. Absent if the cluster has none, or its provider reports none. */
   readonly clusterWide?: Settings
   readonly members: readonly Member[]
 }
@@ -92,7 +92,7 @@ export const refuseStored = (
   inPlace = true,
 ): Problem[] => settingsProblems(observed, { rollout: inPlace, nodeGroups: observed.cluster.spec.nodeGroups, problems })
 
-/** Storing is fine in every state but while an operation holds the cluster, or it is being destroyed. */
+/** Settings can be stored in every state, unless an operation holds the cluster or it is being destroyed. */
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
   const holder = holderOf(cluster)
   if (holder !== undefined) {
@@ -106,7 +106,7 @@ export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
 interface RuleInput {
   readonly observed: ClusterFacts
   readonly request: SettingsRequest
-  /** As it would be stored. */
+  /** The group as it would be stored. */
   readonly group: NodeGroup
   readonly before: NodeSettings
   readonly members: readonly Member[]
@@ -158,7 +158,7 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
     if (!request.rollout) return []
     const why = cannotLose(group.type, countByType(observed.members))
     if (why === undefined) return []
-    // What differs already, or is stopped, is not made worse by it.
+    // Nodes that are already out of date or stopped do not count, because the change does not make them worse.
     const next = members.find(
       (member) => !isStopped(member) && !differs(member, before) && differs(member, group.settings),
     )
@@ -168,7 +168,7 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
   },
 ]
 
-/** The first whose disk would shrink. */
+/** Returns the first member whose disk would shrink. */
 function shrunk({ settings }: NodeGroup, members: readonly Member[]): Member | undefined {
   const { rootDiskSizeGB: size } = settings
   if (size === undefined) return undefined
@@ -183,8 +183,8 @@ function isChanged({ machine }: Member, wanted: NodeSettings, field: keyof Setti
 const differs = ({ machine }: Member, settings: Settings): boolean => outOfDate(machine, settings).length > 0
 
 /**
- * The groups of a cluster from before groups had settings of their own: each first gets those of the cluster, so that changing one
- * does not change the others; affinity groups that all of its nodes share are recorded. Images are never copied.
+ * Gives the groups their first settings in a cluster that predates per-group settings. Each gets the cluster's settings, so that changing
+ * one group does not change the others. Affinity groups that all of its nodes share are recorded. Images are never copied.
  */
 function firstSettings(groups: readonly NodeGroup[], clusterWide: Settings, members: readonly Member[]): NodeGroup[] {
   return groups.map((group) => {

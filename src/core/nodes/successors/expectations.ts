@@ -34,7 +34,10 @@ function taintsOfGroup(observed: NodesObserved, group: string): Taint[] {
   return [...new Map(taints.map(({ key, effect }) => [`${key}:${effect}`, { key, effect }])).values()]
 }
 
-/** The list outlives an operation whose ledger is still open: a DaemonSet that fails on its replacement must not look unhealthy beforehand to the next. */
+/**
+ * The list outlives an operation whose ledger is still open. Otherwise the next operation would take a DaemonSet that fails on a
+ * replacement for one that was unhealthy all along.
+ */
 function daemonSetsBefore({ observed, holder }: RunFacts): string[] | undefined {
   const { daemonSets: recorded, replacements, surges } = observed.cluster.status ?? {}
   if (holder.batches !== undefined || observed.scheduling === undefined) return recorded

@@ -78,7 +78,7 @@ function begin(
   return { step: 'Upgrading', change: { upgrade: isFirstControlNode ? 'Cluster' : 'Node' } }
 }
 
-/** The provider may be at work, so the node can be neither skipped nor given up with its batch. */
+/** The provider may be upgrading the node, so it can be neither skipped nor aborted with its batch. */
 const afterBeginning = ({ beforeStop: _tooLate, ...preparation }: NextStep): NextStep => withoutSkipping(preparation)
 
 /** The batch was sized to the budget, so the budget holds as long as every node outside the batch serves. */

@@ -63,7 +63,7 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
       },
     }
   }
-  // A member that a lease names leaves Ready in a moment, or has left it unseen: it is no reserve.
+  // A member that a lease names is about to leave Ready, or already has and the cache lags, so it is not available.
   const available = remaining(by.ready, draft).filter((member) => !named.has(member.uid)).length
   const recycledNow = [...draft.recycled.values()].filter((reason) => reason === 'spec_drift').length
   const inFlight = driftInFlight(facts).length + recycledNow
@@ -76,12 +76,12 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
   return { allowed, hold: left <= options.floor ? floorHold(left, options.floor) : surgeHold(left) }
 }
 
-/** Whether a replacement can be had first, so that the last Ready member has to wait for it. */
+/** Whether a replacement can be created first, in which case the last Ready member has to wait for it. */
 function mustKeepOne({ options, by, members, now }: PoolFacts, draft: Draft): boolean {
   if (options.maxSurge === 0) return false
   const clean = remaining(by.creating, draft).filter((member) => !member.drifted)
   if (clean.some((member) => member.unschedulable)) return false
-  // Members on their way out give their place back soon, unless their delete hangs.
+  // Recycling members will soon free their place under the ceiling, unless their deletion hangs.
   const going = by.recycling.filter((member) => now - member.since <= options.creatingTimeoutMs)
   const leaving = going.length + draft.recycled.size
   return clean.length > 0 || members.length - leaving < options.ceiling

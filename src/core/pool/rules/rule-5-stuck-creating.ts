@@ -1,6 +1,6 @@
 /**
- * Rule 5. A member that is Creating for longer than `creatingTimeout` goes, in backoff too. One that the host has no
- * room for is held instead: another would find no room either.
+ * Rule 5. A member that is Creating for longer than `creatingTimeout` is recycled, also during backoff. One that the host has no room for
+ * is held instead, because its replacement would find no room either.
  */
 
 import { type PoolRule, remaining } from '../facts.ts'

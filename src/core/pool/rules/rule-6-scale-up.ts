@@ -34,7 +34,7 @@ interface Limit {
   readonly level: Note['level']
 }
 
-/** What bounds the creates of this pass; of equals the first one counts. */
+/** Returns the limits on the creates of this pass. If two are equal, the first one is reported. */
 function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Limit[]] {
   const { observed, options, members, by, unsupported } = facts
   const creating = remaining(by.creating, draft)

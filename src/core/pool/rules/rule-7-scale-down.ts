@@ -16,7 +16,7 @@ export const scaleDownRule: PoolRule = {
   inBackoff: false,
   unseenWrites: false,
   apply(facts, draft) {
-    // The template is unknown: nobody can say that nothing is drifted.
+    // Drift cannot be ruled out while the template is unknown.
     if (facts.observed.specHash.state !== 'known') return {}
     if (facts.by.ready.some((member) => member.drifted)) return {}
     const needed = targetOf(facts, draft).total

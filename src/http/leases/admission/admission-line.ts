@@ -18,7 +18,7 @@ import { type AdmissionRecord, ENTRY_TTL_MS } from './admission-record.ts'
 interface CreationResult {
   /** Epoch milliseconds. */
   readonly at: number
-  /** resourceVersion of the lease when it was created; absent: the API server refused it. */
+  /** The lease's resourceVersion at creation. Absent if the API server refused to create it. */
   readonly version?: string | undefined
 }
 

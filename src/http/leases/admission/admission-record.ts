@@ -22,7 +22,7 @@ import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../../../core/lease/adm
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 
-/** `object` absent: there is no record yet. */
+/** `object` is absent if there is no record yet. */
 export interface AdmissionRecord {
   readonly object?: ConfigMap
   readonly entries: readonly AdmissionEntry[]

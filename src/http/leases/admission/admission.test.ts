@@ -20,7 +20,7 @@ describe('a request that another replica admitted and never created', () => {
     const { body } = await ask()
     const ref = { name: body.id, namespace: NAMESPACE }
     const { spec } = await world.kube.get(CLUSTER_LEASES, ref)
-    // What a replica leaves that dies between the record and the lease; two other places of three are taken.
+    // Simulate a replica that died after writing the record and before creating the lease. Two of the three slots are taken.
     await world.kube.delete(CLUSTER_LEASES, ref)
     await world.call('POST', '/v1/leases', { profile: 'ci-small' })
     await world.call('POST', '/v1/leases', { profile: 'ci-small' })
@@ -36,7 +36,7 @@ describe('a request that another replica admitted and never created', () => {
   })
 })
 
-describe('admission with nobody else about', () => {
+describe('admission without contention', () => {
   const ask = (via = world.app) =>
     via.inject({
       method: 'POST',
@@ -56,7 +56,7 @@ describe('admission with nobody else about', () => {
     ])
   })
 
-  it('takes no place that another replica has given away since', async () => {
+  it('does not use a slot that another replica has since given away', async () => {
     const other = await world.replica()
     await ask()
     await world.synced()
@@ -77,7 +77,7 @@ describe('admission with nobody else about', () => {
     expect([(await ask()).statusCode, (await ask()).statusCode]).toEqual([202, 429])
   })
 
-  it('gives the place of a lease that has come and gone to the next request', async () => {
+  it("gives a deleted lease's slot to the next request", async () => {
     for (let round = 0; round < 5; round += 1) {
       const { id } = (await ask()).json()
       await world.kube.delete(CLUSTER_LEASES, { name: id, namespace: NAMESPACE })

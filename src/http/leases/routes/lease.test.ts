@@ -28,7 +28,7 @@ const stored = (name: string) => world.kube.get(CLUSTER_LEASES, { name, namespac
 const get = (id: string, query = '') => world.call('GET', `/v1/leases/${id}${query}`)
 
 describe('GET /v1/leases/:id', () => {
-  it('tells a waiting requester place, reason and when to ask again', async () => {
+  it("reports a waiting lease's position, reason and retry time", async () => {
     const id = await lease()
     await world.setLeaseStatus(id, {
       phase: 'Pending',
@@ -84,7 +84,7 @@ describe('GET /v1/leases/:id', () => {
     ])
   })
 
-  it('makes one token of parallel first looks, on two replicas', async () => {
+  it('creates one token for concurrent first reads on two replicas', async () => {
     const id = await bound()
     const replicas = [world.app, await world.replica()]
     const look = (index: number) =>
@@ -116,7 +116,7 @@ describe('GET /v1/leases/:id', () => {
     expect((await get(id)).body).not.toHaveProperty('kubeconfig')
   })
 
-  it("answers the same to a missing lease and to somebody else's", async () => {
+  it("returns the same response for a missing lease and for someone else's", async () => {
     await world.policy('other', 'other-token')
     await world.synced()
     const id = await lease()
@@ -136,7 +136,7 @@ describe('GET /v1/leases/:id', () => {
 })
 
 describe('GET /v1/leases/:id?wait', () => {
-  it('answers as soon as the lease is bound', async () => {
+  it('responds as soon as the lease is bound', async () => {
     const id = await lease()
     const waiting = get(id, '?wait=60s')
     await world.synced()
@@ -147,14 +147,14 @@ describe('GET /v1/leases/:id?wait', () => {
     expect(performance.now() - startedAt).toBeLessThan(5_000)
   })
 
-  it('answers what is there when the time is over', async () => {
+  it('returns the current state when the wait times out', async () => {
     const id = await lease()
     const startedAt = performance.now()
     expect((await get(id, '?wait=1s')).body.phase).toBe('Pending')
     expect(performance.now() - startedAt).toBeGreaterThan(900)
   })
 
-  it('answers 404 when the lease goes away meanwhile', async () => {
+  it('returns 404 if the lease is deleted during the wait', async () => {
     const id = await lease()
     const waiting = get(id, '?wait=60s')
     await world.synced()
@@ -176,7 +176,7 @@ describe('GET /v1/leases/:id?wait', () => {
     expect(body).not.toContain('Bound')
   })
 
-  it('answers at once when the server closes', async () => {
+  it('responds at once when the server closes', async () => {
     const id = await lease()
     const waiting = get(id, '?wait=60s')
     await world.synced()
@@ -184,7 +184,7 @@ describe('GET /v1/leases/:id?wait', () => {
     expect((await waiting).status).toBe(200)
   })
 
-  it('lets many wait and answers all', async () => {
+  it('serves many concurrent waiters', async () => {
     const id = await lease()
     const waiting = Array.from({ length: 200 }, () => get(id, '?wait=60s'))
     await world.synced()
@@ -234,7 +234,7 @@ describe('PATCH /v1/leases/:id', () => {
     })
   })
 
-  it('starts again when another writer was first', async () => {
+  it('retries after a write conflict', async () => {
     const id = await bound()
     let conflicts = 2
     world.kube.beforeCall = async ({ verb }) => {
@@ -267,7 +267,7 @@ describe('DELETE /v1/leases/:id', () => {
     }
   })
 
-  it('answers 503 and Retry-After, not 404, when the API server does not answer', async () => {
+  it('returns 503 with Retry-After, not 404, if the API server is unreachable', async () => {
     const id = await lease()
     world.kube.beforeCall = () => {
       throw new KubeError('Unreachable', 'no route')
@@ -330,7 +330,7 @@ describe('GET /v1/leases/:id/events', () => {
     expect(events.at(-1)?.[0]).toBe('event: gone')
   })
 
-  it('answers 404 as JSON for an unknown lease', async () => {
+  it('returns 404 as JSON for an unknown lease', async () => {
     expect(await get('lease-000000000000/events')).toMatchObject({ status: 404, body: { reason: 'lease_not_found' } })
   })
 })

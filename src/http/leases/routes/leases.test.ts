@@ -15,7 +15,7 @@ const post = (body: unknown, headers?: Record<string, string>) => world.call('PO
 const leases = async () => (await world.kube.list(CLUSTER_LEASES)).items
 
 describe('POST /v1/leases', () => {
-  it('answers 202 with the lease and creates the object', async () => {
+  it('returns 202 with the lease, and creates the object', async () => {
     const { status, body } = await post({ profile: 'ci-small', ttl: '30m', alias: 'mine', metadata: { run: 7 } })
     expect(status).toBe(202)
     expect(body).toMatchObject({ phase: 'Pending', profile: 'ci-small', alias: 'mine', metadata: { run: 7 } })
@@ -49,11 +49,11 @@ describe('POST /v1/leases', () => {
     expect((await post(body)).status).toBe(202)
   })
 
-  it('takes `pool` for `profile`', async () => {
+  it('accepts `pool` as an alias of `profile`', async () => {
     expect((await post({ pool: 'ci-small' })).body.profile).toBe('ci-small')
   })
 
-  it('takes the ttl of the pool when none is asked for, and says when it gives less than asked', async () => {
+  it("defaults to the pool's TTL, and reports when it grants less than requested", async () => {
     await post({ profile: 'ci-small' })
     const long = await post({ profile: 'ci-small', ttl: '9h' })
     expect((await leases()).map((lease) => lease.spec.ttl)).toEqual(['2h', '4h'])
@@ -228,7 +228,7 @@ describe('the quota', () => {
     expect((await post({ profile: 'ci-small' }, one)).status).toBe(202)
   })
 
-  it('answers admission_busy with Retry-After when the API server cannot be asked', async () => {
+  it('returns admission_busy with Retry-After if the API server is unreachable', async () => {
     const { KubeError } = await import('../../../kube/errors.ts')
     world.kube.beforeCall = ({ verb, resource }) => {
       if (verb === 'get' && resource === CONFIG_MAPS.plural) throw new KubeError('Unreachable', 'gone')
@@ -242,7 +242,7 @@ describe('the quota', () => {
 })
 
 describe('idempotency', () => {
-  it('answers the same lease to the same key and body, in body or header, also on another replica', async () => {
+  it('returns the same lease for the same key and body, with the key in the body or header, on any replica', async () => {
     const first = await post({ profile: 'ci-small', idempotencyKey: 'k1' })
     const second = await post({ idempotencyKey: 'k1', profile: 'ci-small', alias: null })
     const third = await post({ profile: 'ci-small' }, { 'idempotency-key': 'k1' })
@@ -266,7 +266,7 @@ describe('idempotency', () => {
     expect(answer).toMatchObject({ status: 422, body: { reason: 'idempotency_mismatch', field: 'idempotencyKey' } })
   })
 
-  it('makes one lease of parallel repetitions, on two replicas', async () => {
+  it('creates one lease for concurrent repeats on two replicas', async () => {
     const replicas = [world.app, await world.replica()]
     const send = (index: number) =>
       replicas[index % 2]!.inject({

@@ -31,7 +31,7 @@ const ref = () => ({ name, namespace: NAMESPACE })
 const setStatus = async (status: object) => {
   await world.kube.patch(NODE_OPERATIONS, ref(), { type: 'merge', body: { status } }, { subresource: 'status' })
 }
-/** Resolves when its status says so. */
+/** Resolves when the operation's status shows the phase. */
 async function until(phase: string): Promise<void> {
   while ((await world.kube.get(NODE_OPERATIONS, ref())).status?.phase !== phase)
     await new Promise((resolve) => setImmediate(resolve))
@@ -64,7 +64,7 @@ const eventsIn = (body: string): Sent[] =>
     })
 
 describe('GET /v1/operations', () => {
-  it('lists newest first, of one cluster, so many; nothing of clusters that are not to be seen', async () => {
+  it('lists newest first, applies the cluster filter and the limit, and omits hidden clusters', async () => {
     await makeCluster(world, 'x-1', { status: { state: 'Running' } })
     await world.synced()
     const other = (await world.call('POST', '/v1/operations', { cluster: 'x-1', type: 'Stop' })).body.name
@@ -111,7 +111,7 @@ describe('GET /v1/operations/:name', () => {
     expect((await clusterNow(world, 'prod')).status?.operation?.name).toBe(name)
   })
 
-  it('waits until it has ended, and answers what is there when the time is over', async () => {
+  it('waits until the operation ends, and returns the current state on timeout', async () => {
     expect((await get('?wait=1s')).body.ended).toBe(false)
     const waiting = get('?wait=60s')
     await cancel()
@@ -146,7 +146,7 @@ describe('GET /v1/operations/:name', () => {
 })
 
 describe('POST /v1/operations/:name/cancel', () => {
-  it('ends it and gives the cluster back; twice is no error, an ended one is told', async () => {
+  it('ends the operation and releases the cluster; a repeat is no error, and an ended operation is reported', async () => {
     expect(await cancel()).toMatchObject({
       status: 202,
       body: { name, cancelRequested: true, cancelReason: 'asked for by ci' },
@@ -155,14 +155,14 @@ describe('POST /v1/operations/:name/cancel', () => {
     expect(await cancel()).toMatchObject({ status: 409, body: { reason: 'operation_ended' } })
   })
 
-  it('needs the verb that it takes to ask for it', async () => {
+  it('requires the same verb as creating the operation', async () => {
     const { status, body } = await cancel('token-of-looker')
     expect([status, body.reason]).toEqual([403, 'cluster_forbidden'])
     expect(body.detail).toContain('`rollout`')
     expect((await world.kube.get(NODE_OPERATIONS, ref())).spec.cancel).toBe(false)
   })
 
-  it('starts again when another writer was first', async () => {
+  it('retries after a write conflict', async () => {
     world.kube.beforeCall = async ({ verb, resource }) => {
       if (verb !== 'patch' || !resource.endsWith('nodeoperations')) return
       world.kube.beforeCall = undefined
@@ -243,7 +243,7 @@ describe('GET /v1/operations/:name/events', () => {
     expect(events.at(-1)?.event).toBe('end')
   })
 
-  it('goes on after what was heard last', async () => {
+  it('resumes after the last event that the client received', async () => {
     await cancel()
     await until('Cancelled')
     const whole = eventsIn((await get('/events')).body)
@@ -252,7 +252,7 @@ describe('GET /v1/operations/:name/events', () => {
     expect(eventsIn(again.body).map(({ event }) => event)).toEqual(['end'])
   })
 
-  it('ends when the operation goes', async () => {
+  it('ends when the operation is deleted', async () => {
     await stopOperator()
     const stream = get('/events')
     await world.synced()

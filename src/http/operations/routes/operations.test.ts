@@ -20,7 +20,7 @@ const LARGE = { worker: { offering: 'large' } }
 
 let world: HttpWorld
 let stopOperator: () => Promise<void>
-/** What is said of settings; `held`: when an operation has taken the cluster. */
+/** The refusals that the settings check returns. `held` applies once an operation has claimed the cluster. */
 let refusals: { free: Refusal[]; held: Refusal[] }
 let checked: { cluster: ManagedCluster; check: SettingsCheck }[]
 
@@ -62,7 +62,7 @@ async function prod(changes: Parameters<typeof makeCluster>[2] = { spec: FROZEN 
 }
 
 describe('POST /v1/operations', () => {
-  it('answers when the operation has taken the cluster, and says who asked for it', async () => {
+  it('responds once the operation has claimed the cluster, and records the requester', async () => {
     await prod()
     const { status, body } = await post({ type: 'Rollout', maxUnavailable: 2, allowLastWorker: true })
     expect(status).toBe(202)
@@ -84,7 +84,7 @@ describe('POST /v1/operations', () => {
     )
   })
 
-  it('with settings judges them, takes the cluster, judges and stores them, then lets the run begin', async () => {
+  it('with settings, validates them, claims the cluster, validates again and stores them, then starts the run', async () => {
     await prod()
     const { status, body } = await post({ type: 'Rollout', settings: LARGE })
     expect(status).toBe(202)
@@ -119,7 +119,7 @@ describe('POST /v1/operations', () => {
     },
   )
 
-  it('makes nothing of settings that are refused already', async () => {
+  it('creates nothing if the settings are refused up front', async () => {
     await prod()
     refusals.free = [SHRINKS]
     expect(await post({ type: 'Rollout', settings: LARGE })).toMatchObject({
@@ -143,7 +143,7 @@ describe('POST /v1/operations', () => {
     expect(await settings()).toEqual({ offering: 'small' })
   })
 
-  it('stores over the change of somebody else that came between', async () => {
+  it('stores the settings despite a concurrent change', async () => {
     await prod()
     world.kube.beforeCall = async ({ verb, resource }) => {
       if (verb !== 'patch' || !resource.endsWith('managedclusters')) return
@@ -235,7 +235,7 @@ describe('POST /v1/operations', () => {
       { reason: 'invalid_request', field: 'maxUnavailable' },
     ],
   ]
-  it('refuses what makes no sense, and makes nothing', async () => {
+  it('refuses an invalid request, and creates nothing', async () => {
     await prod()
     for (const [what, body, expected] of refused) {
       expect(await post(body), what).toMatchObject({ status: 422, body: expected })
@@ -294,7 +294,7 @@ describe('an idempotency key', () => {
     expect(await operations()).toHaveLength(1)
   })
 
-  it('goes on where a server that died had stopped: the settings are stored now', async () => {
+  it('resumes where a crashed server stopped, and stores the settings', async () => {
     await prod()
     let dead = false
     world.kube.onChange(({ type, resource }) => {

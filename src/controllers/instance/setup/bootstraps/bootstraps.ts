@@ -1,4 +1,4 @@
-/** Bootstraps strictly in order: the files of one, then its job, then the next. */
+/** Runs bootstraps strictly in order: first the files of one, then its job, then the next bootstrap. */
 
 import { hash } from 'node:crypto'
 import { applyManifest } from '../manifest/apply-manifest.ts'
@@ -11,11 +11,11 @@ import { substitute, substituteJob } from './substitute.ts'
 type BootstrapsResult =
   | { readonly state: 'done' }
   | (UnfinishedStep & {
-      /** The one that is not done. */
+      /** The name of the unfinished bootstrap. */
       readonly bootstrap: string
     })
 
-/** The files that no job precedes. They go in before the gates, which may wait for what these files install. */
+/** Applies the files that no job precedes. This happens before the gates, which may wait for what the files install. */
 export async function applyLeadingFiles(context: SetupContext): Promise<BootstrapsResult> {
   for (const bootstrap of context.request.bootstraps) {
     const result = await applyFiles(context, bootstrap)
@@ -79,7 +79,7 @@ async function runJob(context: SetupContext, { name, config, params }: Bootstrap
   })
 }
 
-/** Known before anything is applied: why a bootstrap can never be done here. */
+/** Returns why a bootstrap's job can never run here. It is checked before anything is applied. */
 export function unsupportedJob(
   bootstraps: readonly BootstrapRequest[],
   support: { readonly backend: boolean; readonly operator: boolean },

@@ -24,7 +24,7 @@ export async function runHostJob(host: KubeClient, run: BootstrapJobRun): Promis
   const job = await getIfPresent(host, JOBS, { namespace: run.namespace, name: run.jobName })
   if (job === undefined) return await create(host, run, subject)
   if (!job.metadata.ownerReferences?.some(({ uid }) => uid === run.uid)) {
-    // That of an earlier member of the same name is collected with its owner; its success says nothing about this one.
+    // The Job of an earlier member with the same name is garbage-collected with its owner. Its success says nothing about this one.
     return waiting(`${subject} exists and does not belong to this member; delete it if it stays`)
   }
   const condition = (wanted: string) =>

@@ -4,8 +4,8 @@ import type { BootstrapJob } from '../../../../api/v1alpha1/bootstrap-config.ts'
 export type Params = Readonly<Record<string, string>>
 
 /**
- * Puts in the parameters, once: a value that looks like a placeholder stays as it is. Placeholders of other names stay too, as
- * they may be the text of another template language.
+ * Substitutes the parameters in one pass, so a value that looks like a placeholder is not expanded. Unknown placeholders are kept too,
+ * because they may belong to another template language.
  */
 export function substitute(text: string, params: Params): string {
   return text.replaceAll(/\{\{\s*([A-Za-z0-9_.-]+)\s*\}\}/g, (placeholder: string, name: string) =>

@@ -53,11 +53,11 @@ function recorder(more: Partial<PublicFetchDeps> = {}, location?: string) {
   return { fetch, sent }
 }
 
-test('the text of an answer is read over verified TLS', async () => {
+test('the response body is read over verified TLS', async () => {
   expect(await fetcher()(`https://localhost:${port}/a`)).toEqual({ state: 'answered', status: 200, text: 'hello' })
 })
 
-test('an answer outside 2xx is an answer', async () => {
+test('a status outside 2xx is returned as a response', async () => {
   server.answer((_request, response) => response.writeHead(503).end('later'))
   expect(await fetcher()(`https://localhost:${port}/a`)).toMatchObject({ state: 'answered', status: 503 })
 })
@@ -181,7 +181,7 @@ test('a look-up that does not end is given up at the deadline', async () => {
   expect((await result).state).toBe('unreachable')
 })
 
-test('a name that does not exist is no refusal: it may come', async () => {
+test('a name that does not resolve is not refused, because it may appear later', async () => {
   const resolve = () => Promise.reject(new Error('getaddrinfo ENOTFOUND example.com'))
   expect(await recorder({ resolve }).fetch('https://example.com/')).toEqual({
     state: 'unreachable',

@@ -1,7 +1,7 @@
 /**
- * GET of a URL that a user wrote. https only, TLS verified, public addresses only. A name is looked up once per hop and the
- * connection goes to an address of that very answer, so that a name which changes between check and use gains nothing.
- * A proxy looks the name up again, so its own rules must keep it from private addresses.
+ * Fetches a user-supplied URL: HTTPS only, with verified TLS, and from public addresses only. A name is resolved once per hop and the
+ * connection uses an address from that result, which prevents DNS rebinding. A proxy resolves the name again, so its own rules must keep it
+ * from private addresses.
  */
 
 import type { LookupAddress } from 'node:dns'
@@ -14,7 +14,7 @@ import { environmentProxy, type OutsideResponse, RequestError, request } from '.
 import { addressRefusal, hostRefusal } from './public-address.ts'
 
 export const MAX_BODY_BYTES = 10 * 1024 * 1024
-/** For everything, redirects and body included. */
+/** The timeout for the whole fetch, including redirects and the body. */
 export const FETCH_TIMEOUT_MS = 5_000
 const MAX_REDIRECTS = 5
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308])
@@ -22,9 +22,9 @@ const HEADERS = { accept: '*/*', 'accept-encoding': 'identity' }
 
 export type FetchResult =
   | { readonly state: 'answered'; readonly status: number; readonly text: string }
-  /** By our rules: asking again cannot help. */
+  /** Kobe's rules refuse the request, so a retry cannot help. */
   | { readonly state: 'refused'; readonly reason: string }
-  /** No answer: DNS, connection, TLS, deadline. */
+  /** There was no response: DNS, the connection or TLS failed, or the deadline passed. */
   | { readonly state: 'unreachable'; readonly reason: string }
 
 interface FetchOptions {
@@ -124,7 +124,7 @@ function checkUrl(url: URL, rules: Rules): void {
   if (refusal !== undefined) throw new Refusal(refusal)
 }
 
-/** Every address must be allowed: a name that mixes public and private ones is no public name. */
+/** Every address must be allowed. A name with both public and private addresses is refused. */
 async function checkedAddresses(
   { url, signal }: Hop,
   resolve: (host: string) => Promise<readonly LookupAddress[]>,
@@ -141,7 +141,7 @@ async function checkedAddresses(
   return addresses
 }
 
-/** A look-up of the system cannot be called off, only no longer waited for. */
+/** A system DNS lookup cannot be cancelled, so this only stops waiting for it. */
 function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   signal.throwIfAborted()
   const aborted = new Promise<never>((_resolve, reject) => {

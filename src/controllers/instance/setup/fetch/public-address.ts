@@ -1,6 +1,6 @@
 /**
- * Which addresses a URL of a user may lead to: the public internet and nothing else. The operator sits inside a network that the author
- * of a pool may not see, so every special range of the IANA registries is refused, and the metadata services of the clouds.
+ * Restricts user-supplied URLs to the public internet. The operator runs in a network that a pool's author may not have access to, so every
+ * special range in the IANA registries is refused, as are cloud metadata services.
  */
 import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 
@@ -92,7 +92,7 @@ export function addressRefusal(address: string): string | undefined {
   return undefined
 }
 
-/** Suffixes that are answered by the machine, the local network or the cluster, never by the public DNS. */
+/** Suffixes that are resolved by the machine, the local network or the cluster, never by public DNS. */
 const LOCAL_SUFFIXES = ['.localhost', '.local', '.internal', '.svc', '.home.arpa']
 const LOCAL_NAMES = new Set(['kubernetes.default', 'metadata.goog'])
 

@@ -1,6 +1,6 @@
 /**
- * Gates in listed order; the first that does not pass ends the check. A gate that has passed is a milestone: it is not asked
- * again while later ones, or bootstraps, are still on their way.
+ * Checks gates in the listed order, and stops at the first that does not pass. A gate that has passed is not checked again while later
+ * gates or bootstraps are still pending.
  */
 import { GATE_DEFINITIONS, type GateType, type ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
 import type { SetupContext } from '../setup-context.ts'
@@ -50,7 +50,7 @@ async function checkOnce(context: SetupContext, index: number, gate: ReadinessGa
   return result
 }
 
-/** Known before anything is done: why the gates can never all pass. */
+/** Returns why the gates can never all pass. It is checked before any setup starts. */
 export function impossibleGate(gates: readonly ReadinessGate[], supported: ReadonlySet<string>): string | undefined {
   for (const gate of gates) {
     if (!supported.has(gate.type)) return `gate ${gate.type} can never pass on this backend`

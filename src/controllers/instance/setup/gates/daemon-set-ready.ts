@@ -4,7 +4,7 @@ import { DONE, waiting } from '../step-result.ts'
 import { because, workloadTrouble } from '../workload-trouble.ts'
 import type { Gate } from './gate.ts'
 
-/** Passes when pods are wanted and all of them are ready. */
+/** Passes when the DaemonSet has at least one desired pod and all of its pods are ready. */
 export const daemonSetReady: Gate = async ({ client }, { name = '', namespace = '' }) => {
   const daemonSet = await getIfPresent(client, DAEMON_SETS, { name, namespace })
   if (daemonSet === undefined) return waiting(`DaemonSet ${namespace}/${name} does not exist`)

@@ -36,7 +36,7 @@ interface Case {
   readonly gate: ReadinessGate
   readonly when: string
   readonly objects: Record<string, object>
-  /** What it says; left out: it passes. */
+  /** The expected message. Absent if the gate passes. */
   readonly message?: string
 }
 
@@ -204,7 +204,7 @@ describe('SchedulingProbe', () => {
   const gate: ReadinessGate = { type: 'SchedulingProbe' }
   const setStatus = (status: object) => put(POD, { ...guest.objects.get(POD), status })
 
-  test('makes a pod, waits for it to run, removes it and is then done with', async () => {
+  test('creates a pod, waits for it to run, deletes it and then passes', async () => {
     expect(await check(gate)).toMatchObject({ passed: false, message: expect.stringContaining('was made') })
     expect(guest.objects.get(POD)).toMatchObject({ spec: { containers: [{ image: 'registry.k8s.io/pause:3.10' }] } })
     setStatus({
@@ -232,12 +232,12 @@ describe('SchedulingProbe', () => {
   })
 })
 
-test('gates are asked in order: one that does not pass keeps the later ones from being asked', async () => {
+test('gates are checked in order, up to the first that does not pass', async () => {
   expect((await check(definition, dns)).message).toContain('CRDExists')
   expect(guest.server.requests.map(({ path }) => path)).toEqual([CRD])
 })
 
-test('a gate that has passed is not asked again while later ones are open', async () => {
+test('a gate that has passed is not checked again while later ones are pending', async () => {
   put(CRD, {})
   await check(definition, dns)
   guest.objects.delete(CRD)
@@ -245,7 +245,7 @@ test('a gate that has passed is not asked again while later ones are open', asyn
   expect((await check(definition, dns)).passed).toBe(true)
 })
 
-test('a gate whose question fails waits with what went wrong', async () => {
+test('a gate whose request fails waits and reports the error', async () => {
   guest.before = (_request, response) => {
     sendStatus(response, 500, 'InternalError', { message: 'database is locked' })
     return true

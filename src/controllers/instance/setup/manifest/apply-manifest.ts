@@ -1,6 +1,6 @@
 /**
- * A manifest into a member, object after object. Definitions are waited for before the first object after them. What was applied
- * is remembered object by object, so a call that ran out of time, or waits, is continued by the next one.
+ * Applies a manifest to a member, object by object. CRDs must be Established before the first object that follows them. Progress is
+ * recorded per object, so the next call continues one that ran out of time or had to wait.
  */
 import type { SetupContext } from '../setup-context.ts'
 import { DONE, failed, runStep, type StepResult, waiting } from '../step-result.ts'
@@ -25,7 +25,7 @@ export async function applyManifest(context: SetupContext, owner: string, text: 
 
 interface Position {
   readonly object: ManifestObject
-  /** Definitions before it that may not be Established yet. */
+  /** The earlier CRDs that may not be Established yet. */
   readonly definitions: string[]
 }
 

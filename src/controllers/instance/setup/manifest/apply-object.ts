@@ -1,4 +1,4 @@
-/** One object of a manifest into a member: server-side apply, or create and merge patch where the server knows no apply. */
+/** Applies one object to a member with server-side apply, or with create and merge patch if the server does not support that. */
 import type { DraftObject, ResourceType } from '../../../../api/resource.ts'
 import type { WriteOptions } from '../../../../kube/client/client.ts'
 import { refOf } from '../../../../kube/client/request-path.ts'
@@ -56,7 +56,7 @@ async function write(guest: Guest, type: ResourceType, object: DraftObject): Pro
   }
 }
 
-/** False when the object has to be written in the other way. */
+/** Returns false if the object has to be written with create or merge patch instead. */
 async function applied(guest: Guest, type: ResourceType, object: DraftObject): Promise<boolean> {
   try {
     await guest.client.patch(type, refOf(object), { type: 'apply', body: object }, { ...WRITE, force: true })
@@ -74,14 +74,14 @@ function isUnsupported({ details }: KubeError): boolean {
 }
 
 /**
- * A field that the schema does not know, or of another type, makes apply fail as a bare 500 without a reason: it looks like a
- * server in trouble. Written the other way, an unknown field is dropped, as everywhere else, and a wrong type is named.
+ * An unknown field, or one of the wrong type, makes apply fail with a 500 without a reason, which looks like a server failure. With create
+ * or merge patch, an unknown field is dropped as usual, and the error names a wrong type.
  */
 function isUntyped({ details }: KubeError): boolean {
   return details.status === INTERNAL_SERVER_ERROR && details.reason === undefined
 }
 
-/** What the server finds wrong with the object stays wrong; all else may pass: a webhook that starts, a namespace to come. */
+/** An invalid object fails permanently. Any other error may be temporary, such as a starting webhook or a missing namespace. */
 function refused(error: KubeError, where: string): StepResult {
   if (error.code !== 'Invalid' && error.code !== 'BadRequest') return waiting(`${where}: ${error.message}`)
   const causes = (error.details.causes ?? []).map(({ field, message }) => [field, message].filter(Boolean).join(': '))

@@ -1,4 +1,4 @@
-/** Which kinds a member serves, by its discovery documents. */
+/** Finds the kinds that a member serves, using its discovery documents. */
 
 import type { ResourceType } from '../../../../api/resource.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'

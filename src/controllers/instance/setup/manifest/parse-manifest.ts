@@ -12,9 +12,9 @@ export interface ManifestObject {
   readonly kind: string
   readonly name: string
   readonly namespace?: string
-  /** Never changed: it may be shared between members. */
+  /** Do not modify it, because members may share it. */
   readonly object: Readonly<DraftObject>
-  /** Of this object and its position. */
+  /** The hash of this object and its position. */
   readonly hash: string
 }
 
