@@ -1,6 +1,8 @@
 /** This replica's view of leases, indexed by requester and by pool. */
 
+import { LRUCache } from 'lru-cache'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { isOver, usableUntil } from '../../core/lease/lease-state.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -12,9 +14,14 @@ export interface LeaseStore extends ObjectStore<ClusterLease> {
   ofPool(pool: string): ClusterLease[]
   /** The store has every lease that existed at this resourceVersion and still exists. Empty if unknown. */
   knownUpTo(): string
+  /** Whether the watch has reported the deletion of the lease that was created for this admission entry. */
+  wasDeleted(admission: string): boolean
   /** Rereads a lease that looks pending or overdue: another replica may have told the caller that it is bound or extended. */
   recheck(lease: ClusterLease): Promise<ClusterLease>
 }
+
+/** A forgotten deletion only keeps its quota slot until the admission entry expires. */
+const MAX_DELETIONS = 2_000
 
 export function createLeaseStore(deps: ObjectStoreDeps<ClusterLease> & { readonly clock: Clock }): LeaseStore {
   const { cache, namespace } = deps
@@ -23,6 +30,11 @@ export function createLeaseStore(deps: ObjectStoreDeps<ClusterLease> & { readonl
     cache.addIndex(index, (lease) => (lease.metadata.namespace === namespace ? [keyOf(lease)] : []))
     return (key: string): ClusterLease[] => cache.byIndex(index, key)
   }
+  const deleted = new LRUCache<string, true>({ maxSize: MAX_DELETIONS, sizeCalculation: () => 1 })
+  const unsubscribe = cache.on(({ type, object }) => {
+    const admission = object.metadata.annotations?.[Annotation.admission]
+    if (type === 'DELETED' && admission !== undefined) deleted.set(admission, true)
+  })
   return {
     ...store,
     ofRequester: indexBy('http-requester', ownerOf),
@@ -33,5 +45,10 @@ export function createLeaseStore(deps: ObjectStoreDeps<ClusterLease> & { readonl
       return current?.metadata.uid === lease.metadata.uid ? current : lease
     },
     knownUpTo: () => cache.lastResourceVersion(),
+    wasDeleted: (admission) => deleted.has(admission),
+    close() {
+      unsubscribe()
+      store.close()
+    },
   }
 }

@@ -55,7 +55,8 @@ export interface AdmissionLine {
   isSpent(now: number): boolean
 }
 
-export function createAdmissionLine(): AdmissionLine {
+/** `wasDeleted` ends the entries of other replicas and earlier processes, whose leases no list may ever show. */
+export function createAdmissionLine(wasDeleted: (entry: string) => boolean): AdmissionLine {
   const settled = new Map<string, CreationResult>()
   let mine: { readonly record: AdmissionRecord; readonly listedAt: string } | undefined
   return {
@@ -63,14 +64,14 @@ export function createAdmissionLine(): AdmissionLine {
       if (mine === undefined || !isPast(upTo, mine.listedAt)) return undefined
       const isOver = (id: string): boolean => {
         const end = settled.get(id)
-        return end !== undefined && (end.version === undefined || isPast(upTo, end.version))
+        return wasDeleted(id) || (end !== undefined && (end.version === undefined || isPast(upTo, end.version)))
       }
       // An own write may expire before the cache shows the lease, so keep its entry until then.
       const shown = leases.filter(({ metadata }) => isPast(upTo, metadata.resourceVersion))
       return { ...mine, leases, open: openEntries(mine.record, shown, { now, isOver }) }
     },
     fresh(record, { items, resourceVersion }, { settledBefore, now }) {
-      const isOver = (id: string): boolean => settledBefore.has(id)
+      const isOver = (id: string): boolean => settledBefore.has(id) || wasDeleted(id)
       return { record, leases: items, open: openEntries(record, items, { now, isOver }), listedAt: resourceVersion }
     },
     wrote(record, { listedAt }) {

@@ -81,7 +81,7 @@ export function createAdmission(deps: Deps): Admission {
     admit(request, pool) {
       const key = ownerKey(request.principal)
       if (lines.size > MAX_IDLE_PRINCIPALS) sweep(lines, deps.clock.now())
-      const line = lines.get(key) ?? newLine()
+      const line = lines.get(key) ?? newLine(deps.store)
       lines.set(key, line)
       line.spares.countRequest(deps.clock.now())
       const candidate = candidateOf(deps, request, pool)
@@ -98,8 +98,8 @@ export function createAdmission(deps: Deps): Admission {
   }
 }
 
-function newLine(): Line {
-  const memory = createAdmissionLine()
+function newLine(store: LeaseStore): Line {
+  const memory = createAdmissionLine(store.wasDeleted)
   return { waiting: [], memory, spares: new SpareSlots(), hasSlotsToReturn: false, running: false }
 }
 

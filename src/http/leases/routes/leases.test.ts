@@ -214,6 +214,18 @@ describe('the quota', () => {
     expect((await post({ profile: 'ci-small' }, other)).status).toBe(202)
   })
 
+  it('frees the place of a deleted lease that another replica admitted', async () => {
+    await world.policy('one', 'one-token', { maxConcurrentLeases: 1 })
+    await world.synced()
+    const headers = { authorization: 'Bearer one-token' }
+    const other = await world.replica()
+    const first = await other.inject({ method: 'POST', url: '/v1/leases', headers, payload: { profile: 'ci-small' } })
+    await world.kube.delete(CLUSTER_LEASES, { name: first.json().id, namespace: NAMESPACE })
+    await world.synced()
+    expect((await post({ profile: 'ci-small' }, headers)).status).toBe(202)
+    expect((await post({ profile: 'ci-small' }, headers)).status).toBe(429)
+  })
+
   it('holds no place for a lease that the API server refused', async () => {
     await world.policy('one', 'one-token', { maxConcurrentLeases: 1 })
     await world.synced()
