@@ -27,3 +27,12 @@ test('replicas share their constraints, and a daemon loses the affinity to its o
   expect(a?.spec?.affinity).toBe(b?.spec?.affinity)
   expect(trim(placementPod('agent', 'n1', { ownerKind: 'DaemonSet', affinity })).spec?.affinity).toEqual({})
 })
+
+test('only a container that has been restarted keeps its start time', () => {
+  const state = { running: { startedAt: '2026-01-01T00:00:00Z' } }
+  const trimmed = (container: object) =>
+    createPodTrimmer()({ ...placementPod('a', 'n1'), status: { containerStatuses: [container] } }).status
+  const restarted = { state, lastState: { terminated: { exitCode: 1 } } }
+  expect(trimmed(restarted)).toEqual({ containerStatuses: [restarted] })
+  expect(trimmed({ state, lastState: {} })).toEqual({ containerStatuses: [{ state: {}, lastState: {} }] })
+})

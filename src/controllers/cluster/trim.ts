@@ -81,6 +81,12 @@ const PENDING_POD_FIELDS: typeof POD_FIELDS = {
   status: { phase: true, conditions: each(['type', 'status', 'reason', 'message']) },
 }
 
+/** A start time differs in each pod and cannot be shared, so only a pod that has restarted keeps it. */
+const RESTARTED_STATUS_FIELDS: Fields = {
+  ...POD_FIELDS.status,
+  containerStatuses: { ...CONTAINER_STATUS, state: { ...CONTAINER_STATUS.state, running: true } },
+}
+
 const NODE_FIELDS: Fields = {
   metadata: {
     name: true,
@@ -162,10 +168,11 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
     // Providers read these in full: see `ClusterApi`.
     if (labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane') return pod
     const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
+    const hasRestarted = pod.status?.containerStatuses?.some(({ lastState }) => lastState?.terminated)
     return {
       metadata: select(pod.metadata, fields.metadata, share),
       spec: select(withoutRoutine(pod), fields.spec, share),
-      status: share(select(pod.status, fields.status)),
+      status: share(select(pod.status, hasRestarted ? RESTARTED_STATUS_FIELDS : fields.status)),
     } as TrimmedPod
   }
 }

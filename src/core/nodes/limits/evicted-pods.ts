@@ -5,6 +5,7 @@
 
 import { type ContainerStatus, containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
+import { parseTimestamp } from '../../../api/timestamp.ts'
 import { MAX_EVICTED, type OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -29,9 +30,6 @@ const lacksNode = (pod: TrimmedPod): boolean =>
   !isTerminating(pod) &&
   !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulingGated')
 
-const isUnready = (pod: TrimmedPod): boolean =>
-  Boolean(pod.spec?.nodeName) && !isFinished(pod) && !isTerminating(pod) && !hasReadyCondition(pod)
-
 /** Reasons for which the kubelet keeps retrying a container. A pod that is only slow to become Ready has none of them. */
 const FAILURES: ReadonlySet<unknown> = new Set([
   'CrashLoopBackOff',
@@ -42,21 +40,47 @@ const FAILURES: ReadonlySet<unknown> = new Set([
   'RunContainerError',
 ])
 
+/** A container without a readiness probe is Ready between two crashes, so it must run this long to count as recovered. */
+const RECOVERY_MS = 30_000
+/** The kubelet reports this exit code for a container that went down with its node. */
+const NODE_RESTARTED = 255
+
+type Container = Partial<ContainerStatus>
+
+const hasCrashedBefore = ({ lastState }: Container): boolean =>
+  ![0, NODE_RESTARTED].includes(lastState?.terminated?.exitCode ?? 0)
+
+const isRecovering = (container: Container, now: number): boolean =>
+  hasCrashedBefore(container) && now - (parseTimestamp(container.state?.running?.startedAt) ?? 0) < RECOVERY_MS
+
 /** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */
-function containerFailure({ ready, state, lastState }: Partial<ContainerStatus>): string | undefined {
+function containerFailure(container: Container, now: number): string | undefined {
+  const { ready, state, lastState } = container
   if (FAILURES.has(state?.waiting?.reason)) return state?.waiting?.reason
   const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {}
-  return ready || exitCode === 0 ? undefined : `exit code ${exitCode}`
+  return exitCode === 0 || (ready && !isRecovering(container, now)) ? undefined : `exit code ${exitCode}`
 }
 
-const failureOf = (pod: TrimmedPod): string | undefined =>
+const failureOf = (pod: TrimmedPod, now: number): string | undefined =>
   containerStatusesOf(pod)
-    .map(containerFailure)
+    .map((container) => containerFailure(container, now))
     .find((failure) => failure !== undefined)
+
+const isUnready = (pod: TrimmedPod, now: number): boolean =>
+  Boolean(pod.spec?.nodeName) &&
+  !isFinished(pod) &&
+  !isTerminating(pod) &&
+  (!hasReadyCondition(pod) || containerStatusesOf(pod).some((container) => isRecovering(container, now)))
 
 /** The rules below concern only pods that are not simply Ready on a node. One scan of each observation finds them. */
 const unsettledIn = memoize(({ pods }: SchedulingFacts) =>
-  pods.filter((pod) => !pod.spec?.nodeName || isTerminating(pod) || !hasReadyCondition(pod)),
+  pods.filter(
+    (pod) =>
+      !pod.spec?.nodeName ||
+      isTerminating(pod) ||
+      !hasReadyCondition(pod) ||
+      pod.status?.containerStatuses?.some(hasCrashedBefore),
+  ),
 )
 
 const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly TrimmedPod[] =>
@@ -75,7 +99,8 @@ export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
   const onNodes = serving.flatMap(({ workload }) => workload?.controllers ?? [])
   const needed = new Set([...new Set(onNodes)].slice(0, MAX_EVICTED))
   if ([...needed].every((uid) => known.has(uid))) return step
-  const [waiting, unready] = [byController(facts, lacksNode), byController(facts, isUnready)]
+  const waiting = byController(facts, lacksNode)
+  const unready = byController(facts, (pod) => isUnready(pod, facts.now))
   const recordOf = (uid: string): Evicted =>
     omitUndefined<Evicted>({ uid, pending: waiting.get(uid)?.length, unready: unready.get(uid)?.length })
   const evicted = [
@@ -136,11 +161,11 @@ export function failingProblem(facts: RunFacts): Problem | undefined {
   const givenUp = podsGivenUp(facts.observed)
   const failing = byController(
     facts,
-    (pod) => isUnready(pod) && failureOf(pod) !== undefined && !givenUp.has(podName(pod)),
+    (pod) => isUnready(pod, facts.now) && failureOf(pod, facts.now) !== undefined && !givenUp.has(podName(pod)),
   )
   const pods = evicted.flatMap(({ uid, pending = 0, unready = 0 }) => (failing.get(uid) ?? []).slice(pending + unready))
   if (pods[0] === undefined) return undefined
-  const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0])})`
+  const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0], facts.now)})`
   return { reason: NodeReason.PodsFailing, message }
 }
 

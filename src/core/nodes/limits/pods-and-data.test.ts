@@ -186,6 +186,17 @@ describe('evicted pods', () => {
     expect(nextBatch(held({ pods }, { holder })).reasons).toEqual(reasons)
   })
 
+  test.each([
+    ['that are Ready for a moment between two crashes hold the next batch', 1, 5_000, ['PodsFailing']],
+    ['until they have run for half a minute', 1, 30_000, []],
+    ['but not if they only went down with their node', 255, 5_000, []],
+  ])('%s', (_title, exitCode, ranMs, reasons) => {
+    const state = { running: { startedAt: new Date(T0 - ranMs).toISOString() } }
+    const containerStatuses = [{ ready: true, state, lastState: exited(exitCode) }]
+    const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses }
+    expect(nextBatch(held({ pods: [{ ...placementPod('app', 'w2'), status }] }, { holder })).reasons).toEqual(reasons)
+  })
+
   test('that crash keep the operation from succeeding', () => {
     const options = { holder: { ...holder, holdSince: NOW } }
     const observed = held(waitingFor('CrashLoopBackOff'), options, [aMember('w2', upToDate)])
