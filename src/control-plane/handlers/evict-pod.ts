@@ -135,7 +135,7 @@ function budgetExhausted(budget: StoredObject, status: JsonObject): ApiError {
   })
 }
 
-/** The numbers are told only by a budget that has more to spare than it allows. */
+/** The message has the numbers only if the budget has no healthy pod to spare. */
 function refusal(status: JsonObject, behind: boolean): string {
   if (behind) return 'is still being processed by the server.'
   const needed = Number(status['desiredHealthy'] ?? 0)

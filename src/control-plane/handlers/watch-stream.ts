@@ -83,7 +83,7 @@ export class WatchStream implements OpenWatch {
   }
 
   bookmark(): void {
-    // Never overtakes an event: it queues behind them.
+    // A bookmark must not overtake an event, so it is dropped while events are queued.
     const entry = this.#options.makeBookmark?.()
     if (entry !== undefined && this.#queue.length === 0) this.push({ type: 'BOOKMARK', view: entry })
   }
