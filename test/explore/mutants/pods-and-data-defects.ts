@@ -57,7 +57,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'a crash loop counts only during its back-off',
       'limits/evicted-pods',
-      'ready || exitCode === 0 ?',
+      'exitCode === 0 || (ready && !isRecovering(container, now)) ?',
       'true ?',
       'nodes-crashing',
     ],

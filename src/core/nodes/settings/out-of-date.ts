@@ -98,7 +98,7 @@ export function sameSet(left: readonly string[], right: readonly string[]): bool
   return left.length === both.size && left.every((group) => both.has(group))
 }
 
-/** The settings that a restart has to change, less what the machine has already. */
+/** Returns all wanted settings except the image if any of them differs, and none otherwise. */
 export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
   const { image: _never, ...settings } = wanted
   return outOfDate(machine, wanted).length === 0 ? {} : settings
