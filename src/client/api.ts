@@ -183,14 +183,22 @@ function errorOfResponse(response: ApiResponse, target: ApiTarget): KobeError {
   const advised = String(headers['retry-after'])
   // A proxy may send a date instead of seconds.
   const retryAfter = Number(advised) || (Date.parse(advised) - Date.now()) / 1000
+  const fromGateway = body.error === undefined && [502, 503, 504].includes(status)
   return new KobeError('refused', body.error ?? `the server returned ${status}`, {
     status,
-    why: body.detail ?? (body.error === undefined ? `${target.endpoint} does not look like a Kobe server` : undefined),
+    why: body.detail ?? (body.error === undefined ? describeStranger(target, fromGateway, retryAfter) : undefined),
     reason: body.reason,
-    fromGateway: body.error === undefined && [502, 503, 504].includes(status),
+    fromGateway,
     fix: fixFor(status, body, target),
     retryAfterSeconds: retryAfter > 0 ? retryAfter : undefined,
   })
+}
+
+/** Explains a response that does not have Kobe's error body. */
+function describeStranger({ endpoint }: ApiTarget, fromGateway: boolean, retryAfter: number): string {
+  const proxy = `a proxy at ${endpoint} answered in place of Kobe`
+  if (retryAfter > 0) return `${proxy}, and asks to retry after ${Math.ceil(retryAfter)} s`
+  return fromGateway ? proxy : `${endpoint} does not look like a Kobe server`
 }
 
 function fixFor(status: number, body: ErrorBody, target: ApiTarget): string | undefined {

@@ -163,6 +163,12 @@ describe('the CLI', () => {
     expect([code, stderr]).toEqual([5, expect.stringContaining('why: cannot reach Kobe')])
   })
 
+  test('names the proxy and its delay if Retry-After is too long to wait for', async () => {
+    bench.server.answer((_, response) => response.writeHead(503, { 'retry-after': '300' }).end('<html>busy</html>'))
+    const { code, stderr } = await kobe('pools')
+    expect([code, stderr]).toEqual([6, expect.stringMatching(/why: a proxy at .* asks to retry after 300 s\n/)])
+  })
+
   test('gives no advice about `kobe up` for a named target', async () => {
     await kobe('config', 'set', 'prod', '--endpoint', await closedPort())
     const { code, stderr } = await kobe('pools', '--target', 'prod')

@@ -50,10 +50,10 @@ test('https spoken to a port of plain http says so', async () => {
 })
 
 test('reports a server that does not look like Kobe', async () => {
-  const other = await startScriptedServer((_, response) => response.writeHead(502).end('<html>bad gateway</html>'))
+  const other = await startScriptedServer((_, response) => response.writeHead(500).end('<html>error</html>'))
   await expect(statusOf(other.url)).rejects.toMatchObject({
     code: 'refused',
-    status: 502,
+    status: 500,
     why: expect.stringContaining('does not look like a Kobe server'),
     fix: expect.stringContaining('ingress or load balancer'),
   })
