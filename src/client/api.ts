@@ -23,6 +23,8 @@ export interface CallOptions extends RetryOptions {
   readonly timeoutMs?: number | undefined
   /** How long a request in flight may still take after `signal` aborts. Default 0. */
   readonly graceMs?: number | undefined
+  /** Called when an attempt fails or is aborted although the server may have acted on it. */
+  readonly onUnknownOutcome?: (() => void) | undefined
 }
 
 export interface EventOptions extends CallOptions {
@@ -60,9 +62,15 @@ export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi
     let attempts = 0
     const attempt = async () => {
       attempts += 1
-      const response = await transfer({ signal, timeoutMs })
-      if (response.status >= 400) throw errorOfResponse(response, target)
-      return response.body
+      signal?.throwIfAborted()
+      try {
+        const response = await transfer({ signal, timeoutMs })
+        if (response.status >= 400) throw errorOfResponse(response, target)
+        return response.body
+      } catch (error) {
+        if (isTransient(error) ? !hadNoEffect(error) : signal?.aborted) options.onUnknownOutcome?.()
+        throw error
+      }
     }
     try {
       return await withRetry(attempt, { ...defaults, ...omitUndefined<CallOptions>(options), clock, mayRepeat })

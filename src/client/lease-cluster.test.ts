@@ -185,7 +185,8 @@ describe('a leased cluster', () => {
 describe('the request for a lease', () => {
   test('gives up soon on a server that resets every connection', async () => {
     server.answer((request) => request.cut())
-    expect((await failureOf(lease())).code).toBe('unreachable')
+    const fix = expect.stringMatching(/^a lease may have been created.* ends after 2m without use/)
+    expect(await failureOf(lease())).toMatchObject({ code: 'unreachable', fix })
     expect(server.requests).toHaveLength(5)
   })
 

@@ -7,7 +7,7 @@ import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-alive.ts'
-import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
+import { ATTEMPT_TIMEOUT_MS, isTransient } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
@@ -46,7 +46,7 @@ export interface LeaseClusterOptions {
   readonly onRetry?: ((error: KobeError, pauseMs: number) => void) | undefined
   /** Called on each poll while waiting, with queue position, reason and estimate. */
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
-  /** A heartbeat failed and will be retried, an extension was rejected, or the cluster is not ready. */
+  /** A heartbeat failed and will be retried, an extension was rejected, the cluster is not ready, or an abort may have left a lease. */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
   /** The lease ended before `release`, so the cluster is gone. The error's `why` has the cause. */
   readonly onEnded?: ((error: KobeError) => void) | undefined
@@ -110,7 +110,7 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
 }
 
 /** Creates the lease. The idempotency key keeps a retry from creating a second one. */
-export function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+export async function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
   const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options
   const body = omitUndefined<Input<'createLease'>['body']>({
     profile: pool,
@@ -125,7 +125,29 @@ export function requestLease(api: KobeApi, options: LeaseClusterOptions): Promis
   })
   const patienceMs = options.waitTimeoutMs ?? CREATE_OPTIONS.patienceMs
   const limits = { ...CREATE_OPTIONS, patienceMs, timeoutMs: ATTEMPT_TIMEOUT_MS }
-  return api.call('createLease', { body }, { ...limits, signal, onRetry })
+  let mayExist = false
+  const onUnknownOutcome = () => {
+    mayExist = true
+  }
+  try {
+    return await api.call('createLease', { body }, { ...limits, signal, onRetry, onUnknownOutcome })
+  } catch (error) {
+    if (!mayExist) throw error
+    const advice = adviceOnUnknownLease(options)
+    if (isTransient(error)) {
+      const fix = [advice, error.fix].filter(Boolean).join('; ')
+      throw new KobeError(error.code, error.message, { ...error, fix, cause: error.cause })
+    }
+    if (signal?.aborted) options.onTrouble?.(new KobeError('unreachable', advice))
+    throw error
+  }
+}
+
+/** Only a response has the ID. A lease with the same pool or alias may be another job's, so none is released on a guess. */
+function adviceOnUnknownLease({ name, idleTimeout }: LeaseClusterOptions): string {
+  const lease = name === undefined ? 'a lease' : `a lease named ${name}`
+  const end = idleTimeout === undefined ? '' : ` (otherwise it ends after ${idleTimeout} without use)`
+  return `${lease} may have been created: look for it with \`kobe list\` and end it with \`kobe release <id>\`${end}`
 }
 
 async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: string): Promise<UsableLease> {

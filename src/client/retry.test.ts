@@ -141,6 +141,7 @@ describe('the CLI', () => {
 
   test.each(['list', 'lease ci', 'wait pool ci'])('fails `kobe %s` within 3 s if nothing listens', async (command) => {
     const { code, stderr } = await kobe(...command.split(' '), '--endpoint', await closedPort())
+    expect(stderr).not.toContain('may have been created')
     expect([code, stderr]).toEqual([6, expect.stringMatching(/^kobe: cannot reach Kobe/)])
     expect(clock.now()).toBeLessThan(3_000)
   })
@@ -167,6 +168,26 @@ describe('the CLI', () => {
     bench.server.answer((_, response) => response.writeHead(503, { 'retry-after': '300' }).end('<html>busy</html>'))
     const { code, stderr } = await kobe('pools')
     expect([code, stderr]).toEqual([6, expect.stringMatching(/why: a proxy at .* asks to retry after 300 s\n/)])
+  })
+
+  test.each([
+    ['dropped', cut],
+    ['replaced by a 502', gateway],
+    ['dropped before the server gets busy', inTurn(cut, refusal(503, 'starting', '1'))],
+  ])('says that a lease may exist if the response is %s', async (_title, answer) => {
+    bench.server.answer(answer)
+    const { code, stderr } = await kobe('lease', 'ci', '--name', 'dev', '--wait-timeout', '4s')
+    expect([code, stderr]).toEqual([6, expect.stringMatching(/fix: a lease named dev may have been .*kobe release/)])
+    expect(stderr).not.toContain('kobe up')
+  })
+
+  test('says that a lease may exist after Ctrl-C', async () => {
+    bench.server.answer((request) => {
+      bench.interrupt.abort()
+      request.cut()
+    })
+    const { code, stderr } = await kobe('lease', 'ci')
+    expect([code, stderr]).toEqual([130, expect.stringContaining('a lease may have been created')])
   })
 
   test('gives no advice about `kobe up` for a named target', async () => {

@@ -179,6 +179,7 @@ function fixFor({ endpoint, name }: ApiTarget, error: unknown): string {
   const isLocal = name === undefined && isLoopback(new URL(endpoint))
   if (!isLocal || code === 'ETIMEDOUT') return FIX_BY_CODE[code] ?? CHECK_NETWORK
   if (code === 'CERT_HAS_EXPIRED') return `${RENEW}; \`kobe up\` renews its own when it is restarted`
+  if (['ECONNRESET', 'EPIPE'].includes(code)) return 'check the log of the server, and of any proxy in front of it'
   return FIX_BY_CODE[code] ?? 'start it with `kobe up` (`npm start` in a clone), or set --endpoint or KOBE_ENDPOINT'
 }
 

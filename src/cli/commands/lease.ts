@@ -160,7 +160,9 @@ async function findOrRequestLease(
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
   const pool = flags.pool ?? (await choosePool(context))
   const { idleTimeout, waitTimeoutMs } = flags
-  const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, signal: context.signal })
+  const { signal, output } = context
+  const onTrouble = ({ message }: KobeError) => output.note(message)
+  const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, signal, onTrouble })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
     context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)
   return { lease, isNew: true }
