@@ -1,10 +1,11 @@
 /** Picks the pool when none is given: the only one, or the one the user selects. */
+import type { CallOptions } from '../client/api.ts'
 import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
 
-export async function choosePool(context: CommandContext): Promise<string> {
-  const pools = await context.call('listPools', {})
+export async function choosePool(context: CommandContext, limits: CallOptions): Promise<string> {
+  const pools = await context.call('listPools', {}, limits)
   const [only, ...others] = pools
   if (only === undefined) {
     throw new UserError('no pool is available to you', {

@@ -1,6 +1,6 @@
 /** `kobe lease --ensure`: reuses the lease with that alias, and extends it if requested and allowed. */
 
-import type { LeaseSummary } from '../client/api.ts'
+import type { CallOptions, LeaseSummary } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
 import type { CommandContext } from './define-command.ts'
 import { activeLeases } from './find-lease.ts'
@@ -10,8 +10,9 @@ export async function findByAlias(
   context: CommandContext,
   alias: string,
   { pool, verified }: { readonly pool: string | undefined; readonly verified: boolean | undefined },
+  limits: CallOptions,
 ): Promise<LeaseSummary | undefined> {
-  const found = (await activeLeases(context)).find((lease) => lease.alias === alias)
+  const found = (await activeLeases(context, limits)).find((lease) => lease.alias === alias)
   if (found === undefined) return undefined
   const otherPool = pool !== undefined && found.profile !== pool
   if (!otherPool && (!verified || found.cleanup_mode !== undefined)) return found

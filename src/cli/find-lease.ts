@@ -1,8 +1,9 @@
 /** Resolves a lease argument: an ID, an alias, a pool with one active lease, or nothing. */
 
-import type { LeaseSummary } from '../client/api.ts'
+import type { CallOptions, LeaseSummary } from '../client/api.ts'
 import { ignoreError } from '../client/errors.ts'
-import { OUTAGE_PATIENCE_MS, type RetryOptions } from '../client/retry.ts'
+import { poll } from '../client/poll.ts'
+import { countDown } from '../client/retry.ts'
 import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError, usageError } from './user-error.ts'
@@ -12,24 +13,39 @@ const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'Bound'])
 export const isActive = (lease: LeaseSummary): boolean => ACTIVE.has(lease.phase)
 
 /** The caller's pending and bound leases. */
-export async function activeLeases(context: CommandContext): Promise<readonly LeaseSummary[]> {
-  return (await context.call('listLeases', {})).filter(isActive)
+export async function activeLeases(context: CommandContext, limits?: CallOptions): Promise<readonly LeaseSummary[]> {
+  return (await context.call('listLeases', {}, limits)).filter(isActive)
 }
 
 /** Which leases to search, and in which order. */
 type LeaseScope = 'active' | 'active first' | 'ended first'
 
 /** A command that waits for a lease also waits for the server while it looks up the name. */
-export const whileWaiting = (timeoutMs = OUTAGE_PATIENCE_MS): RetryOptions => ({
-  expectServer: true,
-  patienceMs: Math.min(timeoutMs, OUTAGE_PATIENCE_MS),
-})
+export async function findLeaseToWaitFor(
+  context: CommandContext,
+  target: string | undefined,
+  scope: LeaseScope,
+  timeoutMs: number | undefined,
+): Promise<{ readonly id: string; readonly leftMs: number | undefined }> {
+  const api = await context.api()
+  const leftMs = countDown(timeoutMs, api.clock)
+  const id = await poll<string>(api, {
+    signal: context.signal,
+    timeoutMs,
+    intervalMs: 0,
+    expectServer: true,
+    read: (retries) => findLease(context, target, scope, retries),
+    isDone: () => true,
+    timedOut: () => ({ message: 'the lease could not be looked up in time', fix: 'check `kobe status`' }),
+  })
+  return { id, leftMs: leftMs() }
+}
 
 export async function findLease(
   context: CommandContext,
   target: string | undefined,
   scope: LeaseScope = 'active',
-  retries?: RetryOptions,
+  retries?: CallOptions,
 ): Promise<string> {
   const named = searchLeases(await leasesFor(context, target, retries), target, scope)
   const [only, ...others] = named
@@ -50,9 +66,9 @@ export async function findLease(
 }
 
 /** A request by ID has retries of its own and must not depend on the list. */
-async function leasesFor(context: CommandContext, target = '', retries?: RetryOptions) {
+async function leasesFor(context: CommandContext, target = '', retries?: CallOptions) {
   if (!/^lease-[0-9a-f]{12}$/.test(target)) return await context.call('listLeases', {}, retries)
-  return (await context.call('listLeases', {}, { maxRetries: 0 }).catch(ignoreError())) ?? []
+  return (await context.call('listLeases', {}, { ...retries, maxRetries: 0 }).catch(ignoreError())) ?? []
 }
 
 function searchLeases(

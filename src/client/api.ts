@@ -6,7 +6,14 @@ import { createEventParser, type ServerEvent } from './event-parser.ts'
 import type { Operations } from './generated/api.ts'
 import { ROUTES } from './generated/routes.ts'
 import { type Clock, hadNoEffect, isTransient, type RetryOptions, systemClock, withRetry } from './retry.ts'
-import { type ApiRequest, type ApiResponse, type ApiTarget, exchange, exchangeStream } from './transport.ts'
+import {
+  ANSWER_TIMEOUT_MS,
+  type ApiRequest,
+  type ApiResponse,
+  type ApiTarget,
+  exchange,
+  exchangeStream,
+} from './transport.ts'
 
 export type OperationId = keyof Operations
 /** An operation's input: path `params`, `query` and `body`, as applicable. */
@@ -21,6 +28,8 @@ export type PoolView = Answer<'getPool'>
 export interface CallOptions extends RetryOptions {
   /** Inactivity timeout of each attempt; default 90 s. */
   readonly timeoutMs?: number | undefined
+  /** What is left of the caller's own timeout. It shortens `timeoutMs`, but not below 5 s. */
+  readonly leftMs?: number | undefined
   /** How long a request in flight may still take after `signal` aborts. Default 0. */
   readonly graceMs?: number | undefined
   /** Called when an attempt fails or is aborted although the server may have acted on it. */
@@ -57,12 +66,14 @@ export const CREATE_OPTIONS: CallOptions = { patienceMs: 120_000, graceMs: 3_000
 export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi {
   const { clock = systemClock } = defaults
   const send = async (options: CallOptions, mayRepeat: (error: KobeError) => boolean, transfer: Transfer) => {
-    const { timeoutMs, graceMs } = options
+    const { graceMs, leftMs = Number.POSITIVE_INFINITY } = options
+    const deadline = clock.now() + leftMs
     const signal = graceMs && options.signal ? delayed(options.signal, graceMs) : options.signal
     let attempts = 0
     const attempt = async () => {
       attempts += 1
       signal?.throwIfAborted()
+      const timeoutMs = attemptTimeoutMs(deadline - clock.now(), options.timeoutMs)
       try {
         const response = await transfer({ signal, timeoutMs })
         if (response.status >= 400) throw errorOfResponse(response, target)
@@ -103,6 +114,14 @@ export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi
       )
     },
   }
+}
+
+/** Even a timeout of 0 gets one answer from a slow server. */
+const SHORTEST_ATTEMPT_MS = 5_000
+
+/** Ends just after the deadline, so that no further attempt fits in before it. */
+function attemptTimeoutMs(leftMs: number, timeoutMs = ANSWER_TIMEOUT_MS): number {
+  return Math.min(timeoutMs, Math.max(SHORTEST_ATTEMPT_MS, Math.ceil(leftMs / 1000 + 0.1) * 1000))
 }
 
 type Transfer = (limits: Pick<ApiRequest, 'signal' | 'timeoutMs'>) => Promise<ApiResponse>

@@ -7,7 +7,7 @@ import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-alive.ts'
-import { ATTEMPT_TIMEOUT_MS, isTransient } from './retry.ts'
+import { ATTEMPT_TIMEOUT_MS, countDown, isTransient } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
@@ -124,7 +124,7 @@ export async function requestLease(api: KobeApi, options: LeaseClusterOptions): 
     idempotencyKey: `kobe-${randomUUID().replaceAll('-', '')}`,
   })
   const patienceMs = options.waitTimeoutMs ?? CREATE_OPTIONS.patienceMs
-  const limits = { ...CREATE_OPTIONS, patienceMs, timeoutMs: ATTEMPT_TIMEOUT_MS }
+  const limits = { ...CREATE_OPTIONS, patienceMs, leftMs: options.waitTimeoutMs, timeoutMs: ATTEMPT_TIMEOUT_MS }
   let mayExist = false
   const onUnknownOutcome = () => {
     mayExist = true
@@ -151,14 +151,22 @@ function adviceOnUnknownLease({ name, idleTimeout }: LeaseClusterOptions): strin
 }
 
 async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: string): Promise<UsableLease> {
-  const { signal, waitTimeoutMs: timeoutMs, onWaiting } = options
+  const { signal, onWaiting } = options
+  const leftMs = countDown(options.waitTimeoutMs, api.clock)
   const { id } = await requestLease(api, { ...options, idleTimeout })
   try {
-    return await waitForLease(api, id, { signal, timeoutMs, onWaiting })
+    return await waitForLease(api, id, { signal, timeoutMs: leftMs(), onWaiting })
   } catch (error) {
-    await releaseQuietly(api, id)
-    if (!(error instanceof KobeError) || error.code !== 'timeout') throw error
-    const fix = 'the request was cancelled; allow a longer wait, or enlarge the pool'
+    if (!(error instanceof KobeError) || error.code !== 'timeout') {
+      await releaseQuietly(api, id)
+      throw error
+    }
+    // The caller's time is up, so the release gets only a moment.
+    const limits = { ...RELEASE_OPTIONS, patienceMs: 3_000, leftMs: 0 }
+    const fix = await api.call('releaseLease', { params: { id } }, limits).then(
+      () => 'the request was cancelled; allow a longer wait, or enlarge the pool',
+      () => `the request could not be cancelled: run \`kobe release ${id}\`, or leave it to its idle timeout`,
+    )
     throw new KobeError('timeout', error.message, { why: error.why, fix, cause: error })
   }
 }

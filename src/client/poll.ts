@@ -1,7 +1,8 @@
 /** Reads something again and again until it is as wanted. An outage of the server does not end the wait. */
 import type { CallOptions, KobeApi } from './api.ts'
 import { type ClientErrorDetails, KobeError } from './errors.ts'
-import { isTransient, OUTAGE_PATIENCE_MS, systemClock } from './retry.ts'
+import { ATTEMPT_TIMEOUT_MS, isTransient, OUTAGE_PATIENCE_MS, systemClock } from './retry.ts'
+import { wasSent } from './transport.ts'
 
 export interface Poll<T> {
   /** Shortest time from one read to the next. */
@@ -33,8 +34,11 @@ export async function poll<T>({ clock = systemClock }: KobeApi, wait: Poll<T>): 
   }
   for (let expectServer = wait.expectServer; ; expectServer = true) {
     const [readAt, patienceMs] = [clock.now(), Math.min(leftMs(), OUTAGE_PATIENCE_MS)]
-    const value = await wait.read({ signal, patienceMs, expectServer }, leftMs()).catch((error: unknown) => {
-      throw expectServer && patienceMs < OUTAGE_PATIENCE_MS && isTransient(error) ? timeout(error) : error
+    const options = { signal, patienceMs, expectServer, leftMs: leftMs(), timeoutMs: ATTEMPT_TIMEOUT_MS }
+    const value = await wait.read(options, leftMs()).catch((error: unknown) => {
+      if (!isTransient(error)) throw error
+      const isTimeUp = (expectServer && patienceMs < OUTAGE_PATIENCE_MS) || (leftMs() === 0 && wasSent(error))
+      throw isTimeUp ? timeout(error) : error
     })
     last = value
     if (await wait.isDone(value, leftMs())) return value

@@ -3,6 +3,8 @@ import { type CliBench, inTurn, json, startCliBench } from '../../test/support/c
 import { ClientClock } from '../../test/support/client-clock.ts'
 import { type ScriptedAnswer, sendJson, startScriptedServer } from '../../test/support/scripted-server.ts'
 import { type CallOptions, createApi } from './api.ts'
+import { leaseCluster } from './lease-cluster.ts'
+import { systemClock } from './retry.ts'
 
 const ID = 'lease-aabbccddeeff'
 const OK = json(200, [])
@@ -197,3 +199,31 @@ describe('the CLI', () => {
     expect(stderr).not.toMatch(/kobe up|npm start/)
   })
 })
+
+test('a timeout ends every wait for a server that accepts connections and never answers', async () => {
+  bench.server.answer(({ method, body }, response) => {
+    if (method === 'POST' && body.includes('queued')) sendJson(response, 202, { id: ID, phase: 'Pending' })
+  })
+  const exitOf = async (command: string) => (await bench.kobeWith({ clock: systemClock }, ...command.split(' '))).code
+  const fixOf = (pool: string) =>
+    leaseCluster({ pool, endpoint: bench.server.url, token: 't', waitTimeoutMs: 100 }).catch(({ fix }) => fix)
+  const startedAt = performance.now()
+  const [waits, requests, fixes] = await Promise.all([
+    Promise.all(
+      ['wait pool ci', 'wait lease dev', `wait lease ${ID}`, 'receipt dev'].map((wait) =>
+        exitOf(`${wait} --timeout 1s`),
+      ),
+    ),
+    Promise.all(
+      ['lease', 'lease ci', 'lease ci --name a --ensure'].map((lease) => exitOf(`${lease} --wait-timeout 1s`)),
+    ),
+    Promise.all(['ci', 'queued'].map(fixOf)),
+  ])
+  expect([waits, requests]).toEqual([
+    [5, 5, 5, 5],
+    [6, 6, 6],
+  ])
+  expect(fixes).toEqual([expect.stringContaining('may have been created'), expect.stringContaining(`release ${ID}`)])
+  // Two attempts of 5 s; without the timeout, they would take 30 s or more.
+  expect(performance.now() - startedAt).toBeLessThan(25_000)
+}, 40_000)

@@ -114,3 +114,9 @@ function createSchedule(clock: Clock, options: RetryOptions): (error: KobeError)
     return pauseMs
   }
 }
+
+/** Returns a function that tells what is left of a timeout that several steps share. No timeout stays undefined. */
+export function countDown(timeoutMs: number | undefined, clock = systemClock): () => number | undefined {
+  const startedAt = clock.now()
+  return () => (timeoutMs === undefined ? undefined : Math.max(0, startedAt + timeoutMs - clock.now()))
+}

@@ -40,7 +40,7 @@ export interface ApiResponse {
 }
 
 /** Longer than the longest long poll (60 s). */
-const ANSWER_TIMEOUT_MS = 90_000
+export const ANSWER_TIMEOUT_MS = 90_000
 /** A Service keeps a connection on the pod it picked, even a lost one. Only a new connection can reach another. */
 const CONNECT_TIMEOUT_MS = 10_000
 /** Far larger than any response Kobe sends. */

@@ -36,11 +36,11 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
       const limits = { ...retries, timeoutMs: seconds * 1000 + ATTEMPT_TIMEOUT_MS }
       return api.call('getLease', { params: { id }, query: { wait: `${seconds}s` } }, limits)
     },
-    async isDone(lease) {
+    async isDone(lease, leftMs) {
       if (lease.phase === 'Bound' && lease.kubeconfig !== undefined) return true
       if (ENDED_PHASES.has(lease.phase)) throw ended(lease)
       await onWaiting?.(lease)
-      await failIfStalled(lease)
+      await failIfStalled(lease, leftMs)
       return false
     },
     timedOut: (last) => ({
@@ -56,11 +56,11 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
 function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
   let lastReason: string | undefined
   let dueAt = 0
-  return async (lease: LeaseDetail): Promise<void> => {
+  return async (lease: LeaseDetail, leftMs: number): Promise<void> => {
     if (lease.phase !== 'Pending' || (lease.reason === lastReason && performance.now() < dueAt)) return
     lastReason = lease.reason
     dueAt = performance.now() + STALL_CHECK_INTERVAL_MS
-    const limits = { signal, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
+    const limits = { signal, leftMs, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
     // The next poll of the lease reports a missing pool, revoked access or an unreachable server.
     const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch(ignoreError())
     if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled)

@@ -2,6 +2,7 @@ import type { KobeApi, LeaseDetail, LeaseSummary } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { releaseLease, requestLease } from '../../client/lease-cluster.ts'
+import { countDown } from '../../client/retry.ts'
 import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
 import { choosePool } from '../choose-pool.ts'
 import {
@@ -79,12 +80,13 @@ export const leaseCommand = defineCommand({
     const flags = parseFlags(input)
     const api = await context.api()
     await checkLeaseFile(context, flags.kubeconfig)
-    const held = await findOrRequestLease(context, api, { ...flags, pool: input.args[0] })
+    const leftMs = countDown(flags.waitTimeoutMs, api.clock)
+    const held = await findOrRequestLease(context, api, { ...flags, pool: input.args[0] }, leftMs)
     if (!flags.wait) {
       await showLease(context, held.lease)
       return EXIT.ok
     }
-    const usable = await waitOrCancel(context, api, { held, timeoutMs: flags.waitTimeoutMs })
+    const usable = await waitOrCancel(context, api, { held, timeoutMs: leftMs() })
     if (flags.print) context.output.file(usable.kubeconfig)
     else await writeLeaseFiles(context, api, { held, usable, flags })
     if (!flags.keepalive) return EXIT.ok
@@ -153,13 +155,20 @@ async function findOrRequestLease(
   context: CommandContext,
   api: KobeApi,
   flags: LeaseFlags & { readonly pool: string | undefined },
+  leftMs: () => number | undefined,
 ): Promise<HeldLease> {
+  const limits = { patienceMs: leftMs(), leftMs: leftMs() }
   const existing: LeaseSummary | undefined = flags.ensure
-    ? await findByAlias(context, flags.request.name ?? '', { pool: flags.pool, verified: flags.request.verified })
+    ? await findByAlias(
+        context,
+        flags.request.name ?? '',
+        { pool: flags.pool, verified: flags.request.verified },
+        limits,
+      )
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
-  const pool = flags.pool ?? (await choosePool(context))
-  const { idleTimeout, waitTimeoutMs } = flags
+  const pool = flags.pool ?? (await choosePool(context, limits))
+  const [idleTimeout, waitTimeoutMs] = [flags.idleTimeout, leftMs()]
   const { signal, output } = context
   const onTrouble = ({ message }: KobeError) => output.note(message)
   const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, signal, onTrouble })

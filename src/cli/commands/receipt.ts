@@ -1,6 +1,6 @@
 import { type CleanupResult, waitForReceipt } from '../../client/wait-for-receipt.ts'
 import { type CommandContext, defineCommand, durationOption } from '../define-command.ts'
-import { findLease, whileWaiting } from '../find-lease.ts'
+import { findLease, findLeaseToWaitFor } from '../find-lease.ts'
 import { EXIT } from '../user-error.ts'
 
 export const receiptCommand = defineCommand({
@@ -30,10 +30,12 @@ export const receiptCommand = defineCommand({
     const timeoutMs = durationOption(input, 'timeout')
     const api = await context.api()
     const waits = input.options['wait'] === true || timeoutMs !== undefined
-    const id = await findLease(context, input.args[0], 'ended first', waits ? whileWaiting(timeoutMs) : {})
+    const { id, leftMs } = waits
+      ? await findLeaseToWaitFor(context, input.args[0], 'ended first', timeoutMs)
+      : { id: await findLease(context, input.args[0], 'ended first'), leftMs: undefined }
     const onWaiting = ({ message }: CleanupResult) => output.progress(`${id}: ${message}`)
     const result = waits
-      ? await waitForReceipt(api, id, { signal, timeoutMs, onWaiting }).finally(output.progressDone)
+      ? await waitForReceipt(api, id, { signal, timeoutMs: leftMs, onWaiting }).finally(output.progressDone)
       : await context.call('getReceipt', { params: { id } })
     await output.result(result, () => printReceipt(context, result))
     if (input.options['ack'] === true) {

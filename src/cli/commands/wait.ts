@@ -7,7 +7,7 @@ import {
   listOption,
   stringOption,
 } from '../define-command.ts'
-import { findLease, whileWaiting } from '../find-lease.ts'
+import { findLeaseToWaitFor } from '../find-lease.ts'
 import { writeLeaseFile } from '../lease-files.ts'
 import { printPools } from '../pool-table.ts'
 import { reportWaiting, showLease } from '../show-lease.ts'
@@ -69,13 +69,13 @@ const LEASE_STATES = ['bound', 'ended']
 async function waitLease(
   context: CommandContext,
   input: CommandInput,
-  { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number | undefined },
+  wait: { readonly name: string; readonly timeoutMs: number | undefined },
 ): Promise<number> {
   const states = listOption(input, 'for')
   const unknown = states.find((state) => !LEASE_STATES.includes(state))
   if (unknown !== undefined) throw usageError(`unknown lease state: ${unknown}`, `use ${LEASE_STATES.join(' or ')}`)
   const api = await context.api()
-  const id = await findLease(context, name, 'active first', whileWaiting(timeoutMs))
+  const { id, leftMs: timeoutMs } = await findLeaseToWaitFor(context, wait.name, 'active first', wait.timeoutMs)
   if (states.includes('ended')) {
     const { waitForEnd } = await import('../wait-for-end.ts')
     await showLease(context, await waitForEnd(context, api, { id, timeoutMs, orBound: states.includes('bound') }))
