@@ -40,7 +40,7 @@ describe('node plan, status, explain, cancel', () => {
     const { code, stdout } = await bench.kobe('node', 'plan', 'demo')
     expect(code).toBe(0)
     expect(stdout).toMatch(/^Refused +ClusterBusy: operation demo-2/m)
-    expect(stdout).toContain('Nothing to roll.')
+    expect(stdout).toContain('No node can be rolled')
   })
 
   test('status shows what goes on in a cluster node by node, or all operations', async () => {

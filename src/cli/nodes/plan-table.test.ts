@@ -29,6 +29,13 @@ test.each([printPlan, printPlanInShort])('pending answers about restarts are not
   expect(text).not.toMatch(/no node to|Nothing to roll/)
 })
 
+test('a plan whose nodes are all left out is not called nothing to do', () => {
+  const text = printed(printPlan, { leftOut: [{ node: 'n1', reason: 'LocalData', message: 'it holds a volume' }] })
+  expect(text).toContain('No node can be rolled')
+  expect(text).not.toContain('Nothing to roll')
+  expect(printed(printPlan, {})).toContain('Nothing to roll.')
+})
+
 test('a long list of pods keeps those that do not fit', () => {
   const fitting = Array.from({ length: 60 }, (_unused, at) => ({
     pod: `default/web-${at}`,

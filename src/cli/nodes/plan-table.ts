@@ -19,7 +19,8 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
     ['Estimate', plan.totalNodes === 0 ? undefined : `${elapsed(plan.estimateMs)} (${plan.estimateBasis})`],
   ])
   output.line()
-  if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? 'Nothing to roll.')
+  const nothing = plan.leftOut.length === 0 ? 'Nothing to roll.' : 'No node can be rolled: see LEFT OUT below.'
+  if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? nothing)
   else {
     output.table(
       ['BATCH', 'NODE', 'GROUP', 'BECAUSE', 'BLOCKED BY', 'ESTIMATE'],
