@@ -69,19 +69,17 @@ export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi
     const { graceMs, leftMs = Number.POSITIVE_INFINITY } = options
     const deadline = clock.now() + leftMs
     const signal = graceMs && options.signal ? delayed(options.signal, graceMs) : options.signal
+    const rethrow = (error: unknown): never => {
+      if (isTransient(error) ? !hadNoEffect(error) : signal?.aborted) options.onUnknownOutcome?.()
+      throw error
+    }
     let attempts = 0
     const attempt = async () => {
       attempts += 1
       signal?.throwIfAborted()
       const timeoutMs = attemptTimeoutMs(deadline - clock.now(), options.timeoutMs)
-      try {
-        const response = await transfer({ signal, timeoutMs })
-        if (response.status >= 400) throw errorOfResponse(response, target)
-        return response.body
-      } catch (error) {
-        if (isTransient(error) ? !hadNoEffect(error) : signal?.aborted) options.onUnknownOutcome?.()
-        throw error
-      }
+      const response = await transfer({ signal, timeoutMs }).catch(rethrow)
+      return response.status >= 400 ? rethrow(errorOfResponse(response, target)) : response.body
     }
     try {
       return await withRetry(attempt, { ...defaults, ...omitUndefined<CallOptions>(options), clock, mayRepeat })
