@@ -54,6 +54,14 @@ describe('the binder', () => {
     expect(memberOf(waiting(1))).toBe('uid-3')
   })
 
+  test('keeps the place of a lease whose member is lost during the write', async () => {
+    const { put, leases, instances, binder } = createWorld()
+    put(instances, aLeased({ n: 1, lease: 'other' }))
+    put(leases, waiting(1), waiting(2))
+    const position = async () => binder.queueOf(waiting(2)).position('uid-lease-2')
+    expect(await binder.whileWriting(waiting(1), aReady({ n: 1 }), position)).toBe(2)
+  })
+
   test('gives no second member to a lease that an earlier leader has reserved one for', () => {
     const { put, leases, instances, memberOf } = createWorld()
     put(instances, aLeased({ n: 1, lease: 'lease-1' }), aReady({ n: 2 }))

@@ -115,7 +115,8 @@ export class Binder {
     const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free(pool) : []
     const matched = free.length > 0 ? view(queued, this.#offered(free, pending)) : undefined
     const unserved = queued.filter((lease) => !this.#assume(lease, matched?.memberFor(lease.metadata.uid)))
-    const assignment = { waiting: view(unserved, []), retryAt: matched?.retryAt ?? [] }
+    const returning = pending.filter((lease) => this.#isAboutToLose(lease))
+    const assignment = { waiting: view([...unserved, ...returning], []), retryAt: matched?.retryAt ?? [] }
     if (unserved.length > 0 && crdGuard.problem() === undefined) this.#assignments.set(name, assignment)
     else this.#assignments.delete(name)
     return assignment
@@ -182,6 +183,14 @@ export class Binder {
     const candidate = pool && toCandidate(pool, member)
     if (candidate === undefined || !accepts(lease, candidate) || this.#isTaken(candidate)) return false
     return failedProbeUntil(probes, candidate.uid, clock.now()) === undefined && this.#grantOf(lease).kind !== 'refused'
+  }
+
+  /** A write in flight for a member that is no longer free will fail, so its lease keeps its place in the queue. */
+  #isAboutToLose(lease: ClusterLease): boolean {
+    const assumption = this.#assumed.get(lease.metadata.uid)
+    if (assumption?.isWriting !== true || !isQueued(lease)) return false
+    const member = this.#latest(assumption)
+    return member === undefined || !(isFree(member) || isReservedFor(member, lease))
   }
 
   #latest({ member: { metadata } }: Assumption): ClusterInstance | undefined {
