@@ -132,6 +132,8 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
 
   test('no room with the new offering: the old settings are put back, the run ends, the cluster is in Alert', async () => {
     await open()
+    // The budgets let one pod go at a time, and each refusal costs a whole retry interval.
+    await world.patchCluster({ drain: { retryInterval: '1s' } })
     await world.script({ [CLOUD_ANNOTATIONS.noRoom]: 'large' })
     await world.want('workers', { offering: 'large' })
     await world.begin('full')

@@ -145,7 +145,7 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
         return open && ready.length === DEMO_PODS + size.workers && status?.state === 'Running'
       })
     },
-    ended: (name, deadlineMs = 60_000) =>
+    ended: (name, deadlineMs = 120_000) =>
       eventually(`operation ${name} has ended`, deadlineMs, async () => {
         const operation = await nodesWorld.operation(name)
         const phase = operation.status?.phase ?? 'Pending'
@@ -153,6 +153,9 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
         const { status } = await nodesWorld.cluster()
         const isFree = status?.operation?.uid !== operation.metadata.uid
         return isOver && isFree && (await isCounted(nodesWorld)) && operation
+      }).catch(async (cause) => {
+        const [operation, cluster] = [await nodesWorld.operation(name), await nodesWorld.cluster()]
+        throw new Error(`${name} has not ended: ${JSON.stringify([operation.status, cluster.status, log])}`, { cause })
       }),
     until: (what, check, deadlineMs = 60_000) => eventually(what, deadlineMs, check),
     async [Symbol.asyncDispose]() {
