@@ -1,4 +1,4 @@
-{{/* Object names are fixed: a cluster has one release, and the operator finds them by name (src/up/stateless/names.ts). */}}
+{{/* Object names are fixed: a cluster has one release, and the operator finds them by name (src/operator/tls/stateless/names.ts). */}}
 
 {{- define "kobe.labels" -}}
 app.kubernetes.io/name: kobe
