@@ -85,7 +85,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     file: `${RULES}/rule-4-drifted-ready.ts`,
     find: 'member.drifted && !facts.claimed.has(member.uid)',
     replace: 'member.drifted',
-    worlds: ['small-roll-leased'],
+    worlds: ['roll-verified'],
   },
   {
     name: 'the floor does not hold back a drift recycle',

@@ -41,6 +41,14 @@ export const SMALL_WORLDS: readonly WorldConfig[] = [
     edits: ['v2'],
     pausing: ['lease'],
   },
+  {
+    // Only a verified lease records its choice before it reserves the member.
+    name: 'roll-verified',
+    spec: { size: 1, upgradePolicy: policy(1, 0) },
+    budget: { edits: 1, claims: 1 },
+    edits: ['v2'],
+    verified: true,
+  },
   SMALL_CLEANUP_WORLD,
   { name: 'small-lease', spec: { size: 1 }, budget: { claims: 1, releases: 1 } },
   { name: 'small-lease-crash', spec: { size: 1 }, budget: { claims: 1, crashes: 1 } },
