@@ -179,7 +179,7 @@ describe.runIf(needs('kubectl', 'k3s'))('Kobe installed with Helm', { timeout: K
   })
 
   test('a bootstrap job runs under the role and the restricted namespace; every replica serves the lease', async () => {
-    const script = `require('/opt/kobe/dist/kube/kube-client.js').createKubeClient({ kubeconfigPath: process.env.KUBECONFIG })
+    const script = `require('/opt/kobe/dist/kube/client/kube-client.js').createKubeClient({ kubeconfigPath: process.env.KUBECONFIG })
       .raw('POST', '/api/v1/namespaces', { metadata: { name: 'bootstrapped' } }).then(() => process.exit())`
     await world.apply({
       apiVersion: 'kobe.kunobi.ninja/v1alpha1',
