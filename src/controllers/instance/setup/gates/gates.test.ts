@@ -206,7 +206,9 @@ describe('SchedulingProbe', () => {
 
   test('creates a pod, waits for it to run, deletes it and then passes', async () => {
     expect(await check(gate)).toMatchObject({ passed: false, message: expect.stringContaining('was made') })
-    expect(guest.objects.get(POD)).toMatchObject({ spec: { containers: [{ image: 'registry.k8s.io/pause:3.10' }] } })
+    expect(guest.objects.get(POD)).toMatchObject({
+      spec: { restartPolicy: 'Always', containers: [{ image: 'registry.k8s.io/pause:3.10' }] },
+    })
     setStatus({
       phase: 'Pending',
       conditions: [{ type: 'PodScheduled', status: 'False', message: '0/0 nodes are available' }],

@@ -31,7 +31,8 @@ async function start(client: KubeClient, ref: ObjectRef): Promise<StepResult> {
 
 /** Passes the `restricted` Pod Security Standard, which a member may enforce. */
 const PROBE_SPEC = {
-  restartPolicy: 'Never',
+  // A simulated pod with any other policy succeeds after a second, which can fall between two checks every time.
+  restartPolicy: 'Always',
   terminationGracePeriodSeconds: 0,
   automountServiceAccountToken: false,
   securityContext: { runAsNonRoot: true, runAsUser: 65_535, seccompProfile: { type: 'RuntimeDefault' } },
