@@ -8,6 +8,7 @@ import { eventually, kubectl } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 const SHARED = { type: 'embedded', embedded: { isolation: 'shared', storage: 'memory' } }
+const BROKEN_ADDONS = [{ name: 'broken', manifest: 'kind: ConfigMap' }]
 const CRD = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
@@ -145,16 +146,16 @@ describe.runIf(needs('kubectl'))('the life of a member', () => {
     const failureBackoff = { base: '300s', multiplier: 2, max: '300s' }
     await makePool('good', { scaling: { minReady: 2, maxClusters: 6, failureBackoff } })
     await eventually('two are Ready', 60_000, async () => (await status('good')).ready === 2)
-    await patch('good', { cluster: { version: 'nonsense' } })
+    await patch('good', { addons: BROKEN_ADDONS })
     const found = await phase('good', 'Backoff')
     say(found.lastFailureReason ?? '')
-    expect(found.lastFailureReason).toContain('is not a Kubernetes version')
+    expect(found.lastFailureReason).toContain('document 1 has no apiVersion')
     const lease = await kobe.json<{ id: string; kubeconfigPath: string }>('lease', 'good')
     expect(await kubectl(lease.kubeconfigPath, ['get', 'ns', 'default', '-o', 'name'], { env: kobe.env })).toContain(
       'default',
     )
     expect((await status('good')).phase).toBe('Backoff')
-    await patch('good', { cluster: { version: 'v1.36.1' } })
+    await patch('good', { addons: [], cluster: { version: 'v1.36.1' } })
     await eventually('both idle members are of the good template', 60_000, async () => {
       const idle = (await members('good')).filter(({ status: own }) => own?.phase !== 'Leased')
       const fresh = idle.filter(({ status: own }) => own?.createdWith?.cluster.version === 'v1.36.1')
@@ -168,14 +169,14 @@ describe.runIf(needs('kubectl'))('the life of a member', () => {
   test('with nothing Ready or leased it is Failing, and a good template recovers at once', async () => {
     const failureBackoff = { base: '1s', multiplier: 1, max: '1s' }
     await makePool('hopeless', {
-      cluster: { version: 'nonsense' },
+      addons: BROKEN_ADDONS,
       scaling: { minReady: 1, maxClusters: 3, failureBackoff },
     })
     const found = await phase('hopeless', 'Failing')
     expect(found.consecutiveFailures).toBeGreaterThanOrEqual(3)
-    expect(found.lastFailureReason).toContain('is not a Kubernetes version')
-    expect(await host('describe', 'clusterpool', 'hopeless')).toMatch(/is not a Kubernetes version/)
-    await patch('hopeless', { cluster: { version: 'v1.36.0' } })
+    expect(found.lastFailureReason).toContain('document 1 has no apiVersion')
+    expect(await host('describe', 'clusterpool', 'hopeless')).toMatch(/document 1 has no apiVersion/)
+    await patch('hopeless', { addons: [] })
     expect((await phase('hopeless', 'Healthy')).consecutiveFailures).toBe(0)
     await remove('hopeless')
   })

@@ -20,7 +20,7 @@ import {
   type MemberTarget,
 } from '../backend.ts'
 import { gitVersion } from './git-version.ts'
-import { ignoredSettings } from './ignored-settings.ts'
+import { ignoredSettings, unsupportedSettings } from './ignored-settings.ts'
 import { inspect } from './inspect.ts'
 import {
   createLauncher,
@@ -81,6 +81,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     capabilities: (spec) => capabilities(spec, options),
     fingerprint: (spec, cluster, annotations) =>
       fingerprint(spec, cluster, options, annotations?.[Annotation.workloadsMigration] === 'done'),
+    unsupported: unsupportedSettings,
     ignoredSettings,
     defaultGates: () => [],
     ensure: (target) => ensure(launcher, target, options),

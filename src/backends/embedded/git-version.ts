@@ -3,7 +3,9 @@
 /** The Kubernetes version whose API embedded members serve, whichever version they report. */
 export const EMBEDDED_VERSION = 'v1.36.3'
 
-const pattern = /^v?(\d+)\.(\d+)(?:\.(\d+))?([-+][0-9A-Za-z.+-]+)?$/
+/** Without backslashes, because the CRD uses it in a CEL string too. */
+export const VERSION_PATTERN = '^ *v?([0-9]+)[.]([0-9]+)(?:[.]([0-9]+))?([-+][0-9A-Za-z.+-]+)? *$'
+const pattern = new RegExp(VERSION_PATTERN)
 
 /** Turns `1.35` into `v1.35.0` and keeps `v1.31.3+k3s1`. Returns undefined for an invalid version. */
 export function gitVersion(version: string): string | undefined {

@@ -42,5 +42,5 @@ export function unsupportedMessage(backend: string, parts: readonly Unsupported[
     return `${unavailableMessage('backend', backend, alternatives)}. Nothing is created: change ${BACKEND_TYPE_PATH}`
   }
   const missing = parts.map(({ path, what }) => `${what} (${path})`).join(', ')
-  return `backend ${backend} cannot provide ${missing}: remove it or choose another backend`
+  return `backend ${backend} cannot provide ${missing}: change or remove it, or choose another backend`
 }

@@ -82,10 +82,10 @@ const CAUSES: readonly Cause[] = [
     text: /cannot provide the gate DNSHealthy/,
   },
   {
-    pool: 'bad-version',
-    spec: { cluster: { version: 'latest' } },
+    pool: 'bad-addon',
+    spec: { addons: [{ name: 'broken', manifest: 'kind: ConfigMap' }] },
     phase: 'Backoff|Failing',
-    text: /"latest" is not a Kubernetes version/,
+    text: /addon broken: document 1 has no apiVersion/,
   },
   {
     pool: 'all-leased',
