@@ -3,7 +3,6 @@ import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type * as LauncherModule from '../../src/backends/embedded/launcher.ts'
-import type * as NodeFlagsModule from '../../src/backends/embedded/launcher.ts'
 import type { MemberRecord, ReadyRecord } from '../../src/backends/embedded/records/member-record.ts'
 import { systemClock } from '../../src/kube/clock.ts'
 import { silentLog } from '../../src/kube/log.ts'
@@ -27,8 +26,11 @@ export interface CheckoutOptions {
 /** Opens a checkout so that its own launcher starts the members. */
 export async function openCheckout({ root, nodeFlags, ...options }: CheckoutOptions): Promise<Checkout> {
   const at = (file: string): Promise<unknown> => import(join(root, 'src', 'backends', 'embedded', file))
-  const { createLauncher } = (await at('launcher.ts')) as typeof LauncherModule
-  const { memberNodeFlags } = (await at('node-flags.ts')) as typeof NodeFlagsModule
+  const module = (await at('launcher.ts')) as typeof LauncherModule
+  const { createLauncher } = module
+  // Earlier releases keep the flags in a module of their own.
+  const memberNodeFlags =
+    module.memberNodeFlags ?? ((await at('node-flags.ts')) as typeof LauncherModule).memberNodeFlags
   const clock = systemClock
   const launcher = createLauncher({ ...options, nodeFlags: nodeFlags ?? memberNodeFlags, clock, log: silentLog })
   return { launcher, stateDir: options.stateDir }
