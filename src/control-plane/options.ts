@@ -27,10 +27,22 @@ export interface ControlPlaneOptions {
   readonly serviceAccountKey?: string
   /** Give every namespace the ConfigMap `kube-root-ca.crt` and the ServiceAccount `default`, as a controller manager would. Default true. */
   readonly furnishNamespaces?: boolean
+  /** Objects for a new store. They are stored once and as given, without defaults or validation. A store that exists gains nothing. */
+  readonly initialObjects?: () => readonly InitialObject[]
   /** How many past events per resource a watch can resume from before it gets a 410. Default 1024. */
   readonly watchHistory?: number
   /** Called for failures that no request can report (a broken background step). Default: nothing. */
   readonly onError?: (error: unknown, context: string) => void
+}
+
+export interface InitialObject {
+  /** Such as `nodes` or `storageclasses.storage.k8s.io`. */
+  readonly resource: string
+  readonly object: {
+    readonly apiVersion: string
+    readonly kind: string
+    readonly metadata: { readonly name: string; readonly namespace?: string }
+  }
 }
 
 interface SqliteStorage {
@@ -56,9 +68,12 @@ export interface ControlPlane {
    * until they are recreated or deleted.
    */
   readonly damaged: readonly DamagedObject[]
+  /** Whether the store was created with `initialObjects`, at this start or an earlier one. */
+  readonly hasInitialObjects: boolean
   /**
    * Calls `listener` once, as soon as an object of one of the resources (`pods`, `deployments.apps`) is stored; at once if there
-   * already is one. For controllers that should start only when they have work.
+   * already is one. For controllers that should start only when they have work. Unchanged initial objects and the Service
+   * `default/kubernetes` do not count.
    */
   onFirstObject(resources: readonly string[], listener: () => void): void
   /** Ends watches, closes connections and the store. */

@@ -6,6 +6,7 @@ import { builtinResources, withPriorityClasses, withServiceAddresses } from './b
 import { EventExpiry } from './gc/event-expiry.ts'
 import { GarbageCollector } from './gc/garbage-collector.ts'
 import { NamespaceCleaner } from './gc/namespace-cleaner.ts'
+import { hasInitialObjects, onFirstObject, storeInitialObjects } from './initial-objects.ts'
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
 import { Rbac } from './rbac/rbac.ts'
 import type { Core } from './registry/core.ts'
@@ -53,6 +54,7 @@ async function run(
   const crds = new CrdLifecycle()
   const core = createCore(options, persistence, crds, onError)
   await crds.start(core)
+  storeInitialObjects(core, options)
   bootstrap(core)
   if (options.furnishNamespaces !== false) new NamespaceFurniture(core, options.clientCa).start()
   const tokens = new TokenService(core, { key: options.serviceAccountKey, rootCa: options.clientCa })
@@ -75,6 +77,7 @@ async function run(
     port: server.port,
     url: `https://${host.includes(':') ? `[${host}]` : host}:${server.port}`,
     damaged: core.store.damaged.list(),
+    hasInitialObjects: hasInitialObjects(core.store),
     onFirstObject: (resources, listener) => onFirstObject(core.store, resources, listener),
     close: async () => {
       stopBackground()
@@ -85,18 +88,6 @@ async function run(
       core.store.close()
     },
   }
-}
-
-function onFirstObject(store: Store, resources: readonly string[], listener: () => void): void {
-  if ([...store.resources()].some((resource) => resources.includes(resource) && store.collection(resource).size > 0)) {
-    listener()
-    return
-  }
-  const stop = store.onEvent(({ resource }) => {
-    if (!resources.includes(resource)) return
-    stop()
-    listener()
-  })
 }
 
 function createCore(

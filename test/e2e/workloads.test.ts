@@ -39,9 +39,8 @@ describe.runIf(needs('kubectl'))('workloads in embedded members', () => {
     return { guest, event }
   }
 
-  test('are simulated by default, from the first one on, and say so', async () => {
+  test('are simulated by default, and say so', async () => {
     const { guest } = await leaseFrom('plain', {})
-    expect(await guest('get', 'nodes')).toBe('')
     await guest('create', 'deployment', 'web', '--image=web')
     await guest('rollout', 'status', 'deployment/web')
     expect(await guest('get', 'nodes')).toMatch(/simulated-1 +Ready .* v1\.35\.2/)
@@ -55,7 +54,7 @@ describe.runIf(needs('kubectl'))('workloads in embedded members', () => {
     const { guest, event } = await leaseFrom('bare', { workloads: 'none' })
     await guest('create', 'deployment', 'web', '--image=web')
     expect(await event('WorkloadsDisabled')).toMatch(/deployment\/web .*spec.backend.embedded.workloads/)
-    expect(await guest('get', 'nodes,replicasets,pods')).toBe('')
+    expect(await guest('get', 'nodes,storageclasses,endpointslices,replicasets,pods')).toBe('')
   })
 
   test('roll a pool when they change, not when the default is spelled out', async () => {
@@ -69,7 +68,7 @@ describe.runIf(needs('kubectl'))('workloads in embedded members', () => {
   })
 
   test('pass readiness gates, on as many nodes as asked for, and go on after a restart', async () => {
-    const readinessGates = [{ type: 'SchedulingProbe' }, { type: 'InClusterToken' }]
+    const readinessGates = [{ type: 'NodesReady', count: 3 }, { type: 'SchedulingProbe' }, { type: 'InClusterToken' }]
     const { guest } = await leaseFrom('gated', { isolation: 'process', nodes: 3 }, { readinessGates })
     await guest('create', 'deployment', 'web', '--image=web')
     running.child.kill('SIGINT')

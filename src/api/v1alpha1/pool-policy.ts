@@ -16,8 +16,7 @@ interface GateDefinition {
 export const GATE_DEFINITIONS = {
   AddonsReady: { passes: 'every addon is applied', required: [], needs: 'api' },
   CRDExists: { passes: 'the CustomResourceDefinition exists', required: ['name'], needs: 'api' },
-  // Simulated nodes appear only with the first workload.
-  NodesReady: { passes: 'at least `count` nodes are Ready', required: ['count'], needs: 'containers' },
+  NodesReady: { passes: 'at least `count` nodes are Ready', required: ['count'], needs: 'workloads' },
   DeploymentReady: { passes: 'at least one replica is ready', required: ['name', 'namespace'], needs: 'workloads' },
   DaemonSetReady: { passes: 'all of its pods are ready', required: ['name', 'namespace'], needs: 'workloads' },
   URLHealthy: { passes: 'the public https URL answers the operator with 2xx', required: ['url'], needs: 'api' },

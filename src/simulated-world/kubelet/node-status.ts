@@ -1,16 +1,11 @@
-/** A kubelet's updates to its Node and Lease. */
+/** A kubelet's updates to its Node. */
 import { hash } from 'node:crypto'
 import type { CoreCondition } from '../../api/builtin/common.ts'
-import type { CoordinationLease } from '../../api/builtin/coordination.ts'
-import { NODES, type Node, type NodeStatus } from '../../api/builtin/node.ts'
-import type { Draft } from '../../api/resource.ts'
-import { apiVersionOf } from '../../api/resource.ts'
+import type { Node, NodeStatus } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import { conditionOf } from '../objects/pods.ts'
 
 const KUBELET_VERSION = 'v1.36.3'
-const LEASE_SECONDS = 40
 
 export interface Boot {
   readonly bootId: string
@@ -103,30 +98,4 @@ function conditions({ status }: Node, { ready }: Boot, now: number): CoreConditi
   })
   const others = (status?.conditions ?? []).filter(({ type }) => !wanted.some((next) => next.type === type))
   return [...others, ...written]
-}
-
-/** Leases count in microseconds. */
-function microTime(now: number): string {
-  return new Date(now).toISOString().replace('Z', '000Z')
-}
-
-export function renderLease(node: Node, now: number): Draft<CoordinationLease> {
-  const { name, uid } = node.metadata
-  return {
-    metadata: {
-      name,
-      namespace: NODE_LEASE_NAMESPACE,
-      ownerReferences: [{ apiVersion: apiVersionOf(NODES), kind: 'Node', name, uid }],
-    },
-    spec: { holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime: microTime(now) },
-  }
-}
-
-export function renewedSpec(
-  lease: CoordinationLease,
-  { metadata }: Node,
-  now: number,
-): NonNullable<CoordinationLease['spec']> {
-  const { name } = metadata
-  return { ...lease.spec, holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime: microTime(now) }
 }

@@ -17,7 +17,8 @@ import type { Action, Note, Plan } from '../engine/plan.ts'
 import type { Timings } from '../engine/timings.ts'
 import { conditionOf, isTerminating } from '../objects/pods.ts'
 import { renderMirrorPod, staticPodNames } from './mirror-pods.ts'
-import { type Boot, renderLease, renderNodeStatus, renewedSpec } from './node-status.ts'
+import { renderLease, renewedSpec } from './node-lease.ts'
+import { type Boot, renderNodeStatus } from './node-status.ts'
 
 export interface ObservedMachine {
   readonly node: Node

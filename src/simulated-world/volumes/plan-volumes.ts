@@ -11,6 +11,7 @@ import {
 } from '../../api/builtin/storage.ts'
 import type { Draft } from '../../api/resource.ts'
 import { type Action, NOTHING, type Plan } from '../engine/plan.ts'
+import { VOLUME_DRIVER } from '../initial-objects.ts'
 import { isTerminating } from '../objects/pods.ts'
 
 export interface ObservedClaim {
@@ -74,7 +75,7 @@ function renderVolume(claim: PersistentVolumeClaim): Draft<PersistentVolume> {
       capacity: { ...resources?.requests },
       claimRef: referenceTo(claim),
       persistentVolumeReclaimPolicy: 'Delete',
-      csi: { driver: 'sim.kobe.kunobi.ninja', volumeHandle: name },
+      csi: { driver: VOLUME_DRIVER, volumeHandle: name },
     },
   }
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
 import { renderKubeconfig, startControlPlane } from '../../../control-plane/index.ts'
+import { initialObjects } from '../../../simulated-world/initial-objects.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
   type MemberRecord,
@@ -16,6 +17,7 @@ import {
   pkiFile,
   type ReadyRecord,
 } from '../records/member-record.ts'
+import { memberNodes } from './member-nodes.ts'
 import { describeStartFailure } from './start-failure.ts'
 import { runWorkloadsOnDemand } from './workloads-on-demand.ts'
 
@@ -83,10 +85,11 @@ function memberServer(
       clientCert: pki('adminCert'),
       clientKey: pki('adminKey'),
     })
+  const { hasInitialObjects } = controlPlane
   const workloads =
     simulatedNodes === undefined
       ? undefined
-      : runWorkloadsOnDemand(controlPlane, { kubeconfig, simulatedNodes, version, onError })
+      : runWorkloadsOnDemand(controlPlane, { kubeconfig, simulatedNodes, hasInitialObjects, version, onError })
   return {
     port: controlPlane.port,
     isCurrent: () => readCurrentRecord(folder, launchId) !== undefined,
@@ -106,6 +109,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
   const path = join(options.folder, memberFile.data)
   // The member may be in use, so starting with an empty store would silently lose its data.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
+  const nodes = memberNodes(record.simulatedNodes ?? 0, record.version)
   return omitUndefined({
     host: record.host,
     port: record.port,
@@ -115,6 +119,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
     tls: { cert: pki('servingCert'), key: pki('servingKey') },
     clientCa: pki('caCert'),
     tokens: record.tokens,
+    initialObjects: nodes.length === 0 ? undefined : () => initialObjects(nodes, Date.now()),
     onError: options.onError,
   })
 }

@@ -1,4 +1,4 @@
-/** Loads `workloads.ts` when a member gets its first workload, so that an idle member pays nothing for it. */
+/** Loads `workloads.ts` when a member first has work for it, so that an idle member pays nothing for it. */
 import { extname, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -16,12 +16,16 @@ const TRIGGERS = [
   'jobs.batch',
   'cronjobs.batch',
 ]
+/** Only for members with initial objects. A member of an earlier release would gain nodes from these. */
+const FURTHER_TRIGGERS = ['nodes', 'services', 'persistentvolumes']
 const RETRY_MS = 5_000
 
 export function runWorkloadsOnDemand(controlPlane: ControlPlane, options: WorkloadsOptions): { stop(): Promise<void> } {
   const stopping = new AbortController()
   let running: Promise<void> | undefined
-  controlPlane.onFirstObject(TRIGGERS, () => {
+  const triggers =
+    options.hasInitialObjects && options.simulatedNodes > 0 ? [...TRIGGERS, ...FURTHER_TRIGGERS] : TRIGGERS
+  controlPlane.onFirstObject(triggers, () => {
     running = keepRunning(options, stopping.signal)
   })
   return {

@@ -14,19 +14,19 @@ import { systemClock } from '../../../kube/clock.ts'
 import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
 import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../simulated-world/world.ts'
+import { MAX_PODS, memberNodes } from './member-nodes.ts'
 
 export interface WorkloadsOptions {
   /** The kubeconfig of the member's administrator. */
   kubeconfig(): string
   readonly simulatedNodes: number
+  /** False for a member of an earlier release, which gets its nodes with its first workload. */
+  readonly hasInitialObjects: boolean
   readonly version: string | undefined
   readonly onError: (error: unknown, context: string) => void
 }
 
 const COMPONENT = 'kobe-workloads'
-const MAX_PODS = 1000
-/** Large, so that a chart with production-sized requests is scheduled. */
-const CAPACITY = { cpu: '256', memory: '1Ti', 'ephemeral-storage': '10Ti', pods: String(MAX_PODS) }
 const WORKLOAD_KINDS: readonly ResourceType[] = [
   PODS,
   DEPLOYMENTS,
@@ -63,16 +63,11 @@ export async function runWorkloads(options: WorkloadsOptions, signal: AbortSigna
   }
 }
 
-async function simulate(run: Run, { simulatedNodes, version }: WorkloadsOptions): Promise<void> {
-  const node = { capacity: CAPACITY, ...(version === undefined ? {} : { kubeletVersion: version }) }
+async function simulate(run: Run, { simulatedNodes, version, hasInitialObjects }: WorkloadsOptions): Promise<void> {
   const world = await startSimulatedWorld({
     ...run,
-    // A zone each, so that a spread over zones can be satisfied.
-    nodes: Array.from({ length: simulatedNodes }, (_, at) => ({
-      ...node,
-      name: `simulated-${at + 1}`,
-      zone: `zone-${at + 1}`,
-    })),
+    // A node that the holder has deleted must not come back.
+    nodes: hasInitialObjects ? [] : memberNodes(simulatedNodes, version),
     controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS],
     timings: { nodeReadyDelayMs: 0 },
     nodesFirst: true,

@@ -1,0 +1,16 @@
+/** The simulated nodes of a member. */
+import type { NodeSpec } from '../../../simulated-world/node-spec.ts'
+
+export const MAX_PODS = 1000
+/** Large, so that a chart with production-sized requests is scheduled. */
+const CAPACITY = { cpu: '256', memory: '1Ti', 'ephemeral-storage': '10Ti', pods: String(MAX_PODS) }
+
+/** Each node has a zone of its own, so that a spread over zones can be satisfied. */
+export function memberNodes(count: number, version: string | undefined): NodeSpec[] {
+  return Array.from({ length: count }, (_, at) => ({
+    name: `simulated-${at + 1}`,
+    zone: `zone-${at + 1}`,
+    capacity: CAPACITY,
+    ...(version === undefined ? {} : { kubeletVersion: version }),
+  }))
+}

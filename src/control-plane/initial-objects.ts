@@ -1,0 +1,54 @@
+/** The objects that the caller wants in a new cluster, and how to tell them from what clients have written. */
+
+import { randomUUID } from 'node:crypto'
+import type { ControlPlaneOptions, InitialObject } from './options.ts'
+import { type Core, formatTime } from './registry/core.ts'
+import { type Entry, keyOf } from './store/entry.ts'
+import type { Store } from './store/store.ts'
+
+/** Stored after the last initial object. No API serves this resource. */
+const MARKER: InitialObject = {
+  resource: 'initialobjects.internal',
+  object: { apiVersion: 'internal/v1', kind: 'InitialObjects', metadata: { name: 'stored' } },
+}
+
+const markerOf = (store: Store): Entry | undefined => store.get(MARKER.resource, MARKER.object.metadata.name)
+
+/**
+ * Must run before the system namespaces are created. They cannot be deleted, so a store without them is new, or its first start was
+ * interrupted.
+ */
+export function storeInitialObjects({ store, now }: Core, { initialObjects }: ControlPlaneOptions): void {
+  if (initialObjects === undefined || store.collection('namespaces').size > 0) return
+  for (const { resource, object } of [...initialObjects(), MARKER]) {
+    const key = keyOf(object.metadata.namespace, object.metadata.name)
+    const metadata = {
+      uid: randomUUID(),
+      ...object.metadata,
+      resourceVersion: '',
+      creationTimestamp: formatTime(now()),
+    }
+    if (store.get(resource, key) === undefined) store.put(resource, key, { ...object, metadata }, undefined)
+  }
+}
+
+export function hasInitialObjects(store: Store): boolean {
+  return markerOf(store) !== undefined
+}
+
+/** See `ControlPlane.onFirstObject`. */
+export function onFirstObject(store: Store, resources: readonly string[], listener: () => void): void {
+  const initialRevision = markerOf(store)?.revision ?? 0
+  const counts = (resource: string, { key, revision }: Entry): boolean =>
+    revision > initialRevision && !(resource === 'services' && key === 'default/kubernetes')
+  const stored = [...store.resources()].filter((resource) => resources.includes(resource))
+  if (stored.some((resource) => [...store.collection(resource).entries()].some((entry) => counts(resource, entry)))) {
+    listener()
+    return
+  }
+  const stop = store.onEvent(({ resource, entry }) => {
+    if (!resources.includes(resource) || !counts(resource, entry)) return
+    stop()
+    listener()
+  })
+}
