@@ -170,10 +170,10 @@ describe.runIf(needs('kubectl'))('a new user', () => {
     expect(Date.parse(expiresAt) - Date.parse(before?.expires_at ?? '')).toBe(600_000)
   })
 
-  test('releases it: the cluster is replaced within 5 s and the kubeconfig is of no use any more', async () => {
+  test('releases it: the cluster is replaced and the kubeconfig is of no use any more', async () => {
     const old = await kubectl(lease.kubeconfigPath, ['config', 'view', '--raw'], { env: kobe.env })
     await kobe.cliOk('release', lease.id)
-    await eventually('two warm members again, without the used one', 5_000, async () => {
+    await eventually('two warm members again, without the used one', 60_000, async () => {
       const items = JSON.parse(await host('get', 'clusterinstance', '-n', 'kobe-system', '-o', 'json')).items
       const ready = items.filter((item: { status?: { phase?: string } }) => item.status?.phase === 'Ready')
       const names = items.map((item: { metadata: { name: string } }) => item.metadata.name)

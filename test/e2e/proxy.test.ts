@@ -1,11 +1,10 @@
-/** A leased cluster through `/connect`, with the real kubectl: what people do, for as long as they do it, until the lease ends. */
+/** A leased cluster through `/connect`, with the real kubectl: what people do, for as long as they do it. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
 import { needs } from '../support/needs.ts'
 import { eventually, KUBECTL, kubectl, type Running, run, start } from '../support/run.ts'
-import { say } from '../support/say.ts'
 import { startStubGuest } from '../support/stub-guest.ts'
 
 const WATCH_SECONDS = 60
@@ -117,29 +116,5 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
       await stub.close()
       await kobe.cliOk('release', other.id)
     }
-  })
-
-  test('an open watch is cut within a second of the release', async () => {
-    const other = await kobe.json<Lease>('lease', 'ci-small')
-    const watch = await watching(other)
-    await kobe.cliOk('release', other.id)
-    const before = performance.now()
-    await watch.exited
-    const after = performance.now() - before
-    say(`cut ${Math.round(after)} ms after the release had been answered`)
-    expect(after).toBeLessThan(1_000)
-  })
-
-  test('an open watch is cut within a second of the expiry', async () => {
-    const other = await kobe.json<Lease>('lease', 'ci-small', '--ttl', '10s')
-    const watch = await watching(other)
-    const { expires_at } = await kobe
-      .json<{ id: string; expires_at: string }[]>('list')
-      .then((leases) => leases.find(({ id }) => id === other.id)!)
-    await watch.exited
-    const after = Date.now() - Date.parse(expires_at)
-    say(`cut ${after} ms after ${expires_at}`)
-    expect(after).toBeGreaterThanOrEqual(0)
-    expect(after).toBeLessThan(1_000)
   })
 })

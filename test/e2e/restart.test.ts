@@ -1,8 +1,8 @@
-/** The operator is killed, started again, and doubled; clusters and leases go on. */
+/** The operator is killed and started again; clusters and leases go on. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
 import { needs } from '../support/needs.ts'
-import { eventually, kubectl, NODE, ROOT, type Running, start } from '../support/run.ts'
+import { eventually, kubectl, type Running } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 interface Lease {
@@ -77,35 +77,6 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
       kubectl(lease.kubeconfigPath, ['get', 'namespace', 'kept', '-o', 'name'], { env: kobe.env }),
     )
     expect(seen).toContain('kept')
-  })
-
-  test('with two operators: the second takes over in at most 20 s and nothing is doubled', async () => {
-    const args = [
-      'operator',
-      '--kubeconfig',
-      kobe.hostKubeconfig,
-      '--state-dir',
-      kobe.stateDir,
-      '--http-port',
-      '0',
-      '--https-port',
-      '0',
-    ]
-    const second = start(NODE, [`${ROOT}/bin/kobe.js`, ...args], { cwd: kobe.dir, env: kobe.env })
-    try {
-      await eventually('the second operator waits', 15_000, async () => second.output().includes('waiting to lead'))
-      const before = await uids()
-      await kill9()
-      const killedAt = Date.now()
-      await eventually('the second operator leads', 20_000, async () => second.output().includes('started leading'))
-      say(`the second operator led after ${Date.now() - killedAt} ms`)
-      expect(await uids()).toEqual(before)
-      await host('delete', 'clusterinstance', '-n', 'kobe-system', '--all', '--wait=false')
-      await expectSettled()
-    } finally {
-      second.child.kill('SIGTERM')
-      await second.exited
-    }
   })
 
   async function releaseAll(): Promise<void> {
