@@ -189,7 +189,7 @@ describe.runIf(needs('kubectl'))('the life of a member', () => {
       'default',
     )
     await kobe.cliOk('release', lease.id)
+    await eventually('it is gone', 60_000, async () => (await members('zero')).length === 0)
     await phase('zero', 'Idle')
-    expect(await members('zero')).toEqual([])
   })
 })

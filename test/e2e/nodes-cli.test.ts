@@ -152,9 +152,11 @@ describe('kobe node', { timeout: 300_000 }, () => {
     expect(await watching.exited).toBe(EXIT.interrupted)
     expect(watching.output()).toContain('kobe node status demo --follow')
     expect((await cluster()).operation?.type).toBe('Rollout')
-    const followed = long('node', 'status', 'demo', '--follow', '-o', 'json')
+    const follow = [`${ROOT}/bin/kobe.js`, 'node', 'status', 'demo', '--follow', '-o', 'json']
+    const followed = start(NODE, follow, { cwd: kobe.dir, env: kobe.env })
+    await eventually('the rollout is followed', 60_000, async () => followed.output().includes('"operation"'))
     expect((await long('node', 'cancel', 'demo', '--wait')).code).toBe(EXIT.ok)
-    expect((await followed).code).toBe(EXIT.cancelled)
+    expect(await followed.exited).toBe(EXIT.cancelled)
     const left = (await cluster()).nodes.filter(({ outOfDate }) => outOfDate.length > 0).length
     say(`cancelled with ${left} nodes left`)
     expect(left).toBeGreaterThan(0)

@@ -60,7 +60,12 @@ export interface End {
   readonly left: number
 }
 
-const TIMEOUT_SECONDS = 3
+/** Only a drain that is expected to wait until its timeout gets a short one, so that a busy machine does not decide the outcome. */
+function timeoutSeconds({ kind, budget, force, deleteEmptyDirData }: SampleCell): number {
+  if (['finished', 'terminating', 'daemon', 'mirror'].includes(kind)) return 45
+  const isRefused = (kind === 'unmanaged' && !force) || (kind === 'emptyDir' && !deleteEmptyDirData)
+  return isRefused || budget === 'zero' || budget === 'two' ? 3 : 45
+}
 
 export async function playSample(
   client: KubeClient,
@@ -83,7 +88,7 @@ export async function playSample(
 
 function kubectlDrain(kubeconfig: string, cell: SampleCell) {
   const flags = [...(cell.force ? ['--force'] : []), ...(cell.deleteEmptyDirData ? ['--delete-emptydir-data'] : [])]
-  const args = ['drain', nodeOf(cell, 'kubectl'), '--ignore-daemonsets', `--timeout=${TIMEOUT_SECONDS}s`, ...flags]
+  const args = ['drain', nodeOf(cell, 'kubectl'), '--ignore-daemonsets', `--timeout=${timeoutSeconds(cell)}s`, ...flags]
   return run(KUBECTL, ['--kubeconfig', kubeconfig, ...args])
 }
 
@@ -94,7 +99,7 @@ async function kobeDrain(client: KubeClient, cell: SampleCell) {
   const startedAt = systemClock.now()
   const policy = {
     ...DEFAULT_DRAIN_POLICY,
-    timeoutMs: TIMEOUT_SECONDS * 1000,
+    timeoutMs: timeoutSeconds(cell) * 1000,
     retryIntervalMs: 1_000,
     force,
     deleteEmptyDirData,

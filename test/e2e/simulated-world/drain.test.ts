@@ -152,7 +152,7 @@ describe.each(HOST_KINDS)('nodes that lose power, on $name', (kind) => {
   beforeAll(async () => {
     if (!canRun) return
     host = await kind.start()
-    sim = await startSim(host, { nodes: 2 })
+    sim = await startSim(host, { nodes: 2, timings: { nodeGraceMs: 5_000 } })
     await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=10s')
   })
   afterAll(async () => {

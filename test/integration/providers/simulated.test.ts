@@ -25,7 +25,8 @@ interface World {
 async function createWorld(): Promise<World> {
   const host: HostUnderTest = await EMBEDDED_HOST.start()
   const client = host.client()
-  const world: SimulatedWorld = await startSimulatedWorld({ client, nodes: 0, timings: FAST })
+  const timings = { ...FAST, nodeGraceMs: 3_000 }
+  const world: SimulatedWorld = await startSimulatedWorld({ client, nodes: 0, timings })
   const clouds: SimulatedCloud[] = []
   return {
     client,

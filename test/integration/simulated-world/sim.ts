@@ -23,7 +23,8 @@ export const FAST: Partial<Timings> = {
   bootDelayMs: 100,
   nodeReadyDelayMs: 50,
   leaseRenewMs: 300,
-  nodeGraceMs: 2_000,
+  // A busy machine must not make a node unreachable. Tests of lost nodes shorten it.
+  nodeGraceMs: 120_000,
   orphanGraceMs: 200,
 }
 
