@@ -438,7 +438,7 @@ describe('config', () => {
     await config('export', 'out.json')
     expect(statSync(join(dir, 'out.json')).mode & 0o777).toBe(0o600)
     rmSync(join(dir, 'config'), { recursive: true })
-    expect((await config('import', 'out.json')).stdout).toContain('1 target(s)')
+    expect((await config('import', 'out.json')).stdout).toContain('1 target imported')
     expect((await config('list')).stdout).toContain('http://x')
   })
 })

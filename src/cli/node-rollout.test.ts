@@ -35,7 +35,7 @@ describe('node rollout', () => {
     const { code, stdout, stderr } = await bench.kobe('node', 'rollout', 'demo')
     expect(stderr).toContain('kobe node plan demo')
     expect(code).toBe(0)
-    expect(withoutTimes(stdout)).toBe(`demo: 2 node(s) in 1 batch(es), about 1m 30s
+    expect(withoutTimes(stdout)).toBe(`demo: 2 nodes in 1 batch, about 1m 30s
   workers: worker-1, worker-2, up to 2 at a time
   left out: worker-3: it is annotated do-not-disrupt
   blocked: worker-1: ZeroBudget default/web-1 default/web
@@ -131,7 +131,7 @@ worker-2: done
     bench.answers[`GET ${EVENTS_PATH}`] = stream(['operation', OPERATION])
     const { code, stderr } = await bench.kobe('node', 'rollout', 'demo', '--timeout', '2s')
     expect(code).toBe(5)
-    expect(stderr).toContain('1 node(s) in progress: 1 Draining')
+    expect(stderr).toContain('1 node in progress: 1 Draining')
     expect(stderr).toContain('fix: rollout-1 goes on')
   })
 

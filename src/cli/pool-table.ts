@@ -1,4 +1,5 @@
 /** One row per pool, as `kobe status` and `kobe pools` show it. */
+import { plural } from '../base/plural.ts'
 import type { PoolView } from '../client/api.ts'
 import type { Output, OutputFormat } from './output.ts'
 
@@ -16,7 +17,9 @@ function printNotice(output: Output, { name, stalled, notice, outdated }: PoolVi
   if (stalled !== undefined) output.note(`pool ${name} is stalled (${stalled.reason}): ${stalled.message}`)
   else if (notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
   if (outdated)
-    output.note(`pool ${name} has ${outdated} outdated member(s): \`kobe explain pool ${name}\` shows what changed`)
+    output.note(
+      `pool ${name} has ${plural(outdated, 'outdated member')}: \`kobe explain pool ${name}\` shows what changed`,
+    )
 }
 
 function poolRow(pool: PoolView): readonly string[] {

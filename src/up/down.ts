@@ -1,6 +1,8 @@
 /** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
+
 import { existsSync } from 'node:fs'
 import { isAlive, signalProcess } from '../backends/embedded/processes/process-identity.ts'
+import { plural } from '../base/plural.ts'
 import type { Output } from '../cli/output.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'
@@ -43,6 +45,10 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
 }
 
 function describe(stopped: boolean, left: number, purge: boolean): string {
-  const what = stopped ? 'Stopped' : left > 0 ? `Stopped ${left} process(es) left by a crash` : 'Nothing was running'
+  const what = stopped
+    ? 'Stopped'
+    : left > 0
+      ? `Stopped ${plural(left, 'process', 'processes')} left by a crash`
+      : 'Nothing was running'
   return purge ? `${what}; the state is removed.` : `${what}; the state is kept.`
 }

@@ -26,7 +26,7 @@ export const OPERATION: Operation = {
   phase: 'Running',
   ended: false,
   state: 'Updating',
-  message: '1 node(s) in progress: 1 Draining',
+  message: '1 node in progress: 1 Draining',
   startedAt: '2026-01-02T10:00:00Z',
   progress: STARTED,
   nodes: [nodeAt('worker-1', 1)],

@@ -1,3 +1,4 @@
+import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
@@ -49,7 +50,7 @@ function printLease(context: CommandContext, lease: LeaseExplanation): void {
     ['Asked', lease.created_at],
     ['Bound', lease.bound_at],
     ['TTL', lease.ttl],
-    ['Extended', lease.extensions === undefined ? undefined : `${lease.extensions} time(s)`],
+    ['Extended', lease.extensions === undefined ? undefined : plural(lease.extensions, 'time')],
     ['Expires', lease.expires_at === undefined ? undefined : `${lease.expires_at}${leftText(lease)}`],
     ['Idle after', lease.idle_timeout],
     ['Last use', lease.last_heartbeat],

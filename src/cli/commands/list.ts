@@ -1,3 +1,4 @@
+import { plural } from '../../base/plural.ts'
 import type { LeaseSummary } from '../../client/api.ts'
 import { defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
@@ -29,5 +30,5 @@ function hintAtEnded(output: Output, all: readonly LeaseSummary[], areListed: bo
   const ended = all.filter((lease) => !isActive(lease))
   for (const { id, message } of areListed ? [] : ended.filter(wasTakenAway)) output.hint(`${id} has ended: ${message}`)
   const receipts = ended.filter((lease) => lease.cleanup_mode && lease.cluster_name).length
-  if (receipts > 0) output.hint(`${receipts} ended lease(s) with a verified cleanup: see \`kobe receipt\`.`)
+  if (receipts > 0) output.hint(`${plural(receipts, 'ended lease')} with a verified cleanup: see \`kobe receipt\`.`)
 }

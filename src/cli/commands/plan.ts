@@ -1,3 +1,4 @@
+import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
@@ -81,5 +82,5 @@ function upgradeText({
   startedAt,
 }: NonNullable<PoolPlan['upgrade']>): string {
   const since = startedAt === undefined ? '' : `, since ${startedAt}`
-  return `${remaining} member(s) left${since}; at least ${floor} ready, ${maxRecycling} recycled at a time, surge ${maxSurge}`
+  return `${plural(remaining, 'member')} left${since}; at least ${floor} ready, ${maxRecycling} recycled at a time, surge ${maxSurge}`
 }

@@ -1,3 +1,4 @@
+import { plural } from '../../base/plural.ts'
 import type { Answer, KobeApi, LeaseSummary, PoolView } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
 import { KOBE_VERSION } from '../../version.ts'
@@ -96,6 +97,6 @@ function print(
   if (orphans.length === 0) return
   output.hint([
     '',
-    `${orphans.length} kubeconfig(s) belong to ended leases; \`kobe purge --orphans-only\` removes them`,
+    `${plural(orphans.length, 'kubeconfig belongs to an ended lease', 'kubeconfigs belong to ended leases')}; \`kobe purge --orphans-only\` removes ${orphans.length === 1 ? 'it' : 'them'}`,
   ])
 }

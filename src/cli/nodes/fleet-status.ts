@@ -1,4 +1,5 @@
 /** `kobe node status --fleet`: the clusters of a fleet, wave by wave. */
+import { plural } from '../../base/plural.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { type ClusterView, totalOf } from './cluster-table.ts'
@@ -13,7 +14,9 @@ export async function showFleet(context: CommandContext, fleet: string): Promise
   const settled = clusters.filter(({ policy }) => policy?.settledSince !== undefined).length
   const frozen = clusters.filter((cluster) => cluster.frozen !== undefined).length
   await output.result({ fleet, settled, frozen, clusters }, () => {
-    output.line(`Fleet ${fleet}: ${settled} of ${clusters.length} cluster(s) on target and healthy, ${frozen} frozen`)
+    output.line(
+      `Fleet ${fleet}: ${settled} of ${plural(clusters.length, 'cluster')} on target and healthy, ${frozen} frozen`,
+    )
     output.table(['WAVE', 'CLUSTER', 'MODE', 'STATE', 'READY', 'STATUS', 'DETAIL'], clusters.map(rowOf))
   })
 }

@@ -25,7 +25,7 @@ function printed(print: typeof printPlan, plan: Partial<RolloutPlan>, format = '
 
 test.each([printPlan, printPlanInShort])('pending answers about restarts are not called nothing to do', (print) => {
   const text = printed(print, { leftOut: [{ node: 'n1', reason: 'RestartUnknown', message: 'no report' }] })
-  expect(text).toContain('whether 1 node(s) need a restart is not known yet: their answers are pending')
+  expect(text).toContain('whether 1 node needs a restart is not known yet: the answers are pending')
   expect(text).not.toMatch(/no node to|Nothing to roll/)
 })
 

@@ -1,4 +1,5 @@
 /** Prints the plan of a rollout, in full or as a summary. */
+import { plural } from '../../base/plural.ts'
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
 import { elapsed } from '../live/elapsed.ts'
@@ -15,7 +16,7 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
     ['Cluster', plan.cluster],
     ['State', plan.state],
     ['Refused', plan.refused === undefined ? undefined : `${plan.refused.reason}: ${plan.refused.message}`],
-    ['Nodes', `${plan.totalNodes} in ${plan.batches.length} batch(es)`],
+    ['Nodes', `${plan.totalNodes} in ${plural(plan.batches.length, 'batch', 'batches')}`],
     ['Estimate', plan.totalNodes === 0 ? undefined : `${elapsed(plan.estimateMs)} (${plan.estimateBasis})`],
   ])
   output.line()
@@ -36,7 +37,9 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
 /** An operation waits for these answers, so it may restart nodes that its plan does not list. */
 function awaitedAnswers({ leftOut }: RolloutPlan): string | undefined {
   const count = leftOut.filter(({ reason }) => reason === 'RestartUnknown').length
-  return count === 0 ? undefined : `whether ${count} node(s) need a restart is not known yet: their answers are pending`
+  return count === 0
+    ? undefined
+    : `whether ${plural(count, 'node needs', 'nodes need')} a restart is not known yet: the answers are pending`
 }
 
 function batchRows({ group, nodes, estimateMs }: Batch, number: number): string[][] {
@@ -102,7 +105,7 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
   const { cluster, batches, totalNodes, estimateMs, leftOut } = plan
   const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`
-  const work = `${totalNodes} node(s) in ${batches.length} batch(es), about ${elapsed(estimateMs)}`
+  const work = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}, about ${elapsed(estimateMs)}`
   output.line(`${cluster}: ${totalNodes === 0 ? nothing : work}`)
   for (const { group, names, most } of groupsOf(batches)) {
     output.line(`  ${group}: ${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)

@@ -1,8 +1,10 @@
 /** Keeps the finalizer of a ManagedCluster, and carries out the cleanup that `unregistration.ts` plans. */
+
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
+import { plural } from '../../base/plural.ts'
 import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
 import {
   cleanUpNodes,
@@ -79,7 +81,7 @@ async function cleanUp(
   try {
     if (session !== undefined && writes.length > 0) {
       for (const write of writes) await patchNode(session, write, changeOf(cluster, write, deps.clock.now()))
-      return { message: `releasing ${writes.length} node(s)` }
+      return { message: `releasing ${plural(writes.length, 'node')}` }
     }
     await link?.provider.footprint?.(target)?.remove()
   } catch (error) {

@@ -73,7 +73,7 @@ describe('the upcoming deadlines of a lease, soonest first', () => {
 
   test('reports the remaining extensions, and omits past deadlines', () => {
     const [expires] = leaseMoments(observe({ ...bound, extensionsCount: 1 }), T0)
-    expect(expires?.message).toContain('1 more time(s)')
+    expect(expires?.message).toContain('1 more time')
     expect(leaseMoments(observe(bound), T0 + 241 * MINUTE)).toEqual([])
   })
 })

@@ -1,6 +1,8 @@
 /** The upcoming deadlines of a lease, for `explain` and `plan`. */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { plural } from '../../base/plural.ts'
 import { isAcknowledged, isOwedReceipt } from '../cleanup/receipt.ts'
 import { diagnosticsDue } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
@@ -68,7 +70,7 @@ function ofBound(observed: LeaseObserved): LeaseMoment[] {
   const left = Math.max(0, most - extensionsCount)
   const start = parseTimestamp(boundAt)
   const latest = start === undefined || policy?.maxTtlMs === undefined ? undefined : start + policy.maxTtlMs
-  const extensions = left === 0 ? 'it cannot be extended any more' : `it can be extended ${left} more time(s)`
+  const extensions = left === 0 ? 'it cannot be extended any more' : `it can be extended ${plural(left, 'more time')}`
   return [
     ...moment('Expires', expiryOf(observed), `the lease expires; ${extensions}`),
     ...moment(

@@ -4,6 +4,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { plural } from '../../base/plural.ts'
 import type { Bucket, Member } from '../pool/member.ts'
 import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
 import { acceptsStale } from './candidates.ts'
@@ -130,7 +131,7 @@ function atCeiling(context: WaitContext): LeaseCause | undefined {
   if (quarantined > 0)
     return {
       reason: Reason.Quarantined,
-      message: withPoolNotice(`${limit}, with ${quarantined} quarantined member(s)`, pool),
+      message: withPoolNotice(`${limit}, with ${plural(quarantined, 'quarantined member')}`, pool),
     }
   if (inBucket(context, 'recycling').length + inBucket(context, 'unhealthy').length === 0) return undefined
   // Without counts: each change of the message is a write to every lease in the queue.

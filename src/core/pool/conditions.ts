@@ -7,6 +7,7 @@ import type { PoolStatus, UpgradeStatus } from '../../api/v1alpha1/cluster-pool.
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { plural } from '../../base/plural.ts'
 import { type Finding, type Findings, withFindings } from '../findings.ts'
 import type { Note } from '../plan.ts'
 import type { Draft, PoolFacts } from './facts.ts'
@@ -61,7 +62,7 @@ function readyFinding({ facts, notice, phase, upgrade }: ConditionContext): Find
   const counts = `${by.ready.length} Ready and ${by.leased.length} leased, ${wanted} wanted, ${queueDepth} waiting`
   if (observed.pool.metadata.deletionTimestamp !== undefined) return no(Reason.PoolDeleting, `being deleted: ${counts}`)
   if (phase === PoolPhase.Quarantined)
-    return no(Reason.Quarantined, `${by.quarantined.length} member(s) quarantined: ${counts}`)
+    return no(Reason.Quarantined, `${plural(by.quarantined.length, 'member')} quarantined: ${counts}`)
   if (phase === PoolPhase.Failing)
     return no(Reason.Failing, `${notice?.message ?? facts.failures.lastReason}; ${counts}`)
   if (phase === PoolPhase.Idle) return yes(Reason.Idle, 'scaled to zero; the next lease creates a member')
@@ -71,12 +72,9 @@ function readyFinding({ facts, notice, phase, upgrade }: ConditionContext): Find
 
 function availableFinding({ facts, notice, phase }: ConditionContext): Finding {
   const { by, failures } = facts
-  if (by.ready.length > 0) return yes(Reason.Ready, `${by.ready.length} member(s) can be leased now`)
+  if (by.ready.length > 0) return yes(Reason.Ready, `${plural(by.ready.length, 'member')} can be leased now`)
   const why: Partial<Record<PoolPhase, Finding>> = {
-    [PoolPhase.Quarantined]: no(
-      Reason.Quarantined,
-      'no member is free, and quarantined ones count against the ceiling',
-    ),
+    [PoolPhase.Quarantined]: no(Reason.Quarantined, 'no member is free, and quarantined ones count against the limit'),
     [PoolPhase.Failing]: no(Reason.Failing, `no member is free: ${notice?.message ?? failures.lastReason}`),
     [PoolPhase.Backoff]: no(Reason.Backoff, 'no member is free, and creation pauses after a failure'),
     [PoolPhase.Idle]: no(Reason.Idle, 'scaled to zero; the next lease creates a member'),
@@ -93,10 +91,13 @@ function upgradingFinding({ facts, upgrade }: ConditionContext): Finding {
   const { options, by } = facts
   const leased = by.leased.filter((member) => member.drifted).length
   if (upgrade === undefined) {
-    const rest = leased === 0 ? '' : `; ${leased} leased member(s) are replaced when their leases end`
+    const rest =
+      leased === 0
+        ? ''
+        : `; ${plural(leased, 'leased member is replaced when its lease ends', 'leased members are replaced when their leases end')}`
     return no(Reason.UpgradeComplete, `no free member is outdated${rest}`)
   }
-  const progress = `${upgrade.remaining} outdated member(s) left, ${leased} of them leased; maxRecycling ${options.maxRecycling}, maxSurge ${options.maxSurge}, floor ${options.floor}`
+  const progress = `${plural(upgrade.remaining, 'outdated member')} left, ${leased} of them leased; maxRecycling ${options.maxRecycling}, maxSurge ${options.maxSurge}, floor ${options.floor}`
   return yes(options.maxRecycling === 0 ? Reason.UpgradePaused : Reason.Upgrading, progress)
 }
 
@@ -104,12 +105,15 @@ function capacityFinding({ facts, target }: ConditionContext): Finding {
   const { by, members, options } = facts
   const blocked = by.creating.filter((member) => member.unschedulable)
   if (blocked.length > 0) {
-    return yes(Reason.CapacityBlocked, `the host cannot take ${blocked.length} member(s): ${blocked[0]?.message ?? ''}`)
+    return yes(
+      Reason.CapacityBlocked,
+      `the host cannot take ${plural(blocked.length, 'member')}: ${blocked[0]?.message ?? ''}`,
+    )
   }
   if (by.quarantined.length > 0 && members.length >= options.ceiling && target.have < target.total) {
     return yes(
       Reason.Quarantined,
-      `${by.quarantined.length} quarantined member(s) count against the ceiling of ${options.ceiling}`,
+      `${plural(by.quarantined.length, 'quarantined member counts', 'quarantined members count')} against the limit of ${options.ceiling}`,
     )
   }
   return no(Reason.AtTarget, 'there is capacity for every member')
@@ -123,11 +127,14 @@ function reconcilingFinding({ facts, draft, phase, upgrade }: ConditionContext):
   const blocked = cannotCreate(facts, draft)
   if (blocked !== undefined) return asFinding(blocked)
   if (phase === PoolPhase.Backoff || phase === PoolPhase.Failing) {
-    return yes(Reason.Backoff, `trying again after ${failures.consecutive} failure(s): ${failures.lastReason ?? ''}`)
+    return yes(
+      Reason.Backoff,
+      `trying again after ${plural(failures.consecutive, 'failure')}: ${failures.lastReason ?? ''}`,
+    )
   }
-  if (upgrade !== undefined) return yes(Reason.Upgrading, `${upgrade.remaining} outdated member(s) left`)
+  if (upgrade !== undefined) return yes(Reason.Upgrading, `${plural(upgrade.remaining, 'outdated member')} left`)
   if (phase === PoolPhase.ScalingDown) return yes(Reason.ScalingDown, 'removing surplus members')
   const usable = by.ready.length + by.leased.length
   const wanted = healthyAt(facts, false)
-  return usable < wanted ? yes(Reason.ScalingUp, `${usable} of ${wanted} member(s) Ready or leased`) : undefined
+  return usable < wanted ? yes(Reason.ScalingUp, `${usable} of ${plural(wanted, 'member')} Ready or leased`) : undefined
 }

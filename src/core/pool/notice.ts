@@ -2,10 +2,12 @@
  * The one thing that a person should know first about a pool: why it waits or fails, and what to do. It becomes the `Notice`
  * condition and an Event, and from there reaches `kubectl get`, the CLI and waiting leases. The first cause that applies wins.
  */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
@@ -76,8 +78,8 @@ function deleting(facts: PoolFacts): Note | undefined {
   if (deletionTimestamp === undefined) return undefined
   const { members, by } = facts
   const parts = [
-    `the pool is being deleted and has ${members.length} member(s) left`,
-    by.leased.length > 0 && `waiting for ${by.leased.length} lease(s) to be released or to expire`,
+    `the pool is being deleted and has ${plural(members.length, 'member')} left`,
+    by.leased.length > 0 && `waiting for ${plural(by.leased.length, 'lease')} to be released or to expire`,
     blockedMember(facts)?.message,
     ...finalizers.filter((name) => name !== Finalizer.poolCleanup).map((name) => `waiting for finalizer ${name}`),
   ]
@@ -115,7 +117,10 @@ function creationFailures(facts: PoolFacts, draft: Draft): Note | undefined {
   const { consecutive, lastReason = 'no details' } = facts.failures
   if (consecutive === 0) return undefined
   if (!inBackoff(facts) && facts.by.creating.length === 0 && !needsMembers(facts, draft)) return undefined
-  return warning(Reason.CreateFailed, `${lastReason} (${consecutive} failure(s) in a row; retrying with backoff)`)
+  return warning(
+    Reason.CreateFailed,
+    `${lastReason} (${plural(consecutive, 'failure')} in a row; retrying with backoff)`,
+  )
 }
 
 /** A member that takes up a place under the ceiling and will not go away by itself. */
@@ -149,7 +154,10 @@ const outdatedReady = ({ by }: PoolFacts): number => by.ready.filter((member) =>
 function impossibleUpgrade(facts: PoolFacts): Note | undefined {
   const why = whyFloorUnreachable(facts)
   if (why === undefined || facts.options.maxRecycling === 0 || outdatedReady(facts) === 0) return undefined
-  return warning(Reason.FloorNeverSatisfied, `${outdatedReady(facts)} outdated member(s) can never be replaced: ${why}`)
+  return warning(
+    Reason.FloorNeverSatisfied,
+    `${plural(outdatedReady(facts), 'outdated member')} can never be replaced: ${why}`,
+  )
 }
 
 /** Every new member waits for its addons and gates for a while, so this is reported only while no up-to-date member is free. */
@@ -161,7 +169,7 @@ function pendingSetup({ by }: PoolFacts): Note | undefined {
 
 function pausedUpgrade(facts: PoolFacts): Note | undefined {
   if (facts.options.maxRecycling > 0 || outdatedReady(facts) === 0) return undefined
-  const message = `the upgrade is paused with ${outdatedReady(facts)} outdated member(s); set spec.upgradePolicy.maxRecycling above 0 to resume`
+  const message = `the upgrade is paused with ${plural(outdatedReady(facts), 'outdated member')}; set spec.upgradePolicy.maxRecycling above 0 to resume`
   return info(Reason.UpgradePaused, message)
 }
 

@@ -188,7 +188,7 @@ describe('the published upgrade examples', () => {
     expect(versions(world, 'ready')).toEqual(['v1', 'v1'])
     const stalled = status(world).conditions!.find(({ type }) => type === 'Stalled')
     expect(stalled).toMatchObject({ status: 'True', reason: 'FloorNeverSatisfied' })
-    expect(stalled!.message).toContain('of which 0 fit under the ceiling of 2')
+    expect(stalled!.message).toContain("of which 0 fit under the pool's limit of 2")
     expect(stalled!.message).toContain('raise maxClusters')
   })
 

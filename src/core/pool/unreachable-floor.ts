@@ -9,7 +9,7 @@ export function whyFloorUnreachable({ options }: PoolFacts): string | undefined 
   if (warm === 0 || floor < warm + room) return undefined
   const surge =
     room < maxSurge
-      ? `maxSurge is ${maxSurge}, of which ${room} fit under the ceiling of ${ceiling},`
+      ? `maxSurge is ${maxSurge}, of which ${room} fit under the pool's limit of ${ceiling},`
       : `maxSurge is ${maxSurge}`
   const raise = room < maxSurge ? 'maxClusters' : 'maxSurge'
   return `${surge} and the floor (${floor}) is not below the warm target (${warm}); raise ${raise} or lower minReadyDuringUpgrade`

@@ -27,7 +27,7 @@ describe('settings under which no member can be replaced are accepted, and repor
       'no room for the surge under the ceiling',
       { scaling: scaling({ minReady: 2, maxClusters: 2 }) },
       [
-        `${never} maxSurge is 1, of which 0 fit under the ceiling of 2, and the floor (2) is not below the warm target (2); raise maxClusters or lower minReadyDuringUpgrade`,
+        `${never} maxSurge is 1, of which 0 fit under the pool's limit of 2, and the floor (2) is not below the warm target (2); raise maxClusters or lower minReadyDuringUpgrade`,
       ],
     ],
     [

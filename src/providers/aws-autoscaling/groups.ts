@@ -1,6 +1,8 @@
 /** Observes and changes Auto Scaling groups. Every change is decided from a fresh read, so it can be repeated. */
+
 import type { Instance } from '@aws-sdk/client-auto-scaling'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
 import { type GroupUpdate, ProviderError, type ScalingGroup, type TerminateOptions } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 import { allPages, describeGroups, type Group, refusal } from './describe.ts'
@@ -120,6 +122,6 @@ async function prepareLaunch(session: AwsSession, group: Group): Promise<void> {
   await callAws('ec2:TerminateInstances', () => session.ec2.terminateInstances({ InstanceIds }))
   throw new ProviderError(
     'Conflict',
-    `waiting for the warm pool of ${group.name} to drop ${InstanceIds.length} outdated instance(s)`,
+    `waiting for the warm pool of ${group.name} to drop ${plural(InstanceIds.length, 'outdated instance')}`,
   )
 }

@@ -21,7 +21,7 @@ describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
     const before = await podOf(demo, 'ledger')
     const rotate = 'node rotate demo --image v2 --node worker-1 --node worker-2 --max-surge 0 --drain-timeout 30s'
     expect((await demo.cli(`${rotate} --dry-run`)).output).toContain(ONLY_COPY)
-    expect(await demo.cli(rotate)).toMatchObject({ code: 9, output: expect.stringContaining('1 node(s) replaced') })
+    expect(await demo.cli(rotate)).toMatchObject({ code: 9, output: expect.stringContaining('1 node replaced') })
     await demo.idle()
     expect((await demo.cluster()).status?.lastError).toContain(`worker-2: it ${ONLY_COPY}`)
     expect(nodeNames(demo, 'worker')).toEqual(['worker-2', 'worker-3', 'worker-4', 'worker-5'])

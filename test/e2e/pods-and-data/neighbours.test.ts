@@ -47,7 +47,7 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
     const theirs = { labels: { [EXCLUDED]: 'theirs' }, annotations: { [NO_SCALE_DOWN]: 'true' } }
     await demo.patchNode('worker-3', { metadata: theirs })
     const rollout = await demo.operate('node rollout demo --restart --node worker-1 --node worker-2 --node worker-3')
-    expect(rollout).toMatchObject({ code: 0, message: '3 node(s) restarted' })
+    expect(rollout).toMatchObject({ code: 0, message: '3 nodes restarted' })
 
     const cordoned = versionsOf('worker-1').filter(({ node }) => node.spec?.unschedulable)
     expect(cordoned.map(({ node }) => isExcluded(node) && isProtected(node))).not.toContain(false)

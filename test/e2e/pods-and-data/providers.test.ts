@@ -49,7 +49,7 @@ describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
     await demo.client.patch(CONFIG_MAPS, MACHINES, { type: 'merge', body: { data } })
     await until('worker-2 is stopped', async () => (await machines()).get('worker-2')?.state === 'Stopped')
     expect((await demo.cli('node plan demo --group control --offering large')).output).toContain(
-      'before control-1: 1 other machine(s) are not running: worker-2',
+      'before control-1: 1 other machine is not running: worker-2',
     )
     const rollout = await demo.cli('node rollout demo --restart --node control-1 --node worker-2')
     expect(rollout.code).toBe(0)
@@ -72,7 +72,7 @@ describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
     await demo.client.patch(DAEMON_SETS, ref, { type: 'merge', body: { spec: { template } } })
     const output = await until('no worker has answered', async () => {
       const { output } = await demo.cli('node plan demo --restart --if-required --group workers')
-      return output.includes('whether 5 node(s) need a restart is not known yet: their answers are pending') && output
+      return output.includes('whether 5 nodes need a restart is not known yet: the answers are pending') && output
     })
     expect(output).not.toContain('no node to update or restart')
   })

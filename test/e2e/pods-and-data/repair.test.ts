@@ -32,7 +32,7 @@ describe('repair', { timeout: 2 * PATIENCE_MS }, () => {
     const spec = { selector: { matchLabels: { app: 'web' } }, maxUnavailable: 0 }
     await demo.client.raw('POST', budgets, { metadata: { name: 'web' }, spec })
     const { code, output } = await demo.cli('node rotate demo --image v1 --group workers --max-unavailable 1')
-    expect([code, output]).toEqual([0, expect.stringContaining('2 batch(es)')])
+    expect([code, output]).toEqual([0, expect.stringContaining('2 batches')])
     expect(nodeNames(demo).filter((name) => broken.includes(name))).toEqual([])
     await demo.client.raw('DELETE', `${budgets}/web`)
     await demo.idle()

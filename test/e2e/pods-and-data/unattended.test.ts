@@ -55,7 +55,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
     expect((await demo.cli('cluster show demo')).output).toMatch(/Next window.* in Europe\/Berlin/)
     await untilPolicy('every node is on target')
     const { items } = await demo.client.list(NODE_OPERATIONS)
-    expect(items).toMatchObject([{ status: { phase: 'Succeeded', message: '1 node(s) restarted' } }])
+    expect(items).toMatchObject([{ status: { phase: 'Succeeded', message: '1 node restarted' } }])
     expect(Date.parse(items[0]!.status!.startedAt!)).toBeGreaterThanOrEqual(opens)
     const after = await demo.node('worker-2')
     expect(after.status?.nodeInfo?.bootID).not.toBe(before.status?.nodeInfo?.bootID)
@@ -130,7 +130,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
     await dead('true')
     await until('the page', () => pages().length > 0)
     expect(JSON.parse(pagerDuty.requests[0]!.body).payload.summary).toBe(
-      'Cluster demo is in Alert: 1 node(s) are not Ready: worker-3',
+      'Cluster demo is in Alert: 1 node is not Ready: worker-3',
     )
     await dead(null)
     await until('its resolution', () => pages().length > 1)

@@ -51,7 +51,7 @@ describe('workloads during a rotation', () => {
     expect(await nodeNamed('worker-2')).toBeUndefined()
     expect((await nodeNamed('worker-1'))?.spec).not.toHaveProperty('unschedulable')
     await world.client.delete(PODS, { name: 'train', namespace: 'default' })
-    expect((await world.ended('jobs')).status?.message).toBe('3 node(s) replaced')
+    expect((await world.ended('jobs')).status?.message).toBe('3 nodes replaced')
   }, 240_000)
 
   test('R2: the machine stays until the successor of its stateful pod is Ready', async () => {
@@ -82,6 +82,6 @@ describe('workloads during a rotation', () => {
     await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
     await reports('stateful', 'SuccessorNotReady: default/ledger')
     expect(await nodeNamed(home)).toBeDefined()
-    expect((await world.ended('stateful')).status?.message).toBe('1 node(s) replaced')
+    expect((await world.ended('stateful')).status?.message).toBe('1 node replaced')
   }, 240_000)
 })

@@ -110,7 +110,7 @@ describe('simulated nodes', { timeout: 300_000 }, () => {
     await inject(CLOUD_ANNOTATIONS.failUpgrade, null)
     const laws = await startNodeLaws(client, { workers: 2, control: 1, pods: { web: 5, api: 2, db: 2 } }, namespace)
     const output = await cli('cluster upgrade demo --to v1.37.1 --max-unavailable 2').finally(laws.stop)
-    expect(output).toContain('4 node(s) updated')
+    expect(output).toContain('4 nodes updated')
     expect(output).not.toMatch(/control-[12]/)
     expect(laws).toMatchObject({ violations: [], most: { workers: 2, control: 1 } })
     expect(await versions()).toEqual(Array(6).fill('v1.37.1'))
@@ -125,7 +125,7 @@ describe('simulated nodes', { timeout: 300_000 }, () => {
   test('a scale-up without capacity leaves no machine behind', async () => {
     await cli('cluster set demo --group workers --offering large')
     await inject(CLOUD_ANNOTATIONS.noRoom, 'large')
-    expect(await cli('cluster scale demo --size 5', FAILED)).toContain('0 of 2 node(s) added')
+    expect(await cli('cluster scale demo --size 5', FAILED)).toContain('0 of 2 nodes added')
     await settled()
     expect(await workers()).toHaveLength(3)
     await inject(CLOUD_ANNOTATIONS.noRoom, null)

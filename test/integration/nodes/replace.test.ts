@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
+import { plural } from '../../../src/base/plural.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { listTriggers } from '../../../src/kube/triggers.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
@@ -24,7 +25,7 @@ const layout = async () => (await rows()).map(({ group, zone }) => `${group} ${z
 
 async function expectReplaced(name: string, done: number, before: readonly string[]): Promise<void> {
   const { status } = await world.ended(name)
-  expect(status).toMatchObject({ phase: 'Succeeded', message: `${done} node(s) replaced` })
+  expect(status).toMatchObject({ phase: 'Succeeded', message: `${plural(done, 'node')} replaced` })
   expect(
     (await world.nodes()).filter(
       ({ spec }) => spec?.unschedulable || spec?.taints?.some(({ key }) => key === Label.rotation),

@@ -1,6 +1,8 @@
 /** `kobe config export | import`: the same shape as the user's own file. */
+
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { plural } from '../../../base/plural.ts'
 import { CONFIG_FIELDS, globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
 import { parseJson, readUserFile } from '../../../client/user-file.ts'
 import { readUserConfig, saveConfig, writeUserConfig } from '../../config-store.ts'
@@ -47,6 +49,6 @@ export const importCommand = defineCommand({
     if (ignored.length > 0) context.output.note(`only targets are imported, not ${ignored.join(', ')}`)
     const config = readUserConfig(context)
     const written = writeUserConfig(context, { ...config, targets: { ...config.targets, ...targets } })
-    context.output.line(`${Object.keys(targets).length} target(s) imported into ${written}`)
+    context.output.line(`${plural(Object.keys(targets).length, 'target')} imported into ${written}`)
   },
 })

@@ -1,5 +1,7 @@
 /** Overall health and capacity of a cluster. */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, Member } from '../model.ts'
 import { hasNode, isRunning, isServing } from '../run/run-facts.ts'
 import { missingData, named, type Problem } from './problem.ts'
@@ -10,16 +12,19 @@ export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   const wrong = (message: string): Problem => ({ reason: NodeReason.Unhealthy, message })
   if (!facts.machinesKnown) return missingData(facts)
   const down = facts.members.filter((member) => !isRunning(member))
-  if (down.length > 0) return wrong(`${down.length} machine(s) are not running: ${named(down)}`)
+  if (down.length > 0) return wrong(`${plural(down.length, 'machine is', 'machines are')} not running: ${named(down)}`)
   if (!facts.nodesKnown) return missingData(facts)
   const notReady = facts.members.filter((member) => hasNode(member) && !isServing(member))
-  if (notReady.length > 0) return wrong(`${notReady.length} node(s) are not Ready: ${named(notReady)}`)
+  if (notReady.length > 0)
+    return wrong(`${plural(notReady.length, 'node is', 'nodes are')} not Ready: ${named(notReady)}`)
   const hasEtcd = facts.members.some(({ type }) => type !== 'worker')
   if (!hasEtcd) return undefined
   if (facts.etcd === undefined) return wrong(etcdUnknown(facts))
   const sick = facts.etcd.members.filter(({ healthy }) => !healthy)
   if (sick.length > 0)
-    return wrong(`${sick.length} etcd member(s) are not healthy: ${named(sick)}${firstEtcdComplaint(sick)}`)
+    return wrong(
+      `${plural(sick.length, 'etcd member is', 'etcd members are')} not healthy: ${named(sick)}${firstEtcdComplaint(sick)}`,
+    )
   return facts.etcd.ready ? undefined : wrong('etcd does not report ready')
 }
 

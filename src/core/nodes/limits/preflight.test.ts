@@ -47,23 +47,19 @@ describe('C16: the rest of the cluster', () => {
     [
       'a machine on its way',
       aMember('w2', { machine: { state: 'Starting' } }),
-      'PreflightFailed: 1 other machine(s) are not running: w2',
+      'PreflightFailed: 1 other machine is not running: w2',
     ],
     [
       'a machine that is not shown',
       aMember('w2', { machine: null }),
-      'PreflightFailed: 1 other machine(s) are not running: w2 (the provider does not list w2; if it is gone, delete its Node)',
+      'PreflightFailed: 1 other machine is not running: w2 (the provider does not list w2; if it is gone, delete its Node)',
     ],
     [
       'a node that is not Ready',
       aMember('w2', { node: { ready: false } }),
-      'PreflightFailed: 1 other node(s) are not Ready: w2',
+      'PreflightFailed: 1 other node is not Ready: w2',
     ],
-    [
-      'a node that never registered',
-      aMember('w2', { node: null }),
-      'PreflightFailed: 1 other node(s) are not Ready: w2',
-    ],
+    ['a node that never registered', aMember('w2', { node: null }), 'PreflightFailed: 1 other node is not Ready: w2'],
   ])('C16: %s', (_name, other, expected) => {
     expect(problems(replaced(stacked, other), ['w1'])).toEqual(expected === '' ? [] : [expected])
   })
@@ -80,9 +76,7 @@ describe('C16: the rest of the cluster', () => {
 
   it('a leftover that this run leaves out fails it', () => {
     const kept = aMember('w2', { ...stopped, node: { ready: false, doNotDisrupt: true } })
-    expect(problems(replaced(stacked, kept), ['w1'])).toEqual([
-      'PreflightFailed: 1 other machine(s) are not running: w2',
-    ])
+    expect(problems(replaced(stacked, kept), ['w1'])).toEqual(['PreflightFailed: 1 other machine is not running: w2'])
   })
 
   it('reports every problem', () => {

@@ -2,8 +2,10 @@
  * What the rest of the cluster must satisfy before nodes go down. Checked before a batch is claimed and before every step up
  * to the stop. All failures are collected. The repair of dead nodes only has to keep the control plane and the data.
  */
+
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import type { Member } from '../model.ts'
 import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -77,14 +79,14 @@ const CHECKS: readonly Check[] = [
       unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; if it is gone, delete its Node)`
     return {
       reason: NodeReason.PreflightFailed,
-      message: `${down.length} other machine(s) are not running: ${named(down)}${hint}`,
+      message: `${plural(down.length, 'other machine is', 'other machines are')} not running: ${named(down)}${hint}`,
     }
   },
   function everyOtherNodeIsReady({ facts, going, others }) {
     const all = others.filter((member) => isRunning(member) && hasNode(member) && !member.node?.ready)
     const notReady = facts.spec.repair?.unreadyWorkers === 'CountInGroup' ? beyondBudget(facts, going, all) : all
     if (notReady.length === 0) return undefined
-    const message = `${notReady.length} other node(s) are not Ready: ${named(notReady)}`
+    const message = `${plural(notReady.length, 'other node is', 'other nodes are')} not Ready: ${named(notReady)}`
     return { reason: NodeReason.PreflightFailed, message }
   },
   ...CONTROL_PLANE_CHECKS,

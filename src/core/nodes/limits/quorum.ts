@@ -1,4 +1,5 @@
 /** Whether etcd can lose one member. Also what makes a type of node impossible to roll. */
+import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, EtcdMemberFacts, Member } from '../model.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { RunFacts } from '../run/run-facts.ts'
@@ -8,7 +9,8 @@ export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
 /** Returns why no node of this type may go down, or undefined if one may. */
 export function cannotLose(type: Member['type'], counts: RunFacts['counts']): string | undefined {
   const external = counts.etcd > 0
-  if (type === 'etcd' && counts.etcd < 3) return `${counts.etcd} etcd node(s) have no quorum without one of them`
+  if (type === 'etcd' && counts.etcd < 3)
+    return `${plural(counts.etcd, 'etcd node has', 'etcd nodes have')} no quorum without one of them`
   if (type !== 'control') return undefined
   if (counts.control < 2) return 'the only control node: no other serves the API meanwhile'
   if (!external && counts.control < 3) return 'etcd on 2 control nodes has no quorum without one of them'

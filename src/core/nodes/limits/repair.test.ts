@@ -69,7 +69,7 @@ describe('dead nodes', () => {
 
   test('that were down only briefly still wait for each other, until repair.deadAfter', () => {
     const members = [aMember('w1'), down('w2', 9), down('w3', 9)]
-    expect(next(held(members, { operation: REPLACE })).message).toBe('waiting: 1 other node(s) are not Ready: w3')
+    expect(next(held(members, { operation: REPLACE })).message).toBe('waiting: 1 other node is not Ready: w3')
     expect(next(held(members, { operation: REPLACE, spec: { repair: { deadAfter: '5m' } } })).batch).toEqual(['w2'])
   })
 

@@ -7,6 +7,7 @@ import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import { plural } from '../../../base/plural.ts'
 import { drainTimeoutOf, nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { ManagedClusterObserved } from '../model.ts'
 import type { Capabilities } from '../provider-facts.ts'
@@ -37,7 +38,7 @@ export function paceOf({
   const earlier = earlierBatches(operations)
   const median = earlier.toSorted((a, b) => a - b)[Math.floor(earlier.length / 2)]
   if (median !== undefined) {
-    const basis = `${formatDuration(median)} a batch, the median of ${earlier.length} earlier rollout(s)`
+    const basis = `${formatDuration(median)} a batch, the median of ${plural(earlier.length, 'earlier rollout')}`
     // The median already includes the bake time.
     return { batchMs: median, bakeMs: 0, drainMs: 0, basis }
   }

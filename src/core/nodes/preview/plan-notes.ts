@@ -1,6 +1,8 @@
 /** The remarks of a plan that concern no single batch. */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { ManagedClusterObserved, Member } from '../model.ts'
@@ -64,7 +66,7 @@ function imageNotes(facts: RunFacts): Note[] {
       settingsDrift(member.machine?.settings, omitUndefined<Settings>({ image: wantedOf(facts, member).image }))
         .length > 0,
   ).length
-  const message = `${count} node(s) have an outdated image, which only a replacement changes: see \`kobe node rotate ${cluster.metadata.name} --dry-run\``
+  const message = `${plural(count, 'node has', 'nodes have')} an outdated image, which only a replacement changes: see \`kobe node rotate ${cluster.metadata.name} --dry-run\``
   return count === 0 || isReplace(facts.observed) ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
 }
 

@@ -82,11 +82,11 @@ describe('the batches', () => {
     const sick = aMember('w9', { machine: { settings: { offering: 'v2' } }, node: { ready: false } })
     const { batches, notes } = plan([...doneControl, ...named(['w1', 'w2']), sick])
     expect(batches.map(({ waitsFor }) => waitsFor)).toEqual([
-      ['0 of 2 left in group worker; at most 1 unavailable, 1 are', '1 other node(s) are not Ready: w9'],
+      ['0 of 2 left in group worker; at most 1 unavailable, 1 are', '1 other node is not Ready: w9'],
       [],
     ])
     expect(notes.map(({ level, message }) => `${level} ${message}`)).toContain(
-      'Warning before w1: 1 other node(s) are not Ready: w9',
+      'Warning before w1: 1 other node is not Ready: w9',
     )
   })
 
@@ -216,7 +216,7 @@ describe('the estimate', () => {
       'of what earlier rollouts took',
       { operations: [ended(10, 5), ended(30, 5), ended(59, 1, { phase: 'Failed' })] },
       2 * 360_000,
-      '6m a batch, the median of 2 earlier rollout(s)',
+      '6m a batch, the median of 2 earlier rollouts',
     ],
     [
       'of what the provider expects',

@@ -82,7 +82,7 @@ describe('what is replaced', () => {
 
   test('the plan of a restart points out outdated images', () => {
     const { notes } = preview(mixed, { strategy: 'Restart', settings: { worker: { image: 'b' } } })
-    expect(notes[0]?.message).toContain('1 node(s) have an outdated image')
+    expect(notes[0]?.message).toContain('1 node has an outdated image')
   })
 
   test('L1: an image that was set on the scaling group beforehand is the target', () => {

@@ -2,6 +2,7 @@
 
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import { plural } from '../../../base/plural.ts'
 import { succeed } from '../run/outcome.ts'
 import { momentOf, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
@@ -16,7 +17,7 @@ export function deferred(facts: RunFacts): Step | undefined {
   const { operation, cluster, earlierWaves = [] } = observed
   const hold = isAutomatic(operation) ? (waveHold(cluster, earlierWaves, now) ?? windowHold(cluster, now)) : undefined
   if (hold === undefined) return undefined
-  return succeed(facts, `${holder.done ?? 0} node(s) done, the rest is deferred: ${hold.message}`, hold.reason)
+  return succeed(facts, `${plural(holder.done ?? 0, 'node')} done, the rest is deferred: ${hold.message}`, hold.reason)
 }
 
 /** Resuming from a freeze restarts the batch's clock, at any time of day. */

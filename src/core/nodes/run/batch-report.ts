@@ -3,6 +3,7 @@
 import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
 import type { NodeAction } from './action.ts'
@@ -58,5 +59,5 @@ export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<O
 
 export function summary(views: readonly StepView[]): string {
   const steps = [...Map.groupBy(views, ({ step }) => step)].map(([step, own]) => `${own.length} ${step}`).join(', ')
-  return `${views.length} node(s) in progress: ${steps}`
+  return `${plural(views.length, 'node')} in progress: ${steps}`
 }

@@ -321,7 +321,7 @@ describe('something else fails while a batch is under way', () => {
     expect(actions).toEqual([])
     expect(notes[0]).toMatchObject({
       reason: 'PreflightFailed',
-      message: 'paused: 1 other node(s) are not Ready: w9',
+      message: 'paused: 1 other node is not Ready: w9',
       level: 'Warning',
     })
   })

@@ -14,6 +14,7 @@ import {
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import { setCluster } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
@@ -138,7 +139,7 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
   const finished = finishBatch(holder, kept, facts.now)
   const next = write(facts, views, finished)
   if (finished.outcome !== undefined) return next
-  const message = `batch ${finished.batches} is over: ${finished.done} node(s) of the run are done`
+  const message = `batch ${finished.batches} is over: ${plural(finished.done ?? 0, 'node of the run is', 'nodes of the run are')} done`
   return { ...next, notes: [...(next.notes ?? []), note(NodeReason.BatchDone, message)] }
 }
 
@@ -227,5 +228,5 @@ function overBudget(facts: RunFacts, { member }: StepView, stops: number): strin
   const unavailable = unavailableIn(facts, group).length + stops
   return unavailable < budget
     ? undefined
-    : `${unavailable} node(s) of ${group} are unavailable, at most ${budget} may be`
+    : `${plural(unavailable, 'node')} of ${group} ${unavailable === 1 ? 'is' : 'are'} unavailable, at most ${budget} may be`
 }

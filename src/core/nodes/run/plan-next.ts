@@ -10,6 +10,7 @@ import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { beforeBatch, strandedProblem } from '../limits/evicted-pods.ts'
@@ -73,7 +74,7 @@ function resume(facts: RunFacts): Step | undefined {
       return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, uid))
     }),
     reason: NodeReason.LeftoverReleased,
-    message: `${nodes.length} node(s) are put back in use`,
+    message: `${plural(nodes.length, 'node is', 'nodes are')} put back in use`,
   }
 }
 
@@ -92,7 +93,7 @@ export function cancelled(facts: RunFacts): Step | undefined {
   if (!isCancelled(facts.observed)) return undefined
   const { done = 0, freeze } = facts.holder
   const failure = freeze === undefined ? '' : ` and a failure: ${freeze.message}`
-  return end(facts, cancellation(facts.observed, `after ${done} node(s)${failure}`))
+  return end(facts, cancellation(facts.observed, `after ${plural(done, 'node')}${failure}`))
 }
 
 const fatalProblem = (facts: RunFacts): Problem | undefined => rivalOperation(facts.observed) ?? tooManyDead(facts)
@@ -127,7 +128,8 @@ function awaitRestartAnswers({ holder, now }: RunFacts, { leftOut }: Work): Step
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.holder
   const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
-  if (done > 0 || leftOut > 0 || gone !== undefined) return `${done} node(s) ${isRestart(facts) ? 'restarted' : verb}`
+  if (done > 0 || leftOut > 0 || gone !== undefined)
+    return `${plural(done, 'node')} ${isRestart(facts) ? 'restarted' : verb}`
   if (isRestart(facts)) return 'no node needed a restart'
   const selected = facts.observed.members.filter((member) => isSelected(facts.observed, member))
   return describeUnreported(selected, facts.holder.wanted ?? []) ?? 'every node was up to date'
@@ -151,7 +153,7 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
     (member) => member.node?.mark !== undefined && isOnItsWay(facts, member),
   )
   if (waiting.length > 0) {
-    const message = `${waiting.length} node(s) of an earlier run are not back yet: ${named(waiting)}`
+    const message = `${plural(waiting.length, 'node of an earlier run is', 'nodes of an earlier run are')} not back yet: ${named(waiting)}`
     return wait(facts, [{ reason: NodeReason.PreflightFailed, message }])
   }
   const pending = strandedProblem(facts)

@@ -209,7 +209,7 @@ describe('between two batches', () => {
   it('the other nodes must be healthy, and the start of the wait is recorded', () => {
     const { actions, status } = planNodeOperation(heldNodes(sick), T0)
     expect(actions[0]).toMatchObject({ status: { operation: since } })
-    expect(status.message).toBe('waiting: 1 other node(s) are not Ready: w2')
+    expect(status.message).toBe('waiting: 1 other node is not Ready: w2')
     expect(planNodeOperation(heldNodes(sick, { holder: since }), T0).actions).toEqual([])
   })
 

@@ -70,7 +70,7 @@ describe('P4: a destroy', () => {
     expect(next([], options)).toEqual([])
     const { actions, status } = planNodeOperation(inDestroying(destroying([], options)), T0 + 30 * MINUTE)
     expect(told(actions)).toEqual(['Destroying Failed NodeTimeout'])
-    expect(status.message).toContain('1 machine(s) fit no group and are left: stray')
+    expect(status.message).toContain('1 machine fits no group and is left: stray')
   })
 
   it('counts terminated machines from the earlier total', () => {

@@ -5,6 +5,7 @@
 
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { clusterProblem } from '../limits/health.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
@@ -68,7 +69,7 @@ const DESTROY: PowerProcedure = {
 function strangers({ ungroupedMachines = [] }: NodesObserved): Problem | undefined {
   if (ungroupedMachines.length === 0) return undefined
 
-  const message = `${ungroupedMachines.length} machine(s) fit no group and are left: ${named(ungroupedMachines)}; give them a group, or remove them`
+  const message = `${plural(ungroupedMachines.length, 'machine fits no group and is', 'machines fit no group and are')} left: ${named(ungroupedMachines)}; give each a group, or remove it`
   return { reason: NodeReason.MachinesLeft, message }
 }
 
@@ -118,7 +119,7 @@ function missing({ observed }: RunFacts, { left }: PowerProcedure, open: readonl
   if (!observed.machinesKnown) return missingData(observed)?.message
   if (open.length === 0) return left(observed)?.message
   const answer = providerAnswer(open)
-  return `${open.length} machine(s) to go: ${named(open)}${answer === undefined ? '' : `; ${answer}`}`
+  return `${plural(open.length, 'machine')} to go: ${named(open)}${answer === undefined ? '' : `; ${answer}`}`
 }
 
 function providerAnswer(members: readonly Member[]): string | undefined {

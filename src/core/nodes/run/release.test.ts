@@ -218,6 +218,6 @@ describe('C27: resuming with a new run', () => {
       heldNodes([...control, aMember('w1', { ...upToDate, node: { ...ours, ready: false } })]),
       T0,
     )
-    expect(plan.status.message).toContain('are not back yet: w1')
+    expect(plan.status.message).toContain('not back yet: w1')
   })
 })

@@ -1,5 +1,6 @@
 /** One pass of a Scale. Until its work has begun it can be cancelled or frozen, and waits for the cluster to be readable. */
 
+import { plural } from '../../../base/plural.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { missingData } from '../limits/problem.ts'
 import { fail, succeed } from '../run/outcome.ts'
@@ -13,7 +14,7 @@ import { beginScaleUp, planScaleUp } from './scale-up.ts'
 export function planScale(facts: RunFacts, scale: ScaleTarget): Step {
   if (facts.batch !== undefined) return planScaleDown(facts, scale, facts.batch)
   if (scale.creatingSince !== undefined) return planScaleUp(facts, scale)
-  if (scale.to === scale.from) return succeed(facts, `group ${scale.group} already has ${scale.to} node(s)`)
+  if (scale.to === scale.from) return succeed(facts, `group ${scale.group} already has ${plural(scale.to, 'node')}`)
   return cancelled(facts) ?? notYet(facts) ?? (scale.to > scale.from ? beginScaleUp : beginScaleDown)(facts, scale)
 }
 

@@ -12,6 +12,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { strandedProblem } from '../limits/evicted-pods.ts'
@@ -156,7 +157,7 @@ function failBatch(facts: RunFacts, batch: Batch, views: readonly StepView[]): S
     { ...facts, holder: { ...facts.holder, batch: { ...batch, nodes } } },
     {
       reason: (causes[0]?.failed.reason ?? bystander.reason) as NodeReason,
-      message: `${facts.holder.done ?? 0} node(s) removed; ${details}`,
+      message: `${plural(facts.holder.done ?? 0, 'node')} removed; ${details}`,
     },
   )
   return { ...step, notes: views.filter(hasFailed).flatMap(noteOf) }
@@ -169,7 +170,7 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
   })
   if (views.length === 0) {
     const size = facts.byGroup.get(scale.group)?.length ?? 0
-    return succeed(facts, `removed ${named(scale.nodes)}; group ${scale.group} has ${size} node(s)`)
+    return succeed(facts, `removed ${named(scale.nodes)}; group ${scale.group} has ${plural(size, 'node')}`)
   }
   if (views.every(hasFailed)) return failBatch(facts, batch, views)
   const step = progress(facts, NodeReason.Terminating, views)

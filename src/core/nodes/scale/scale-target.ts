@@ -1,6 +1,8 @@
 /** Turns the request of a Scale into the nodes to remove or the machines to create, or refuses it. */
+
 import { MAX_BATCH, type NodeGroup, type OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
@@ -60,7 +62,7 @@ function shrinkage(
     const [why] = observed.members.flatMap(
       (member) => (member.group === group.name && whyItStays(observed, member)) || [],
     )
-    return `only ${leaving.length} node(s) of group ${group.name} can be removed; ${why}`
+    return `only ${plural(leaving.length, 'node')} of group ${group.name} can be removed; ${why}`
   }
   const kept =
     leaving.map((member) => whyItStays(observed, member)).find(Boolean) ?? dataAtRisk(observed, leaving)?.message

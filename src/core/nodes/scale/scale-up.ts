@@ -7,6 +7,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
@@ -50,7 +51,7 @@ export function planScaleUp(facts: RunFacts, scale: ScaleTarget): Step {
   if (scale.aborted !== undefined) return rollBack(facts, scale, scale.aborted)
   const pending = pendingOf(facts, scale)
   if (pending.length === 0) {
-    const message = `added ${scale.to - scale.from} node(s); group ${scale.group} has ${membersOf(facts, scale).length}`
+    const message = `added ${plural(scale.to - scale.from, 'node')}; group ${scale.group} has ${membersOf(facts, scale).length}`
     return succeed(facts, message)
   }
   const aborted = whyAbort(facts, scale, pending)
@@ -168,7 +169,7 @@ function rollBack(facts: RunFacts, scale: ScaleTarget, aborted: Abort): Step {
 }
 
 function endAborted(facts: RunFacts, scale: ScaleTarget, aborted: Abort, remaining: string | undefined): Step {
-  const added = `${scale.joined?.length ?? 0} of ${scale.to - scale.from} node(s) added`
+  const added = `${scale.joined?.length ?? 0} of ${plural(scale.to - scale.from, 'node')} added`
   return end(facts, {
     phase:
       aborted.reason === NodeReason.Cancelled && remaining === undefined

@@ -6,7 +6,9 @@
  * - it is not the last Ready member while a surge member can still be placed or is on its way (floor 0 means "do not wait
  *   forever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first).
  */
+
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import { spend } from '../budget.ts'
 import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
@@ -59,7 +61,7 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
       allowed: 0,
       hold: {
         reason: Reason.UpgradePaused,
-        message: `Upgrade paused: maxRecycling is 0, ${wanted} drifted Ready member(s) stay`,
+        message: `Upgrade paused: maxRecycling is 0, ${plural(wanted, 'outdated Ready member stays', 'outdated Ready members stay')}`,
       },
     }
   }
@@ -89,7 +91,7 @@ function mustKeepOne({ options, by, members, now }: PoolFacts, draft: Draft): bo
 
 const limited = (inFlight: number, limit: number) => ({
   reason: Reason.RecyclingLimited,
-  message: `Holding drift recycle: ${inFlight} of at most ${limit} member(s) are being recycled`,
+  message: `Holding drift recycle: ${plural(inFlight, 'member is', 'members are')} being recycled, and maxRecycling is ${limit}`,
   level: 'Debug' as const,
 })
 

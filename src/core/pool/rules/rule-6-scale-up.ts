@@ -4,8 +4,10 @@
  * in *every* state (dying and quarantined ones hold their place until they are gone); `maxConcurrentCreates` (twenty clusters
  * booting at once on one host are all late).
  */
+
 import { instanceName } from '../../../api/v1alpha1/labels.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
 import type { PoolAction } from '../action.ts'
 import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
@@ -57,13 +59,13 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
     {
       room: options.ceiling - members.length,
       reason: Reason.AtCeiling,
-      why: `${members.length} member(s) in all, the ceiling is ${options.ceiling}`,
+      why: `${plural(members.length, 'member')} in all, the limit is ${options.ceiling}`,
       level: 'Info',
     },
     {
       room: options.maxConcurrentCreates - creating.length,
       reason: Reason.CreatesLimited,
-      why: `${creating.length} member(s) being created, at most ${options.maxConcurrentCreates} at a time`,
+      why: `${plural(creating.length, 'member')} being created, at most ${options.maxConcurrentCreates} at a time`,
       level: 'Debug',
     },
   ]
@@ -82,12 +84,12 @@ function creates({ observed, members }: PoolFacts, count: number): PoolAction[] 
 
 const held = (limit: Limit, missing: number): Note => ({
   reason: limit.reason,
-  message: `Holding ${missing} create(s): ${limit.why}`,
+  message: `Holding ${plural(missing, 'create')}: ${limit.why}`,
   level: limit.level,
 })
 
 const scalingUp = ({ warm, surge, queue, demand, total, have }: Target, count: number): Note => ({
   reason: Reason.ScalingUp,
-  message: `Creating ${count} member(s): ${have} of ${total} are Ready or on their way (warm ${warm}, surge ${surge}, queue ${queue}, demand ${demand})`,
+  message: `Creating ${plural(count, 'member')}: ${have} of ${total} are Ready or on their way (warm ${warm}, surge ${surge}, queue ${queue}, demand ${demand})`,
   level: 'Info',
 })

@@ -47,7 +47,7 @@ describe('GET /v1/leases/:id/explain', () => {
     expect(body.upcoming.map(({ kind }: { kind: string }) => kind)).toEqual(['Expires', 'LatestEnd'])
     expect(body.upcoming[0]).toMatchObject({
       at: expect.stringContaining(body.expires_at.slice(0, 19)),
-      message: expect.stringContaining('2 more time(s)'),
+      message: expect.stringContaining('2 more times'),
     })
     expect(body).not.toHaveProperty('kubeconfig')
   })
