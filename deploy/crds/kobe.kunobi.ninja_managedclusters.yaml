@@ -119,7 +119,7 @@ spec:
                           default: kube-system
                         timeout:
                           description: How long the Job may take to start, and then the node to go down. The boot itself counts towards `nodeTimeout`.
-                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 5m
@@ -175,7 +175,7 @@ spec:
                             - name
                         timeout:
                           description: Timeout for each request.
-                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 15s
@@ -262,7 +262,7 @@ spec:
                           type: string
                         timeout:
                           description: Timeout for each request.
-                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 15s
@@ -567,13 +567,13 @@ spec:
                   properties:
                     timeout:
                       description: Drain timeout, capped by the batch deadline.
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                       default: 300s
                     retryInterval:
                       description: Interval between eviction attempts for one pod.
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                       default: 5s
@@ -603,7 +603,7 @@ spec:
                             type: string
                         timeout:
                           description: Time from the start of the operation after which long jobs are evicted like other pods.
-                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 24h
@@ -623,7 +623,7 @@ spec:
                   default: {}
                 nodeTimeout:
                   description: How long one batch may take.
-                  pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                   default: 1800s
@@ -660,7 +660,7 @@ spec:
                         description: What is checked; `http`, `prometheus`, `job` and `cel` need a block of that name.
                       timeout:
                         description: "Timeout of one attempt, after which it counts as unhealthy. Default: 10s, or 300s for a job."
-                        pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                        pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                         maxLength: 64
                         type: string
                       workloads:
@@ -829,7 +829,7 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                           every:
                             description: Minimum interval between Job starts.
-                            pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                            pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                             maxLength: 64
                             type: string
                             default: 60s
@@ -892,7 +892,7 @@ spec:
                       default: 1
                     bakeTime:
                       description: Minimum time between batches.
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                   default: {}
@@ -916,7 +916,7 @@ spec:
                   properties:
                     deadAfter:
                       description: "A node that has not been Ready for this long is dead: it is replaced or removed without waiting for healthy neighbours. Default: 10m."
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                     unreadyWorkers:
@@ -954,7 +954,7 @@ spec:
                       type: string
                     maxNodeAge:
                       description: Automatic mode replaces nodes older than this.
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                     restarts:
@@ -1070,7 +1070,7 @@ spec:
                       type: integer
                     bakeTime:
                       description: "How long an earlier wave must be on target and healthy before a later one starts. Between two clusters the longer value applies. Default: 1m."
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                   default: {}

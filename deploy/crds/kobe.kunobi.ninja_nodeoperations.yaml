@@ -195,7 +195,7 @@ spec:
                   description: "Replace: how many new nodes per group join before their predecessors are drained: a number or a percentage. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`."
                 drainTimeout:
                   description: "Replace: after this long, the remaining pods are deleted regardless of disruption budgets. Default: `drain` of the cluster applies."
-                  pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                 cordonAllOld:

@@ -15,6 +15,11 @@ describe('parseDuration', () => {
     ['1m1m', 120 * S],
     ['  5m\n', 300 * S],
     ['007s', 7 * S],
+    ['1d', DAY],
+    ['1d12h', 1.5 * DAY],
+    ['1.5h', 5400 * S],
+    ['1.1h', 3960 * S],
+    ['0.1s', S],
     ['8760h', 365 * DAY],
   ])('takes %j', (text, ms) => {
     expect(parseDuration(text)).toBe(ms)
@@ -27,8 +32,12 @@ describe('parseDuration', () => {
     '0h0m',
     '1',
     '1h30',
-    '1d',
-    '1.5h',
+    '0.0d',
+    '.5h',
+    '1.h',
+    '1.2.3h',
+    '30min',
+    '366d',
     '-1h',
     '1h 30m',
     'h',
@@ -48,7 +57,7 @@ describe('parseDuration', () => {
   })
 
   it('accepts what the schema accepts, up to 365 days', () => {
-    const part = fc.tuple(fc.nat(9), fc.constantFrom('m', 's', 'd', '')).map(([n, unit]) => `${n}${unit}`)
+    const part = fc.tuple(fc.nat(9), fc.constantFrom('m', 's', 'w', '.', '.0', '')).map(([n, unit]) => `${n}${unit}`)
     const texts = fc.array(part, { maxLength: 4 }).map((parts) => parts.join(''))
     fc.assert(
       fc.property(texts, (text) => {

@@ -37,8 +37,11 @@ export interface Defaulted {
 /** Highest value of a 32 bit field. */
 const MAX_INT32 = 2_147_483_647
 
+const ANY_PARTS = '([0-9]+([.][0-9]+)?[dhms])*'
+const PART_ABOVE_ZERO = '(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]'
+
 /** A duration greater than zero, such as `1h30m`; the grammar of `parseDuration`. */
-export const DURATION = '^\\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\\s*$'
+export const DURATION = `^\\s*${ANY_PARTS}${PART_ABOVE_ZERO}${ANY_PARTS}\\s*$`
 
 /** A Kubernetes name that is also a DNS label. */
 export const DNS_LABEL = '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
@@ -58,7 +61,7 @@ export const count = (description: string, options: { minimum?: number; maximum?
 /** A whole number that may outgrow 32 bits, such as a generation. */
 export const longCount = (description: string, minimum = 0) => Type.Integer({ description, format: 'int64', minimum })
 
-/** A duration in hours, minutes and seconds: `90m`, `1h30m`, `30s`. */
+/** A duration such as `90m`, `1h30m`, `1.5h` or `7d`. */
 export const duration = (description: string) => text(description, { pattern: DURATION, maxLength: 64 })
 
 /** An RFC 3339 timestamp. */

@@ -36,10 +36,10 @@ describe('parseObject', () => {
       'must be one of k3s, k0s, capi, vkobe, vcluster, embedded',
     ],
     [
-      'a duration in days',
-      pool({ ttl: '1d' }),
+      'a duration with an unknown unit',
+      pool({ ttl: '30min' }),
       'spec.ttl',
-      'must be a duration greater than zero in hours, minutes and seconds, such as 30m or 1h30m',
+      'must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d',
     ],
     [
       'a bad moment',

@@ -2,6 +2,7 @@
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv'
 import { once } from '../base/once.ts'
 import { applyDefaults } from './defaults.ts'
+import { DURATION_FORM } from './duration.ts'
 import { DNS_LABEL, DURATION } from './field.ts'
 import { mapChildren, type StructuralSchema } from './structural.ts'
 import { parseTimestamp } from './timestamp.ts'
@@ -160,7 +161,7 @@ function messageOf(error: ErrorObject): string {
 function patternMessage(pattern: string): string {
   switch (pattern) {
     case DURATION:
-      return 'must be a duration greater than zero in hours, minutes and seconds, such as 30m or 1h30m'
+      return `must be ${DURATION_FORM}`
     case DNS_LABEL:
       return 'must consist of lower case letters, digits and dashes, and begin and end with a letter or digit'
     default:

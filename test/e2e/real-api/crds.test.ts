@@ -109,7 +109,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))(`CRDs on a real API server`, () =
       pool('bad', { backend: { type: 'capi' } }),
       'backend.capi is required when type is capi',
     ],
-    ['a duration in days', pool('bad', { ttl: '1d' }), 'spec.ttl'],
+    ['a duration with an unknown unit', pool('bad', { ttl: '30min' }), 'spec.ttl'],
     ['a duration of zero', pool('bad', { ttl: '0h0m' }), 'spec.ttl'],
     ['a name too long for its members', pool('a'.repeat(51)), 'at most 50'],
     ['a name with a dot', pool('a.b'), 'the name of a pool is part of the names of its members'],

@@ -201,7 +201,7 @@ spec:
                           type: string
                       maxTtl:
                         description: Maximum lease duration, including extensions.
-                        pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                        pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                         maxLength: 64
                         type: string
                       maxConcurrentLeases:
@@ -267,7 +267,7 @@ spec:
                               description: One verb.
                           maxTtl:
                             description: Maximum duration of a sandbox lease.
-                            pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                            pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                             maxLength: 64
                             type: string
                           maxConcurrentLeases:

@@ -732,7 +732,7 @@ spec:
                       default: golden
                     ttl:
                       description: How long a backup is kept.
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                       default: 720h

@@ -48,7 +48,7 @@ spec:
                   type: string
                 ttl:
                   description: How long the cluster is kept once it is bound. Extensions move `status.expiresAt`, never this.
-                  pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                 requester:
@@ -112,7 +112,7 @@ spec:
                   type: boolean
                 idleTimeout:
                   description: Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`.
-                  pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                 alias:
