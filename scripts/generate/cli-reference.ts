@@ -18,7 +18,7 @@ export const cliReference: Generator = {
       commands: commandTable(),
       'options of every command': optionTable([...TARGET_OPTIONS, ...OUTPUT_OPTIONS]),
       'exit codes': exitCodeTable(),
-      'each command': (await Promise.all(COMMANDS.map((entry) => section(entry, 'kobe')))).join('\n\n'),
+      'each command': sections(await loadCommands(COMMANDS, 'kobe')),
     }
     return new Map([[FILE, Object.entries(parts).reduce(replacePart, text)]])
   },
@@ -46,34 +46,61 @@ function exitCodeTable(): string {
 }
 
 function optionTable(options: readonly OptionDefinition[]): string {
-  const rows = options.map(({ flags, description, choices, ...option }) => {
-    const notes = [
-      choices === undefined ? '' : `one of ${choices.join(', ')}`,
-      option.default === undefined ? '' : `default ${option.default}`,
-    ].filter(Boolean)
-    return `| \`${flags}\` | ${description}${notes.length > 0 ? ` (${notes.join('; ')})` : ''} |`
+  return ['| option | meaning |', '|---|---|', ...options.map(optionRow)].join('\n')
+}
+
+function optionRow({ flags, description, choices, ...option }: OptionDefinition): string {
+  const notes = [
+    choices === undefined ? '' : `one of ${choices.join(', ')}`,
+    option.default === undefined ? '' : `default ${option.default}`,
+  ].filter(Boolean)
+  return `| \`${flags}\` | ${description}${notes.length > 0 ? ` (${notes.join('; ')})` : ''} |`
+}
+
+interface Command {
+  readonly path: string
+  readonly summary: string
+  readonly definition: CommandDefinition
+}
+
+/** Each command is followed by its subcommands. */
+async function loadCommands(entries: readonly CommandEntry[], parent: string): Promise<Command[]> {
+  const trees = entries.map(async ({ name, summary, load }) => {
+    const definition = await load()
+    const path = `${parent} ${name}`
+    return [{ path, summary, definition }, ...(await loadCommands(definition.subcommands ?? [], path))]
   })
-  return ['| option | meaning |', '|---|---|', ...rows].join('\n')
+  return (await Promise.all(trees)).flat()
 }
 
-async function section({ name, summary, load }: CommandEntry, parent: string): Promise<string> {
-  const definition = await load()
-  const path = `${parent} ${name}`
-  const nested = await Promise.all((definition.subcommands ?? []).map((entry) => section(entry, path)))
-  const level = parent === 'kobe' ? '###' : '####'
-  return [`${level} ${path}`, `${summary}.`, ...body(definition, path), ...nested].join('\n\n')
+function sections(commands: readonly Command[]): string {
+  const homeOf = (option: OptionDefinition): string | undefined =>
+    commands.find(({ definition }) => definition.options?.some((other) => optionRow(other) === optionRow(option)))?.path
+  return commands.flatMap((command) => section(command, homeOf)).join('\n\n')
 }
 
-function body(definition: CommandDefinition, path: string): readonly string[] {
+/** An option that several commands share is described under the first of them, its home. The others link there. */
+function section(command: Command, homeOf: (option: OptionDefinition) => string | undefined): readonly string[] {
+  const { path, summary, definition } = command
   const { details, args = [], options = [], examples = [] } = definition
-  const argumentRows = args.map(({ name, description, choices }) => {
-    return `| \`${name}\` | ${description}${choices === undefined ? '' : ` (one of ${choices.join(', ')})`} |`
+  const byHome = Map.groupBy(options, (option) => homeOf(option) ?? path)
+  const own = byHome.get(path)
+  const shared = [...byHome]
+    .filter(([home]) => home !== path)
+    .map(([home, same]) => {
+      const names = same.map(({ flags }) => `\`${/--[\w-]+/.exec(flags)?.[0] ?? flags}\``)
+      return `As for [\`${home}\`](#${home.replaceAll(' ', '-')}): ${names.join(', ')}.`
+    })
+  const argumentItems = args.map(({ name, description, choices }) => {
+    return `- \`${name}\`: ${prose(description)}${choices === undefined ? '' : ` (one of ${choices.join(', ')})`}`
   })
   return [
-    ...(definition.run === undefined ? [] : [['```text', [path, ...args.map(usageOf)].join(' '), '```'].join('\n')]),
+    `${path.split(' ').length === 2 ? '###' : '####'} ${path}`,
+    `${summary}.`,
+    ...(args.length === 0 ? [] : [`\`${[path, ...args.map(usageOf)].join(' ')}\``, argumentItems.join('\n')]),
     ...(details === undefined ? [] : [prose(details)]),
-    ...(args.length === 0 ? [] : [['| argument | meaning |', '|---|---|', ...argumentRows].join('\n')]),
-    ...(options.length === 0 ? [] : [optionTable(options)]),
+    ...(own === undefined ? [] : [optionTable(own)]),
+    ...shared,
     ...(examples.length === 0 ? [] : [exampleBlock(examples)]),
   ]
 }
