@@ -34,12 +34,13 @@ export function createOperatorMetrics(registry: Registry) {
       labelNames: ['profile', 'outcome'],
       buckets: [30, 60, 300, 900, 1800, 3600, 7200, 14400],
     }),
-    claims: counter('kobe_claims_total', 'Events in the life of leases.', ['profile', 'event']),
+    claims: counter('kobe_claims_total', 'Lease events, such as `created`, `bound` and `extended`.', [
+      'profile',
+      'event',
+    ]),
     verifiedCleanups: counter('kobe_verified_cleanups_total', 'Teardown receipts, by outcome.', ['profile', 'outcome']),
     consecutiveFailures: gauge('kobe_pool_consecutive_failures', 'Creation failures in a row.', ['profile']),
-    upgradeDrifted: gauge('kobe_upgrade_drifted', 'Members made from another template than the present one.', [
-      'profile',
-    ]),
+    upgradeDrifted: gauge('kobe_upgrade_drifted', 'Outdated members.', ['profile']),
   }
   const gauges = [pool.poolSize, pool.queueDepth, pool.consecutiveFailures, pool.upgradeDrifted]
   return {
@@ -63,7 +64,7 @@ function processMetrics({ counter, gauge, histogram }: MetricMakers) {
       labelNames: ['controller'],
       buckets: [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10],
     }),
-    workqueueDepth: gauge('kobe_workqueue_depth', 'Keys that wait for a worker.', ['controller']),
+    workqueueDepth: gauge('kobe_workqueue_depth', 'Objects waiting to be reconciled.', ['controller']),
     invariantViolations: counter('kobe_invariant_violations_total', 'Broken invariants; always 0.', ['invariant']),
     leading: gauge('kobe_leading', '1 while this operator leads.', []),
   }

@@ -59,30 +59,24 @@ function clusterGauges({ gauge }: MetricMakers) {
     ]),
     nodes: ofGroup('kobe_cluster_nodes', 'Nodes of a group.'),
     outOfDate: ofGroup('kobe_cluster_nodes_out_of_date', 'Nodes of a group that differ from its settings.'),
-    unavailable: ofGroup('kobe_cluster_nodes_unavailable', 'Nodes of a group that do not serve, whatever the cause.'),
+    unavailable: ofGroup('kobe_cluster_nodes_unavailable', 'Unavailable nodes of a group, whatever the cause.'),
     budget: ofGroup('kobe_cluster_nodes_unavailable_budget', 'Nodes of a group that may be unavailable at a time.'),
-    operations: gauge('kobe_node_operations', 'NodeOperations that exist, by phase.', ['cluster', 'phase']),
-    steps: gauge('kobe_node_operation_nodes', 'Nodes of the batch under way, by the step that they are in.', [
-      'cluster',
-      'step',
-    ]),
-    checkPassing: gauge('kobe_health_check_passing', '1 when the last result of a health check is well, 0 otherwise.', [
-      'cluster',
-      'check',
-    ]),
+    operations: gauge('kobe_node_operations', 'NodeOperations, by phase.', ['cluster', 'phase']),
+    steps: gauge('kobe_node_operation_nodes', 'Nodes of the current batch, by step.', ['cluster', 'step']),
+    checkPassing: gauge('kobe_health_check_passing', '1 if the check last passed, otherwise 0.', ['cluster', 'check']),
   }
 }
 
 function clusterCounters({ counter }: MetricMakers, onScrape: () => void) {
   return {
-    ended: counter('kobe_node_operations_ended_total', 'NodeOperations that ended, by how they did.', [
+    ended: counter('kobe_node_operations_ended_total', 'Finished operations, by outcome.', [
       'cluster',
       'type',
       'phase',
     ]),
     evictions: counter(
       'kobe_node_evictions_total',
-      'Requests of drains for the end of a pod: `accepted`, `refused` (429) or `failed`.',
+      'Eviction and deletion requests of drains: `accepted`, `refused` (429) or `failed`.',
       ['cluster', 'result'],
     ),
     notifications: counter(
@@ -92,7 +86,7 @@ function clusterCounters({ counter }: MetricMakers, onScrape: () => void) {
     ),
     frozenSeconds: counter(
       'kobe_node_operation_frozen_seconds_total',
-      'Time for which runs of a cluster were frozen.',
+      'Time that operations spent frozen.',
       ['cluster'],
       onScrape,
     ),
@@ -101,7 +95,7 @@ function clusterCounters({ counter }: MetricMakers, onScrape: () => void) {
 
 function durations({ histogram }: MetricMakers) {
   return {
-    stepDuration: histogram('kobe_node_step_duration_seconds', 'How long a node was in one step of its run.', {
+    stepDuration: histogram('kobe_node_step_duration_seconds', 'Time that a node spent in one step.', {
       labelNames: ['step'],
       buckets: STEP_BUCKETS,
     }),
@@ -112,7 +106,7 @@ function durations({ histogram }: MetricMakers) {
     ),
     batchDuration: histogram(
       'kobe_node_batch_duration_seconds',
-      'From the claim of a batch until it was let go of: `done` or `failed`.',
+      'Time from the claim of a batch until its release: `done` or `failed`.',
       { labelNames: ['outcome'], buckets: STEP_BUCKETS },
     ),
     checkDuration: histogram('kobe_health_check_duration_seconds', 'How long one health check took.', {

@@ -10,7 +10,7 @@ describe('the table of errors', () => {
       .split('\n')
       .filter((line) => /^\| `[a-z_]+` \| \d{3} \|/.test(line))
     const expected = Object.entries(API_ERRORS).map(
-      ([reason, { status, error, meaning }]) => `| \`${reason}\` | ${status} | ${error} | ${meaning} |`,
+      ([reason, { status, meaning }]) => `| \`${reason}\` | ${status} | ${meaning} |`,
     )
     expect(rows.sort()).toEqual(expected.sort())
   })

@@ -53,7 +53,7 @@ export const CLUSTER_ERRORS = {
   ),
   cluster_unreachable: define(
     503,
-    'The cluster cannot be judged now',
+    "The cluster's state is unavailable",
     'The cluster or its machine provider is unreachable. Nothing was stored. Sets `Retry-After`.',
   ),
 }

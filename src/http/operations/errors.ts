@@ -24,7 +24,7 @@ export const OPERATION_ERRORS = {
   ),
   operation_not_started: define(
     503,
-    'The operation was not taken up',
+    'The operation did not start',
     'No operator started it in time, so its settings were not stored and it was cancelled. Sets `Retry-After`.',
   ),
 }

@@ -9,7 +9,7 @@ export const POOL_ERRORS = {
   pool_forbidden: define(
     403,
     'Profile not allowed for your identity type',
-    'The rule of the AccessPolicy does not list the pool. Says nothing about whether the pool exists.',
+    'The rule of the AccessPolicy does not list the pool, whether or not it exists.',
   ),
   pool_not_found: define(404, 'Profile not found', 'There is no pool of this name.'),
   pool_exhausted: define(
@@ -20,7 +20,7 @@ export const POOL_ERRORS = {
   capacity_blocked: define(
     503,
     'Pool cannot satisfy a new lease',
-    'The pool is at its ceiling, backing off, and none is Ready. Carries `Retry-After`.',
+    'The pool is at its limit and backing off, and no member is Ready. Sets `Retry-After`.',
   ),
   pool_deleting: define(503, 'Pool is being deleted', 'The pool takes no new leases. Lease from another pool.'),
   quarantine_forbidden: define(

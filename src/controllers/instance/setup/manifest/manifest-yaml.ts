@@ -1,6 +1,6 @@
 /**
- * Reads YAML as kubectl does, which is neither YAML 1.1 nor 1.2: `yes`/`on` are booleans and `0644` is octal (1.1), while dates,
- * `12:30` and a lone `y` or `n` stay text.
+ * Reads YAML as kubectl does, which is neither YAML 1.1 nor 1.2: `yes`/`on` are booleans and `0644` is octal (1.1), while dates
+ * and `12:30` stay text. One difference: kubectl reads a lone `y` or `n` as a boolean, and here it stays text.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Composer, type Document, LineCounter, Parser, type Tags } from 'yaml'
