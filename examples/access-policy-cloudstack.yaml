@@ -1,4 +1,4 @@
-# Lets CloudStack clients change every managed cluster through /client/api. See docs/guides/cloudstack.md.
+# Lets CloudStack clients change every managed cluster through /client/api. See docs/reference/cloudstack.md.
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: AccessPolicy
 metadata:

@@ -1,4 +1,4 @@
-# A Kubernetes cluster in Apache CloudStack. See docs/guides/cloudstack.md.
+# A Kubernetes cluster in Apache CloudStack. See docs/reference/cloudstack.md.
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ManagedCluster
 metadata:

@@ -8,7 +8,7 @@ import { RULES } from '../../test/support/cloudstack-rules.ts'
 import { ROTATOR_RULES } from '../../test/support/rotator-rules.ts'
 import { filesOf, isInSuite, ROOT, SUITE_TIERS } from '../tests/tiers.ts'
 
-const KNOWN_FAILURES = 'docs/reference/known-failures.md'
+const KNOWN_FAILURES = 'test/known-failures.md'
 
 const read = (path: string): string => (existsSync(join(ROOT, path)) ? readFileSync(join(ROOT, path), 'utf8') : '')
 

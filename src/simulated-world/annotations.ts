@@ -1,6 +1,6 @@
 /**
- * Annotations that script the simulated world; see docs/guides/simulated-nodes.md. A value that cannot
- * be parsed counts as absent.
+ * Annotations that script the simulated world; see docs/reference/simulated-nodes.md and docs/guides/workloads.md.
+ * A value that cannot be parsed counts as absent.
  */
 import type { KubeObject } from '../api/resource.ts'
 

@@ -20,16 +20,14 @@ const GUIDES = [
   'ci-and-programs',
   'access',
   'verified-destroy',
-  'simulated-nodes',
   'rotate-nodes',
   'automatic-mode',
   'pods-and-data',
-  'scale-a-cluster',
   'upgrade-a-cluster',
   'change-node-settings',
   'runbook-rollout-stopped',
 ]
-const DOCUMENTS = ['README.md', ...GUIDES.map((name) => `docs/guides/${name}.md`)]
+const DOCUMENTS = ['README.md', ...GUIDES.map((name) => `docs/guides/${name}.md`), 'docs/reference/simulated-nodes.md']
 const LONGEST_MS = 170_000
 
 /** Lines of the fenced blocks without a language: those are commands; output and manifests have one. */

@@ -1,5 +1,5 @@
 /**
- * Annotations on the ConfigMap of a simulated cloud that inject faults: see docs/guides/change-node-settings.md. An invalid
+ * Annotations on the ConfigMap of a simulated cloud that inject faults: see docs/reference/simulated-nodes.md. An invalid
  * value is ignored.
  */
 

@@ -90,7 +90,7 @@ export async function startWorld(cleanup: AsyncDisposableStack, type: TestCluste
 
   /** Runs the commands under a heading. The added file points the probes at this test's own ports. */
   async function followGuide(heading: string, env: Record<string, string>): Promise<void> {
-    const guide = readFileSync(join(ROOT, 'docs/guides/cloudstack.md'), 'utf8')
+    const guide = readFileSync(join(ROOT, 'docs/reference/cloudstack.md'), 'utf8')
     const commands = guide.split(`\n## ${heading}\n`)[1]!.split('```')[1]!.replace('create prod', '$& --file test.json')
     const script = `cs() { ${CS!.map((word) => `'${word}'`).join(' ')} "$@"; }\n${commands}`
     await shellOk(kobe, script, { KUBECONFIG: kobe.hostKubeconfig, ...env })

@@ -32,10 +32,9 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
       .map(({ body }) => JSON.parse(body))
       .map(({ event_action, dedup_key }) => `${event_action} ${dedup_key.endsWith('/state') ? 'state' : 'operation'}`)
 
-  test.each(['from-kured', 'neighbours'])('the manifest of the guide %s is accepted as it stands', async (guide) => {
-    const { spec } = parse(
-      readFileSync(`${ROOT}/docs/guides/${guide}.md`, 'utf8').split('```yaml')[1]!.split('```')[0]!,
-    )
+  const PAGES = ['guides/automatic-mode', 'guides/pods-and-data', 'reference/node-operations']
+  test.each(PAGES)('the manifest in %s is accepted as it stands', async (page) => {
+    const { spec } = parse(readFileSync(`${ROOT}/docs/${page}.md`, 'utf8').split('```yaml')[1]!.split('```')[0]!)
     const manifest = { metadata: { name: 'prod', namespace }, spec: { ...(await demo.cluster()).spec, ...spec } }
     expect(await demo.client.create(MANAGED_CLUSTERS, manifest, { dryRun: true })).toMatchObject({ spec })
   })

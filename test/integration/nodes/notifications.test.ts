@@ -16,7 +16,7 @@ import { SkippingClock } from '../../support/skipping-clock.ts'
 const ROUTING_KEY = 'r'.repeat(32)
 const SIGNING_KEY = Buffer.alloc(32, 7).toString('base64')
 const SLACK_PATH = '/services/slack-credential'
-const GUIDE = readFileSync(`${ROOT}/docs/guides/notifications.md`, 'utf8')
+const GUIDE = readFileSync(`${ROOT}/docs/reference/notifications.md`, 'utf8')
 const example = (language: string) => parse(GUIDE.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!)
 
 let world: NodesWorld
