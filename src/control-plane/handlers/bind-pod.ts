@@ -1,19 +1,24 @@
 /** `POST pods/NAME/binding`: assigns a pod to a node. */
 
-import { ApiError, badRequest, conflict } from '../errors.ts'
+import { at } from '../builtin/fields.ts'
+import { ApiError, badRequest, conflict, MODIFIED } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { wrongUid } from '../registry/update-object.ts'
 import { notSupportedError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
+import type { Entry } from '../store/entry.ts'
 import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from './api-request.ts'
 import { readObject } from './read-body.ts'
 
 export async function handleBinding(request: ApiRequest): Promise<Answer> {
   const { core, definition, http, query, name = '' } = request
-  const node = targetNode(await readObject(http), name)
+  const binding = await readObject(http)
+  const node = targetNode(binding, name)
   const current = currentEntry(request)
   const pod = current.copy()
+  requireSamePod(definition, current, binding)
   const spec = isObject(pod['spec']) ? pod['spec'] : {}
   requireUnbound(definition, pod, spec['nodeName'])
   pod['spec'] = { ...spec, nodeName: node }
@@ -33,6 +38,16 @@ function targetNode(body: unknown, podName: string): string {
     throw new ApiError(500, '', `target.kind: ${notSupportedError('', kind, ['Node', '<empty>']).message}`)
   if (typeof node !== 'string' || node === '') throw new ApiError(500, '', 'target.name: Required value')
   return node
+}
+
+/** A scheduler names the pod that it placed, which may have been replaced or changed since. @throws ApiError 409 */
+function requireSamePod(definition: ResourceDefinition, current: Entry, binding: unknown): void {
+  const { metadata } = current.object
+  const [uid, resourceVersion] = [at(binding, 'metadata.uid'), at(binding, 'metadata.resourceVersion')]
+  if (uid && uid !== metadata.uid)
+    throw conflict(definition, metadata.name, wrongUid({ definition, current }, String(uid), metadata))
+  if (resourceVersion && resourceVersion !== metadata.resourceVersion)
+    throw conflict(definition, metadata.name, MODIFIED)
 }
 
 /** @throws ApiError 409 */

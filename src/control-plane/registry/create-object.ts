@@ -20,9 +20,10 @@ import { sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, keepsStatusOnCreate, storageName } from './kind-traits.ts'
 import { generateName } from './names.ts'
 import { admitToNamespace } from './namespace-admission.ts'
+import { notEnforced } from './not-enforced.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
-import { validateMetadata } from './validate-metadata.ts'
+import { validateEmbeddedMetadata, validateMetadata } from './validate-metadata.ts'
 import { markWritten, requireStorable, toStorageVersion, viewOf } from './view.ts'
 import { orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
 
@@ -48,6 +49,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   if (draft.meta.resourceVersion !== undefined && !request.dryRun) {
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
   }
+  findings.notice(notEnforced(definition, object))
   yield* prepareText(object)
   return storeNew(core, request, object)
 }
@@ -143,17 +145,19 @@ export function* validateObject(
 
 /** Built-in kinds were checked against their schema when they were decoded. */
 function* validateCustom(
-  { origin, schema, resolve }: ResourceDefinition,
+  definition: ResourceDefinition,
   object: StoredObject,
   old?: StoredObject,
 ): Steps<FieldError[]> {
+  const { origin, schema, resolve } = definition
   if (origin === 'builtin') return []
   const errors =
     old === undefined
       ? yield* validateInSteps(schema(), object, resolve)
       : validateUpdate(schema(), object, old, resolve)
   yield
-  return [...errors, ...(yield* validateRules(schema(), object, errors, old))]
+  const embedded = validateEmbeddedMetadata(definition, object, old)
+  return [...errors, ...embedded, ...(yield* validateRules(schema(), object, errors, old))]
 }
 
 function storeNew(core: WriteCore, request: WriteRequest, object: StoredObject): Written {

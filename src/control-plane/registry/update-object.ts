@@ -12,6 +12,7 @@ import { cannotBeHandled, type Draft, decodeObject } from './decode-object.ts'
 import { isReadyToGo } from './delete-object.ts'
 import { keepTimes, sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, needsRevisionOnUpdate, statusWriteKeepsMetadata, storageName } from './kind-traits.ts'
+import { notEnforced } from './not-enforced.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
 import { type UpdateTarget, validateChange } from './validate-change.ts'
@@ -41,6 +42,7 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   const errors = yield* validateChange(definition, { target: request.target, draft, object, old })
   yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
+  if (request.target === 'object') request.findings.notice(notEnforced(definition, object, old))
   return yield* storeChanged(core, request, object, old)
 }
 
@@ -94,7 +96,11 @@ function checkIdentity(request: UpdateRequest, draft: Draft, old: StoredMeta): v
   }
 }
 
-function wrongUid({ definition, current }: UpdateRequest, uid: string, old: StoredMeta): string {
+export function wrongUid(
+  { definition, current }: Pick<UpdateRequest, 'definition' | 'current'>,
+  uid: string,
+  old: StoredMeta,
+): string {
   const { origin, group, plural } = definition
   const key = `/registry/${origin === 'custom' ? `${group}/` : ''}${plural}/${current.key}`
   const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${old.uid}`

@@ -1,21 +1,62 @@
 /** Validates `metadata`, and returns the errors in the same order as kube-apiserver. */
-import { MAX_CAUSES } from '../errors.ts'
+import { ApiError, MAX_CAUSES } from '../errors.ts'
 import { forbiddenError, invalidError, requiredError } from '../schema/field-error.ts'
-import { equalJson } from '../schema/json.ts'
+import { equalJson, isObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
+import { checkWhere } from '../schema/schema-search.ts'
+import { FieldFindings } from './field-findings.ts'
 import { nameRuleOf } from './kind-traits.ts'
 import { checkGenerateName, checkLabelValue, checkName, checkQualifiedName } from './names.ts'
-import type { ResourceDefinition, StoredMeta } from './resource-definition.ts'
+import { readMeta } from './object-meta.ts'
+import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 
 const ANNOTATIONS_BYTES = 256 * 1024
 
 export function validateMetadata(definition: ResourceDefinition, meta: StoredMeta): FieldError[] {
+  // Custom resources and CRDs accept any qualified name as a finalizer.
+  const strict = definition.origin === 'builtin' && definition.group !== 'apiextensions.k8s.io'
+  return [...checkNames(definition, meta), ...checkCollections(meta, strict)]
+}
+
+/** Validates the metadata of `x-kubernetes-embedded-resource` fields. Errors that `old` already has do not block its update. */
+export function validateEmbeddedMetadata(
+  { schema, resolve }: ResourceDefinition,
+  object: StoredObject,
+  old?: StoredObject,
+): FieldError[] {
+  const errors = checkEmbedded(schema(), object, resolve)
+  if (errors.length === 0 || old === undefined) return errors
+  const known = new Set(checkEmbedded(schema(), old, resolve).map((error) => JSON.stringify(error)))
+  return errors.filter((error) => !known.has(JSON.stringify(error)))
+}
+
+const checkEmbedded = checkWhere(
+  (schema) => schema['x-kubernetes-embedded-resource'] === true,
+  (_schema, resource, path) => {
+    if (path === '' || !isObject(resource) || !isObject(resource['metadata'])) return []
+    return checkEmbeddedMeta(resource['metadata']).map((error) => ({ ...error, field: `${path}.${error.field}` }))
+  },
+)
+
+/** An embedded resource needs no name, and its kind is unknown, so any path segment is accepted as one. */
+function checkEmbeddedMeta(metadata: object): FieldError[] {
+  try {
+    const meta = readMeta(structuredClone(metadata), new FieldFindings('Ignore'))
+    const { name = '' } = meta
+    const names = checkName('path', name).map((text) => invalidError('metadata.name', name, text))
+    return [...names, ...checkCollections(meta, false)]
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error
+    return [{ reason: 'FieldValueInvalid', field: 'metadata', message: `Invalid value: ${error.message}` }]
+  }
+}
+
+function checkCollections(meta: Partial<StoredMeta>, strictFinalizers: boolean): FieldError[] {
   return [
-    ...checkNames(definition, meta),
     ...checkLabels(meta.labels ?? {}),
     ...checkAnnotations(meta.annotations ?? {}),
     ...checkOwners(meta.ownerReferences ?? []),
-    ...checkFinalizers(definition, meta.finalizers ?? []),
+    ...checkFinalizers(meta.finalizers ?? [], strictFinalizers),
   ]
 }
 
@@ -97,9 +138,7 @@ function checkOwners(owners: NonNullable<StoredMeta['ownerReferences']>): FieldE
 
 const STANDARD_FINALIZERS: ReadonlySet<string> = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
 
-function checkFinalizers(definition: ResourceDefinition, finalizers: readonly string[]): FieldError[] {
-  // Custom resources and CRDs accept any qualified name as a finalizer.
-  const strict = definition.origin === 'builtin' && definition.group !== 'apiextensions.k8s.io'
+function checkFinalizers(finalizers: readonly string[], strict: boolean): FieldError[] {
   return findingsOf(finalizers, (finalizer, index) => {
     const broken = checkQualifiedName(finalizer).map((text) => invalidError('metadata.finalizers', finalizer, text))
     if (broken.length > 0 || !strict || finalizer.includes('/') || STANDARD_FINALIZERS.has(finalizer)) return broken

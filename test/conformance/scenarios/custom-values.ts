@@ -72,6 +72,22 @@ export const customValueScenarios: readonly Scenario[] = [
     ),
   ),
   scenario(
+    'embedded-validation',
+    [version('v1', { inner: { ...FREE, 'x-kubernetes-embedded-resource': true } })],
+    [
+      { labels: { a: 'not valid' } },
+      { annotations: { 'not valid': '' } },
+      { name: 'a/b' },
+      { finalizers: ['not valid'] },
+      { name: 'Any_Name', labels: { a: 'b' }, finalizers: ['plain'] },
+      {},
+    ].map((metadata) =>
+      post(`${THINGS}?dryRun=All`, thing('a', JSON.stringify({ inner: { apiVersion: 'v1', kind: 'Pod', metadata } })), {
+        pick: ({ details }) => details?.causes.map(({ field }: { field: string }) => field) ?? [],
+      }),
+    ),
+  ),
+  scenario(
     'terminating-definition',
     [version('v1', {})],
     [

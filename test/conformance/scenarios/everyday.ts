@@ -22,6 +22,12 @@ const named = (name: string, spec: object) => ({ metadata: { name }, spec })
 const podWith = (name: string, container: object) =>
   pod(name, {}, { containers: [{ name: 'main', image: 'app:1', ...container }] })
 const service = (name: string, spec: object) => named(name, { ports: [{ port: 80 }], ...spec })
+const binding = (metadata: object) => ({
+  apiVersion: 'v1',
+  kind: 'Binding',
+  metadata: { name: 'a', ...metadata },
+  target: { name: 'n1' },
+})
 const debug = (container: object) => ({
   spec: { ephemeralContainers: [{ name: 'debugger', image: 'busybox:1', ...container }] },
 })
@@ -153,6 +159,12 @@ const STEPS: Readonly<Record<string, readonly Step[]>> = {
     get('/openapi/v3', { save: { url: 'paths.apis/apps/v1.serverRelativeURL' }, statusOnly: true }),
     get('{url}', { pick: ({ openapi }) => openapi, compareHeaders: ['cache-control'] }),
     get('/openapi/v3/apis/apps/v1', { pick: ({ openapi }) => openapi, compareHeaders: ['cache-control'] }),
+  ],
+  'binding-preconditions': [
+    post(PODS, pod('a'), { statusOnly: true, save: { uid: 'metadata.uid' } }),
+    post(`${PODS}/a/binding`, binding({ uid: 'another' })),
+    post(`${PODS}/a/binding`, binding({ resourceVersion: '1' }), { statusOnly: true }),
+    post(`${PODS}/a/binding`, binding({ uid: '{uid}' })),
   ],
 }
 

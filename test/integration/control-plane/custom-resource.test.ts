@@ -308,3 +308,22 @@ describe('the server', () => {
     expect(server.errors).toEqual([])
   })
 })
+
+it('an embedded resource with bad metadata from before the check stays writable, but cannot be made worse', async () => {
+  const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+  const holders = '/apis/example.com/v1/namespaces/default/holders'
+  await server.post(CRDS, crd('holders', 'Holder', {}, { schema: schemaWith({ inner: free }) }))
+  const inner = { apiVersion: 'v1', kind: 'Pod', metadata: { labels: { a: 'not valid' } } }
+  const holder = {
+    apiVersion: 'example.com/v1',
+    kind: 'Holder',
+    metadata: { name: 'old' },
+    spec: { size: 'small', inner },
+  }
+  expect((await server.post(holders, holder)).status).toBe(201)
+  const schema = schemaWith({ inner: { ...free, 'x-kubernetes-embedded-resource': true } })
+  await server.patch(`${CRDS}/holders.example.com`, { spec: { versions: [{ ...VERSION, schema }] } })
+  expect((await server.patch(`${holders}/old`, { spec: { size: 'large' } })).status).toBe(200)
+  const worse = await server.patch(`${holders}/old`, { spec: { inner: { metadata: { labels: { b: 'nor this' } } } } })
+  expect(worse.json.details.causes).toMatchObject([{ field: 'spec.inner.metadata.labels' }])
+})
