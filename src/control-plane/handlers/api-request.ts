@@ -42,6 +42,8 @@ export interface Answer {
   readonly cacheControl?: string
   /** The time, in epoch milliseconds, until which a client may use its cached copy. */
   readonly expiresAt?: number
+  /** The `ETag`, with its quotes. A request that names it in `If-None-Match` gets 304. */
+  readonly etag?: string
   /** How long a rejected client should wait before it retries. */
   readonly retryAfterSeconds?: number
   /** Texts of `Warning` headers. */

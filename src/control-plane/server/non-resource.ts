@@ -1,4 +1,4 @@
-/** Paths that are not about a resource: discovery, OpenAPI, health, version. */
+/** Paths that are not about a resource: discovery, OpenAPI, health, version, metrics. */
 import { type ApiError, NoSuchPage, noSuchPath, notAcceptable } from '../errors.ts'
 import { type Answer, JSON_TYPE, jsonAnswer } from '../handlers/api-request.ts'
 import type { Core } from '../registry/core.ts'
@@ -28,6 +28,9 @@ export async function answerPath(request: PathRequest): Promise<Answer> {
     case 'livez':
     case 'readyz':
       return health(request, root)
+    case 'metrics':
+      if (request.path !== '/metrics') throw new NoSuchPage()
+      return (await import('./metrics.ts')).metricsAnswer(request.core, versionInfo(request.version))
     case 'api':
     case 'apis':
       return await discovery(request)
@@ -47,6 +50,7 @@ const ROOTS: ReadonlySet<string> = new Set([
   'healthz',
   'livez',
   'readyz',
+  'metrics',
   'api',
   'apis',
   'openapi',
@@ -86,6 +90,7 @@ function pathList(core: Core): string[] {
     '/apis',
     '/healthz',
     '/livez',
+    '/metrics',
     '/openapi/v2',
     '/openapi/v3',
     '/openid/v1/jwks',
@@ -179,8 +184,9 @@ async function openapi(request: PathRequest): Promise<Answer> {
   }
   const document = openapiDocument(rest.join('/'), definitions)
   if (document === undefined) return { status: 404, contentType: '', body: '' }
-  const answer = { status: 200, contentType: JSON_TYPE, body: document }
-  if (request.query.get('hash') !== openapiHash(rest.join('/'), definitions)) return answer
+  const hash = openapiHash(rest.join('/'), definitions)
+  const answer = { status: 200, contentType: JSON_TYPE, body: document, etag: `"${hash}"` }
+  if (request.query.get('hash') !== hash) return answer
   return { ...answer, cacheControl: 'public, immutable', expiresAt: core.now() + YEAR_MS }
 }
 

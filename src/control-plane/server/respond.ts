@@ -22,6 +22,10 @@ export async function sendAnswer(http: IncomingMessage, response: ServerResponse
   const { status } = answer
   let { body } = answer
   const headers = headersOf(answer, response)
+  if (answer.etag !== undefined && http.headers['if-none-match']?.includes(answer.etag)) {
+    response.writeHead(304, headers).end()
+    return
+  }
   if (typeof body !== 'string' && !Buffer.isBuffer(body)) {
     const gzip = acceptsGzip(http)
     return await sendParts(response.writeHead(status, gzip ? { ...headers, ...GZIP_HEADERS } : headers), body, gzip)
@@ -41,6 +45,7 @@ function headersOf(answer: Answer, response: ServerResponse): OutgoingHttpHeader
   const headers: OutgoingHttpHeaders = { 'Cache-Control': answer.cacheControl ?? 'no-cache, private' }
   if (contentType !== '') headers['Content-Type'] = contentType
   if (answer.expiresAt !== undefined) headers['Expires'] = new Date(answer.expiresAt).toUTCString()
+  if (answer.etag !== undefined) headers['ETag'] = answer.etag
   const known = response.getHeader('Warning')
   if (warnings.length > 0) headers['Warning'] = warningHeaders(warnings, Array.isArray(known) ? known : [])
   if (answer.retryAfterSeconds !== undefined) headers['Retry-After'] = String(answer.retryAfterSeconds)
