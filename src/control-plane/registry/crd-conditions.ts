@@ -6,7 +6,7 @@ export const CRD_RESOURCE = 'customresourcedefinitions.apiextensions.k8s.io'
 export const CRD_CLEANUP = 'customresourcecleanup.apiextensions.k8s.io'
 
 export interface CrdCondition {
-  readonly type: 'Established' | 'NamesAccepted' | 'Terminating'
+  readonly type: 'Established' | 'NamesAccepted' | 'Terminating' | 'Available'
   readonly status: 'True' | 'False'
   readonly reason: string
   readonly message: string
@@ -16,7 +16,7 @@ interface StoredCondition extends CrdCondition {
   readonly lastTransitionTime: string
 }
 
-/** Sets a condition in `status.conditions` in place. Its transition time changes only when its status does. */
+/** Sets a condition of a CRD or an APIService in place. Its transition time changes only when its status does. */
 export function setCrdCondition(crd: StoredObject, condition: CrdCondition, time: string): void {
   const status = (crd['status'] ?? {}) as { conditions?: StoredCondition[] }
   const conditions = [...(status.conditions ?? [])]

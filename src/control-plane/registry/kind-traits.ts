@@ -120,5 +120,7 @@ export type NameRule = 'subdomain' | 'label' | 'path'
 export function nameRuleOf(definition: ResourceDefinition): NameRule {
   if (definition.group === 'rbac.authorization.k8s.io' || definition.group === 'policy') return 'path'
   const name = storageName(definition)
+  // The APIService of the core group is named `v1.`.
+  if (name === 'apiservices.apiregistration.k8s.io') return 'path'
   return name === 'namespaces' || name === 'services' ? 'label' : 'subdomain'
 }

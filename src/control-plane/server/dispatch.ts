@@ -9,7 +9,9 @@ import { methodNotAllowed, NoSuchPage, noSuchPath, unauthorized } from '../error
 import type { Answer, ApiRequest } from '../handlers/api-request.ts'
 import { handlerFor } from '../handlers/handler-table.ts'
 import { negotiate } from '../handlers/negotiate.ts'
+import { hasInitialObjects } from '../initial-objects.ts'
 import type { Rbac } from '../rbac/rbac.ts'
+import { API_SERVICES, maintainApiServices } from '../registry/api-services.ts'
 import type { Core } from '../registry/core.ts'
 import { CRD_RESOURCE } from '../registry/crd-conditions.ts'
 import type { CrdLifecycle } from '../registry/crd-lifecycle.ts'
@@ -188,6 +190,7 @@ async function answerResource(deps: DispatchDeps, call: ResourceCall): Promise<A
 async function prepareResource({ core, crds }: DispatchDeps, resource: string): Promise<void> {
   if (resource === CRD_RESOURCE) await crds.load()
   if (resource === 'services') ensureApiService(core)
+  if (resource === API_SERVICES && hasInitialObjects(core.store)) maintainApiServices(core)
 }
 
 /** Adds further checks to some writes by users without full permissions. */
