@@ -2,8 +2,9 @@ apiVersion: v2
 name: kobe
 description: Warm, leasable cluster pools and rolling node changes for Kubernetes.
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+# `npm run generate` copies both versions from package.json.
+version: 0.3.0
+appVersion: 0.3.0
 # For the preStop sleep action, and optionalOldSelf in the CRDs.
 kubeVersion: ">=1.30.0-0"
 keywords: [operator, ephemeral-clusters, ci, node-rotation]

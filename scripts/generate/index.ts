@@ -18,9 +18,11 @@ import { kindsReference } from './kinds-reference.ts'
 import { lintSchemas } from './lint-schema.ts'
 import { metricsReference } from './metrics-reference.ts'
 import { reasonsReference } from './reasons-reference.ts'
+import { versionFiles } from './version-files.ts'
 
 /** All generators, in order. Add new ones here. */
 const GENERATORS: readonly Generator[] = [
+  versionFiles,
   crdFiles,
   chartTemplates,
   chartValuesSchema,
