@@ -112,9 +112,16 @@ async function find(flags: TargetFlags, search: Search): Promise<TargetCandidate
 
 /** The token of a local file belongs to the local endpoint: it is never sent elsewhere. */
 function ofUrl(endpoint: string, source: string, local: TargetCandidate | undefined): TargetCandidate {
-  return [local?.endpoint, local?.httpsEndpoint].includes(endpoint)
-    ? { ...local, endpoint, source }
-    : { endpoint, source }
+  const own = [local?.endpoint, local?.httpsEndpoint].find((url) => url && normalUrl(url) === normalUrl(endpoint))
+  // The file's spelling is used, because `localhost` may resolve to ::1, where another program could listen.
+  return own === undefined ? { endpoint, source } : { ...local, endpoint: own, source }
+}
+
+function normalUrl(text: string): string {
+  if (!URL.canParse(text)) return text
+  const url = new URL(text)
+  if (url.hostname === 'localhost') url.hostname = '127.0.0.1'
+  return url.href.replace(/\/+$/, '')
 }
 
 async function nearestTarget(search: Search): Promise<TargetCandidate | undefined> {
