@@ -18,10 +18,10 @@ else if (major >= 24 && existsSync(join(root, 'node_modules'))) await runClone()
 else if (existsSync(ownNode)) runUnder(ownNode)
 else fail('the dependencies of this clone are not installed', `run \`npm ci\` in ${root}`)
 
-// `kobe up` loads over a thousand modules, which takes much longer than loading their bundle.
+// A command that starts Kobe loads over a thousand modules, which takes much longer than loading their bundle.
 async function runClone() {
   enableCompileCache()
-  if (process.argv[2] !== 'up') return await run(source)
+  if (process.argv[2] !== 'up' && !process.argv.includes('--local')) return await run(source)
   const { bundleFolder, currentBundle } = await import('../src/backends/embedded/processes/program-bundle.ts')
   await run(currentBundle(bundleFolder(root), 'main') ?? source)
 }

@@ -10,8 +10,7 @@ export type Invoke = (command: Command, definition: CommandDefinition, input: Co
 export async function fillCommand(command: Command, definition: CommandDefinition, invoke: Invoke): Promise<void> {
   const { args = [], options = [], offline = false, subcommands = [] } = definition
   for (const argument of args) command.addArgument(toArgument(argument))
-  // Arguments for another program follow `--`.
-  if (args.some(({ rest }) => rest === true)) command.usage(`[options] ${args.map(usageOf).join(' ')}`)
+  if (args.some(({ rest }) => rest === true)) wrapProgram(command.usage(`[options] ${args.map(usageOf).join(' ')}`))
   for (const option of options) command.addOption(toOption(option))
   for (const option of [...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS]) {
     command.addOption(toOption(option).helpGroup('Global options:'))
@@ -28,6 +27,22 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
     command.action(async (...received: unknown[]) => {
       await invoke(command, definition, inputOf(command, definition, received.slice(0, args.length)))
     })
+  }
+}
+
+/**
+ * Parses `[options] [argument] [options] [--] program...`, and leaves everything from the program's name on alone. If `--`
+ * comes before the argument, the argument is empty.
+ */
+function wrapProgram(command: Command): void {
+  const parseUpToOperand = command.passThroughOptions().parseOptions.bind(command)
+  command.parseOptions = (words) => {
+    const { operands, unknown } = parseUpToOperand(words)
+    const [argument, ...others] = operands
+    if (argument === undefined) return { operands, unknown }
+    if (words.at(-operands.length - 1) === '--') return { operands: ['', ...operands], unknown }
+    const program = parseUpToOperand(others)
+    return { operands: [argument, ...program.operands], unknown: program.unknown }
   }
 }
 

@@ -4,7 +4,11 @@ import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
 
-export async function choosePool(context: CommandContext, limits: CallOptions): Promise<string> {
+export async function choosePool(
+  context: CommandContext,
+  limits: CallOptions,
+  usage = 'kobe lease <pool>',
+): Promise<string> {
   const pools = await context.call('listPools', {}, limits)
   const [only, ...others] = pools
   if (only === undefined) {
@@ -19,7 +23,7 @@ export async function choosePool(context: CommandContext, limits: CallOptions): 
   if (chosen !== undefined) return chosen
   throw new UserError('which pool?', {
     why: `there are ${pools.length}: ${pools.map(({ name }) => name).join(', ')}`,
-    fix: '`kobe lease <pool>`',
+    fix: `\`${usage}\``,
     exitCode: EXIT.usage,
   })
 }

@@ -1,6 +1,7 @@
 /** Builds the parser from the command table, runs one command and returns the exit code. Never exits the process. */
 
 import { Command, CommanderError } from 'commander'
+import { parseDuration } from '../api/duration.ts'
 import { once } from '../base/once.ts'
 import type { KobeApi } from '../client/api.ts'
 import { type Environment, readEnvironment } from '../config.ts'
@@ -69,7 +70,13 @@ function createContext(command: Command, io: CliIo): CommandContext {
   const env = readEnvironment(io.env)
   const { output: format = 'text', quiet = false, ...flags }: GlobalOptions = globalsOf(command)
   const output = createOutput(io.stdout, io.stderr, { color: !env.noColor, plain: env.plainTerminal, format, quiet })
-  const api = once(() => connect(flags, env, io, output))
+  const api = once(async () => {
+    const timeoutMs = patienceOf(command)
+    if (timeoutMs !== undefined) {
+      await (await import('./wait-for-local-kobe.ts')).waitForLocalKobe(flags, { ...io, env, output, timeoutMs })
+    }
+    return await connect(flags, env, io, output)
+  })
   return {
     env,
     cwd: io.cwd,
@@ -83,6 +90,13 @@ function createContext(command: Command, io: CliIo): CommandContext {
     api,
     call: async (id, input, options) => await (await api()).call(id, input, { signal: io.signal, ...options }),
   }
+}
+
+/** How long the user is willing to wait, or undefined if the command was not asked to wait. */
+function patienceOf(command: Command): number | undefined {
+  const { waitTimeout, timeout }: { waitTimeout?: string; timeout?: string } = command.opts()
+  if (command.name() === 'wait') return parseDuration(timeout ?? '') ?? Number.POSITIVE_INFINITY
+  return parseDuration(waitTimeout ?? '')
 }
 
 const isDrawable = ({ isTTY }: Sink, { plainTerminal }: Environment, format: OutputFormat): boolean =>

@@ -9,6 +9,8 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import { type FieldPath, type ParsedFile, parseJson, parseToml, readUserFile } from './user-file.ts'
 
 export const LOCAL_CONFIG = '.kobe.toml'
+/** In the state directory, while `kobe up` starts or runs. */
+export const LOCK_FILE = 'up.json'
 
 export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
 const TARGET_FIELDS = ['endpoint', 'auth', 'token', 'ca', 'ca_data']

@@ -32,7 +32,7 @@ export function writeTemporary(lease: LeaseKubeconfig): TemporaryKubeconfig {
   }
 }
 
-function makeTemporaryFolder(): string {
+export function makeTemporaryFolder(): string {
   try {
     return mkdtempSync(join(tmpdir(), 'kobe-'))
   } catch (cause) {

@@ -1,18 +1,38 @@
 /** Allows one `kobe up` per state directory. The lock records PID and start time, so a dead process never blocks it. */
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { identify, isAlive, type ProcessIdentity } from '../backends/embedded/processes/process-identity.ts'
+import { writePrivate } from '../client/save-file.ts'
 import { ConfigError } from '../config.ts'
+import { systemClock } from '../kube/clock.ts'
 
-interface RunLock {
+export interface RunningKobe extends ProcessIdentity {
+  /** It has not printed its summary yet. */
+  readonly starting?: boolean
+  /** Why the default pool had no member to lease at that time. */
+  readonly problem?: string
+}
+
+export interface RunLock {
+  /** Tells `kobe up --detach` and waiting clients that the start is over. */
+  markStarted(problem: string | undefined): void
   release(): void
 }
+
+const WRITE_TIME_MS = 500
 
 /** Throws a `ConfigError` that names the running process when there is one. */
 export async function acquireRunLock(path: string): Promise<RunLock> {
   const self = await identify(process.pid)
   if (self === undefined) throw new Error('cannot find this process in the process table')
   for (let attempt = 0; attempt < 3; attempt += 1) {
-    if (createExclusively(path, self)) return { release: () => rmSync(path, { force: true }) }
+    if (createExclusively(path, { ...self, starting: true })) {
+      return {
+        markStarted: (problem) => writePrivate(path, `${JSON.stringify({ ...self, problem })}\n`),
+        release: () => rmSync(path, { force: true }),
+      }
+    }
+    // A process that starts at the same moment may have created the file and not written it yet.
+    if (readHolder(path) === undefined) await systemClock.after(WRITE_TIME_MS)
     const holder = readHolder(path)
     if (holder !== undefined && (await isAlive(holder))) {
       throw new ConfigError(
@@ -25,12 +45,12 @@ export async function acquireRunLock(path: string): Promise<RunLock> {
 }
 
 /** The lock holder, if it is alive. */
-export async function runningProcess(path: string): Promise<ProcessIdentity | undefined> {
+export async function runningProcess(path: string): Promise<RunningKobe | undefined> {
   const holder = readHolder(path)
   return holder !== undefined && (await isAlive(holder)) ? holder : undefined
 }
 
-function createExclusively(path: string, self: ProcessIdentity): boolean {
+function createExclusively(path: string, self: RunningKobe): boolean {
   let file: number
   try {
     file = openSync(path, 'wx', 0o600)
@@ -43,11 +63,11 @@ function createExclusively(path: string, self: ProcessIdentity): boolean {
   return true
 }
 
-function readHolder(path: string): ProcessIdentity | undefined {
+function readHolder(path: string): RunningKobe | undefined {
   try {
-    const value: Partial<ProcessIdentity> = JSON.parse(readFileSync(path, 'utf8'))
+    const value: Partial<RunningKobe> = JSON.parse(readFileSync(path, 'utf8'))
     if (typeof value.pid !== 'number' || typeof value.startTime !== 'string') return undefined
-    return { pid: value.pid, startTime: value.startTime }
+    return { ...value, pid: value.pid, startTime: value.startTime }
   } catch {
     // Missing or truncated, so there is no holder.
     return undefined

@@ -7,7 +7,7 @@ import type { Output } from '../cli/output.ts'
 import { quoted } from '../cli/show-lease.ts'
 import type { Variables } from '../config.ts'
 import type { Demo } from './up-options.ts'
-import { isSettled, type PoolSummary } from './wait-warm.ts'
+import type { PoolSummary } from './wait-warm.ts'
 
 interface ScreenFacts {
   readonly cwd: string
@@ -28,7 +28,12 @@ interface ScreenFacts {
   readonly demo: Demo | undefined
   readonly namespace: string
   readonly pools: readonly PoolSummary[]
+  /** False if the wait for the pools timed out. */
+  readonly isWarm: boolean
 }
+
+/** From this line on, the screen is for a Kobe that runs in the foreground. */
+export const NEXT_STEPS = 'Next, in another terminal:'
 
 export function printScreen(output: Output, facts: ScreenFacts): void {
   const near = (path: string) => {
@@ -39,7 +44,7 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
   const clusters = warm === 1 ? '1 warm cluster' : `${warm} warm clusters`
   const kubeconfig = near(facts.hostKubeconfig)
   const trust = facts.caFile === undefined ? 'system CAs' : `CA ${near(facts.caFile)}`
-  const headline = facts.pools.every(isSettled) ? 'Kobe is ready' : 'Kobe is running, but not every pool is warm'
+  const headline = facts.isWarm ? 'Kobe is ready' : 'Kobe is running, but not every pool is warm'
   output.line([piece(headline, 'strong'), piece(`: ${clusters}, after ${(facts.startedInMs / 1000).toFixed(1)} s`)])
   output.line()
   output.table(
@@ -54,7 +59,7 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
     ],
   )
   output.line()
-  output.line('Next, in another terminal:')
+  output.line(NEXT_STEPS)
   for (const command of facts.shell) output.line(`  ${command}`)
   output.line('  kobe status')
   output.line(`  kobe lease ${facts.pools[0]?.name ?? '<pool>'}`)

@@ -15,7 +15,7 @@ import { encodeSecretData, secretText } from '../kube/secret-data.ts'
 const ADMIN = 'local-admin'
 const ADMIN_SECRET = 'kobe-local-admin'
 /** The default pool. */
-const FIRST_POOL = 'ci-small'
+export const FIRST_POOL = 'ci-small'
 
 export async function ensureNamespace(client: KubeClient, name: string): Promise<void> {
   await createIfMissing(client, NAMESPACES, { metadata: { name } })
@@ -68,16 +68,18 @@ interface FirstPoolOptions {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
+  /** Default: a fixed size of two. */
+  readonly scaling?: { readonly minReady: number; readonly maxClusters: number }
 }
 
 export async function ensureFirstPool(
   client: KubeClient,
-  { namespace, storage, version }: FirstPoolOptions,
+  { namespace, storage, version, scaling }: FirstPoolOptions,
 ): Promise<void> {
   const pool = withClusterPoolDefaults({
     metadata: { name: FIRST_POOL, namespace },
     spec: {
-      size: 2,
+      ...(scaling === undefined ? { size: 2 } : { scaling }),
       backend: { type: 'embedded', embedded: { isolation: 'process', storage } },
       cluster: { version },
     },

@@ -7,12 +7,13 @@ import { processEnv } from '../config.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { RunningOperator } from '../operator/operator.ts'
+import type { OpenBackends } from '../operator/start/backends.ts'
 import type { StateDir } from '../operator/start/state-dir.ts'
 import { endOf } from '../operator/tls/authority/authority.ts'
 import { refreshTls } from '../operator/tls/tls-refresh.ts'
 import type { Storage } from './host.ts'
 import { printScreen, shellSetup } from './screen.ts'
-import { ensureFirstPool, ensureLocalAdmin } from './seed.ts'
+import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
 import { EMBEDDED_VERSION, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
@@ -23,6 +24,7 @@ export interface RunningServices {
   readonly storage: Storage
   readonly client: KubeClient
   readonly operator: RunningOperator
+  readonly backends: OpenBackends
 }
 
 export async function seedAndServe(up: UpContext, served: RunningServices): Promise<void> {
@@ -60,15 +62,17 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
 
 async function announceAndWait(
   up: UpContext,
-  { operator, host }: RunningServices,
+  served: RunningServices,
   { httpsEndpoint, seedsPool }: { readonly httpsEndpoint: string; readonly seedsPool: boolean },
 ): Promise<void> {
   const { options, context, dir, startedAt } = up
   const { namespace } = options
-  const pools = await warmUp(operator, up, seedsPool)
+  const { operator, host } = served
+  const { pools, isWarm } = await warmUp(served, up, seedsPool)
   if (!context.signal.aborted) {
     printScreen(context.output, {
       pools,
+      isWarm,
       namespace,
       cwd: context.cwd,
       startedInMs: systemClock.monotonic() - startedAt,
@@ -85,6 +89,7 @@ async function announceAndWait(
       simulatedNodes: options.simulateNodes,
       demo: options.demo,
     })
+    up.lock.markStarted(defaultPoolProblem(pools))
   }
   await untilInterrupted(context.signal, operator)
 }
@@ -102,21 +107,32 @@ function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServ
 /** After this timeout, the summary is printed even if the pools are not warm. */
 const WARM_TIMEOUT_MS = 60_000
 
-async function warmUp(
-  operator: RunningOperator,
-  { context, diskFull }: UpContext,
-  seedsPool: boolean,
-): Promise<readonly PoolSummary[]> {
-  let latest: readonly PoolSummary[] = []
-  const signal = AbortSignal.any([context.signal, diskFull, AbortSignal.timeout(WARM_TIMEOUT_MS)])
-  await waitWarm(operator.caches.pools, signal, { atLeast: seedsPool ? 1 : 0 }, (pools) => {
-    latest = pools
+const RESUME_POLL_MS = 25
+
+async function warmUp({ operator, backends }: RunningServices, { context, diskFull }: UpContext, seedsPool: boolean) {
+  let pools: readonly PoolSummary[] = []
+  const { caches } = operator
+  const timeout = AbortSignal.timeout(WARM_TIMEOUT_MS)
+  const signal = AbortSignal.any([context.signal, diskFull, timeout])
+  const isResuming = async () => (await Promise.all(caches.instances.list().map(backends.isResuming))).includes(true)
+  while (!signal.aborted && (await isResuming())) {
+    context.output.progress('restarting the members')
+    await systemClock.after(RESUME_POLL_MS)
+  }
+  await waitWarm(caches.pools, signal, { atLeast: seedsPool ? 1 : 0 }, (latest) => {
+    pools = latest
     if (pools.length === 0) return
     context.output.progress(pools.map((pool) => `pool ${pool.name}: ${pool.ready} of ${pool.target} ready`).join(', '))
   })
   context.output.progressDone()
   diskFull.throwIfAborted()
-  return latest
+  return { pools, isWarm: !timeout.aborted }
+}
+
+function defaultPoolProblem(pools: readonly PoolSummary[]): string | undefined {
+  const pool = pools.find(({ name }) => name === FIRST_POOL)
+  const isEmpty = pool !== undefined && pool.target > 0 && pool.ready + pool.leased === 0
+  return isEmpty ? `pool ${pool.name}: ${pool.details}` : undefined
 }
 
 /** Resolves on Ctrl-C, and rejects if the operator fails. */

@@ -7,6 +7,7 @@ import type { StateDir } from '../operator/start/state-dir.ts'
 import type { TlsContext } from '../operator/tls/authority/ensure-authority.ts'
 import type { ListenerOptions } from '../operator/tls/listener-tls.ts'
 import type { TlsSource } from '../operator/tls/tls-refresh.ts'
+import type { RunLock } from './run-lock.ts'
 
 export interface UpOptions extends ListenerOptions {
   readonly stateDir: string
@@ -37,6 +38,7 @@ export interface UpContext {
   readonly options: UpOptions
   readonly context: CommandContext
   readonly dir: StateDir
+  readonly lock: RunLock
   readonly tls: TlsSource
   readonly tlsContext: TlsContext
   readonly log: Log

@@ -13,7 +13,7 @@ import { openBackends } from '../operator/start/backends.ts'
 import { listenError } from '../operator/start/listen-error.ts'
 import { createOperatorLog } from '../operator/start/operator-log.ts'
 import { readServing } from '../operator/start/serving-config.ts'
-import { openStateDir, removeStateDir, type StateDir } from '../operator/start/state-dir.ts'
+import { openStateDir, removeStateDir } from '../operator/start/state-dir.ts'
 import { openFileTls } from '../operator/tls/listener-tls.ts'
 import { createTlsContext } from '../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../version.ts'
@@ -25,42 +25,28 @@ import { seedAndServe } from './serve.ts'
 import { readSettings } from './settings.ts'
 import { startSimulation } from './simulate.ts'
 import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, type UpContext, type UpOptions } from './up-options.ts'
-
-type Stop = () => unknown
+import { type OnStop, withStops } from './with-stops.ts'
 
 export async function runUp(options: UpOptions, context: CommandContext): Promise<void> {
   const dir = openStateDir(options.stateDir)
   const tooFull = diskFullError(dir.path, BYTES_TO_START)
   if (tooFull !== undefined) throw tooFull
-  const stops: Stop[] = []
-  try {
-    await startParts({ options, context, dir }, (...next) => stops.unshift(...next))
-  } catch (error) {
-    // Check before stopping the host, which frees its write-ahead log.
-    throw diskFullError(dir.path) ?? error
-  } finally {
-    await stopParts(stops, dir)
+  // Each step is checked at once, because stopping the host frees its write-ahead log.
+  const blamingDisk = (step: () => unknown) => async () => {
+    try {
+      await step()
+    } catch (error) {
+      throw diskFullError(dir.path) ?? error
+    }
   }
+  await withStops((onStop) =>
+    blamingDisk(() => startParts({ options, context, dir }, (...stops) => onStop(...stops.map(blamingDisk))))(),
+  )
   context.output.hint('Everything is stopped.')
 }
 
-/** Runs every stop in order, even after one has failed. */
-async function stopParts([stop, ...rest]: readonly Stop[], dir: StateDir): Promise<void> {
-  if (stop === undefined) return
-  try {
-    await stop()
-  } catch (error) {
-    throw diskFullError(dir.path) ?? error
-  } finally {
-    await stopParts(rest, dir)
-  }
-}
-
 /** Starts the components in order and serves until Ctrl-C. Later `onStop` calls are run before earlier ones. */
-async function startParts(
-  given: Pick<UpContext, 'options' | 'context' | 'dir'>,
-  onStop: (...stops: Stop[]) => void,
-): Promise<void> {
+async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>, onStop: OnStop): Promise<void> {
   const { options, context, dir } = given
   const { output } = context
   const { namespace } = options
@@ -137,8 +123,8 @@ async function startParts(
   const simulation = await startSimulation(options, client, log)
   onStop(() => simulation?.stop())
   await seedAndServe(
-    { ...given, tls, tlsContext, log, startedAt, diskFull: diskFull.signal },
-    { host, settings, storage, client, operator },
+    { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal },
+    { host, settings, storage, client, operator, backends },
   )
 }
 

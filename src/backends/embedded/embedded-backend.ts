@@ -50,6 +50,8 @@ interface EmbeddedBackendOptions {
   readonly compileCacheDir?: string
   /** For pools that leave out `spec.backend.embedded.workloads`. Default false. */
   readonly simulateWorkloads?: boolean
+  /** Runs members inside this process, so that they end with it. Default false. */
+  readonly inProcess?: boolean
   readonly clock: Clock
   readonly log: Log
 }
@@ -57,6 +59,8 @@ interface EmbeddedBackendOptions {
 export interface EmbeddedBackend extends Backend {
   /** All members in the state folder, regardless of creator. One without a ClusterInstance is an orphan. */
   members(): Promise<{ readonly name: string; readonly uid: string }[]>
+  /** Reports the state of a member's process, and changes nothing. */
+  readonly peek: Launcher['peek']
   /** Stops every member and keeps its data, so the next `ensure` resumes it. */
   stopAll(): Promise<StopReport>
   /** Removes an orphan: as `destroy`, without a ClusterInstance. */
@@ -95,6 +99,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
       await launcher.close()
     },
     members: launcher.list,
+    peek: launcher.peek,
     stopAll: () => stopAllMembers(launcher, options.clock),
     destroyMember: ({ name, uid }) => launcher.destroy(name, uid),
   }

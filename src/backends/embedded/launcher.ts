@@ -26,6 +26,7 @@ import {
 import { createRemovals, type Removals } from './lifecycle/member-removal.ts'
 import { createWakeups } from './lifecycle/wakeups.ts'
 import { createDetachedProcesses, type DetachedProcessOptions } from './processes/detached-process.ts'
+import { createInProcessRunner } from './processes/in-process-runner.ts'
 import { createProcessRunner } from './processes/process-runner.ts'
 import { systemErrorCode } from './records/atomic-file.ts'
 import { openMemberFolder } from './records/member-folder.ts'
@@ -42,6 +43,8 @@ export interface LauncherOptions extends DetachedProcessOptions {
   readonly sharedDir?: string
   /** A shared process that does not respond within this time counts as hung. Defaults to 10 s. */
   readonly sharedRequestTimeoutMs?: number
+  /** Members with isolation `process` run inside this process instead, and `close` ends them. Default false. */
+  readonly inProcess?: boolean
   /** Default 500. */
   readonly maxMembers?: number
   readonly clock: Clock
@@ -129,7 +132,9 @@ function assemble(options: LauncherOptions, onChange: (name: string) => void) {
   const wakeups = createWakeups(options.clock, onChange)
   const sharedDir = resolve(options.sharedDir ?? `${options.stateDir}.shared`)
   const runners = {
-    process: createProcessRunner(processes, onChange),
+    process: options.inProcess
+      ? createInProcessRunner(options.log, onChange)
+      : createProcessRunner(processes, onChange),
     shared: createSharedRunner({ ...options, sharedDir, processes, onChange }),
   }
   const control = createMemberControl({ ...options, runners, wakeups })

@@ -1,10 +1,17 @@
-import { resolve } from 'node:path'
-import { defineCommand, stringOption } from '../define-command.ts'
+import { existsSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { findUpwards, LOCK_FILE } from '../../client/config-files.ts'
+import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
 import { requireServerRuntime } from '../listener-options.ts'
+import { quoted } from '../show-lease.ts'
+import { usageError } from '../user-error.ts'
 
 export const downCommand = defineCommand({
   offline: true,
-  details: 'Also stops processes left over from a crash. Keeps the state unless you pass --purge.',
+  details: [
+    'Finds the Kobe that runs in this folder or in a parent folder, and also stops processes left over from a crash. Keeps the',
+    'state unless you pass --purge, which never applies to a parent folder.',
+  ].join('\n'),
   examples: [
     ['kobe down', 'stop and keep the state'],
     ['kobe down --purge', 'stop and delete the state'],
@@ -16,7 +23,20 @@ export const downCommand = defineCommand({
   async run(context, input) {
     requireServerRuntime('down')
     const { runDown } = await import('../../up/down.ts')
-    const stateDir = resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir)
-    await runDown({ stateDir, purge: input.options['purge'] === true }, context.output)
+    const [given, purge] = [stringOption(input, 'stateDir'), input.options['purge'] === true]
+    const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
+    await runDown({ stateDir, purge }, context.output)
   },
 })
+
+function findStateDir({ cwd, env }: CommandContext, purge: boolean): string {
+  const own = resolve(cwd, env.stateDir)
+  const lockFile = findUpwards(cwd, join(env.stateDir, LOCK_FILE))
+  if (lockFile === undefined || (purge && existsSync(own))) return own
+  if (!purge) return dirname(lockFile)
+  // A project's clean-up script must not delete the clusters of a Kobe that runs in the home directory.
+  throw usageError(
+    `the state of the running Kobe is in a parent folder: ${dirname(lockFile)}`,
+    `to delete it, run \`kobe down --purge --state-dir ${quoted(dirname(lockFile))}\``,
+  )
+}

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { ConfigError, parseLogLevel, parsePort } from '../../config.ts'
-import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
+import { type CommandContext, type CommandInput, defineCommand, flagOf, stringOption } from '../define-command.ts'
 import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../listener-options.ts'
 
 export const upCommand = defineCommand({
@@ -8,13 +8,18 @@ export const upCommand = defineCommand({
   details: [
     "Needs no existing cluster: the host API and the pool members are Kobe's embedded API servers. State is stored",
     'in ./.kobe and survives restarts. Ctrl-C stops everything.',
+    '',
+    'With --detach, the command returns when Kobe is ready and leaves it running until `kobe down`. If Kobe is already running',
+    'in the state directory, the command waits until that one is ready, and changes nothing.',
   ].join('\n'),
   examples: [
     ['kobe up', 'state in ./.kobe, ports 7080 and 7443'],
+    ['kobe up --detach', 'in the background, for a script'],
     ['kobe up --memory', 'discard all state on exit'],
     ['kobe up --http-port 8080 --https-port 8443 --state-dir /var/tmp/kobe', 'elsewhere'],
   ],
   options: [
+    { flags: '-d, --detach', description: 'run in the background, and return when Kobe is ready' },
     { flags: '--memory', description: 'keep clusters in memory and discard all state on exit' },
     { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
     ...LISTENER_OPTIONS,
@@ -38,10 +43,24 @@ export const upCommand = defineCommand({
   ],
   async run(context, input) {
     requireServerRuntime('up')
+    const options = upOptions(context, input)
+    if (input.options['detach'] === true) {
+      const { runDetached } = await import('../../up/detach.ts')
+      return await runDetached(options.stateDir, foregroundFlags(input), context)
+    }
     const { runUp } = await import('../../up/up.ts')
-    await runUp(upOptions(context, input), context)
+    await runUp(options, context)
+    return undefined
   },
 })
+
+/** Returns the given flags again, without those that concern only this process. */
+function foregroundFlags({ options: { detach, output, quiet, ...options } }: CommandInput): string[] {
+  return Object.entries(options).flatMap(([name, value]) => {
+    if (name === 'pool') return value === false ? ['--no-pool'] : []
+    return [value === true ? flagOf(name) : `${flagOf(name)}=${value}`]
+  })
+}
 
 export function upOptions(context: CommandContext, input: CommandInput) {
   const port = (name: string, flag: string) => {

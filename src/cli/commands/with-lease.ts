@@ -1,29 +1,37 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { createApi, type KobeApi } from '../../client/api.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
+import { countDown } from '../../client/retry.ts'
+import { choosePool } from '../choose-pool.ts'
 import {
   type CommandContext,
   type CommandInput,
   defineCommand,
   durationOption,
+  flagOf,
   stringOption,
 } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
+import { requireServerRuntime } from '../listener-options.ts'
 import { runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { EXIT, UserError, usageError } from '../user-error.ts'
 
 const DEFAULT_GRACE_PERIOD_MS = 10_000
 
 export const withLeaseCommand = defineCommand({
   details: [
     'The command gets KUBECONFIG, KOBE_LEASE_ID, KOBE_POOL, KOBE_CLUSTER and KOBE_EXPIRES_AT in its environment. While it runs, the',
-    'lease is kept alive and extended as far as your policy allows.',
+    "lease is kept alive and extended as far as your policy allows. Everything after the command's name is passed to the command.",
+    '',
+    'With --local, kobe starts a Kobe of its own inside this process, in memory and on free ports, and discards it afterwards. It',
+    'ignores any other Kobe. The command also gets KOBE_ENDPOINT and KOBE_TOKEN, so that `kobe` commands in it reach this one.',
     '',
     'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
     'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
@@ -39,6 +47,7 @@ export const withLeaseCommand = defineCommand({
   ].join('\n'),
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
+    ['kobe with-lease --local -- kubectl get nodes', 'without a running Kobe'],
     [
       "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
       'several commands, with a 30 minute TTL',
@@ -46,10 +55,11 @@ export const withLeaseCommand = defineCommand({
     ['kobe with-lease ci-small --idle-timeout 30s -- ./test.sh', 'free the cluster within 30 s if this machine dies'],
   ],
   args: [
-    { name: 'pool', description: 'pool to lease from', required: true, complete: 'pool' },
+    { name: 'pool', description: 'pool to lease from (default: the only pool)', required: false, complete: 'pool' },
     { name: 'command', description: 'command to run, after `--`', required: true, rest: true },
   ],
   options: [
+    { flags: '--local', description: 'start a temporary Kobe for this command, and leave nothing behind' },
     ...REQUEST_OPTIONS,
     {
       flags: '--idle-timeout <duration>',
@@ -66,8 +76,10 @@ export const withLeaseCommand = defineCommand({
   ],
   async run(context, input) {
     const flags = parseFlags(input)
+    const isLocal = input.options['local'] === true
+    if (isLocal) checkLocalFlags(input)
     try {
-      return await runWithLease(context, flags)
+      return await (isLocal ? runLocally(context, flags) : runOnEndpoint(context, flags))
     } catch (error) {
       const known = asUserError(error)
       if (known === undefined) throw error
@@ -92,12 +104,55 @@ function parseFlags(input: CommandInput) {
   }
 }
 
+type Flags = ReturnType<typeof parseFlags>
+
+function checkLocalFlags({ options }: CommandInput): void {
+  const refuse = (names: readonly string[], why: string) => {
+    const name = names.find((each) => options[each] !== undefined)
+    if (name !== undefined) throw usageError(`--local and ${flagOf(name)} cannot be used together`, why)
+  }
+  refuse(['endpoint', 'target', 'tokenFile', 'ca'], 'leave out --local to use a Kobe that is already running')
+  refuse(['verified', 'receipt', 'diagnostics'], '--local keeps no records; start Kobe with `kobe up --detach` instead')
+}
+
+async function runLocally(context: CommandContext, flags: Flags): Promise<number> {
+  requireServerRuntime('with-lease --local')
+  const { withLocalKobe } = await import('../../up/local.ts')
+  return await withLocalKobe(context, ({ endpoint, token, pool }) => {
+    if (flags.pool !== '' && flags.pool !== pool) {
+      throw usageError(
+        `--local has no pool ${flags.pool}`,
+        'leave out the pool: `kobe with-lease --local -- <command>`',
+      )
+    }
+    const api = createApi({ endpoint, token, source: '--local' })
+    return runWithLease(context, api, { ...flags, pool }, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
+  })
+}
+
+async function runOnEndpoint(context: CommandContext, flags: Flags): Promise<number> {
+  const leftMs = countDown(flags.waitTimeoutMs)
+  const api = await context.api()
+  const chosen = flags.pool === '' ? await withPool(context, flags.command, leftMs()) : {}
+  return await runWithLease(context, api, { ...flags, ...chosen, waitTimeoutMs: leftMs() })
+}
+
+/** The pool may also follow `--`, as in `kobe with-lease -- ci-small make test`. */
+async function withPool(context: CommandContext, command: readonly string[], leftMs: number | undefined) {
+  const limits = { patienceMs: leftMs, leftMs }
+  const [first, ...others] = command
+  const named = (await context.call('listPools', {}, limits)).find(({ name }) => name === first)
+  if (named !== undefined && others.length > 0) return { pool: named.name, command: others }
+  return { pool: await choosePool(context, limits, 'kobe with-lease <pool> -- <command>') }
+}
+
 async function runWithLease(
   context: CommandContext,
-  { command, gracePeriodMs, receiptFile, ...options }: ReturnType<typeof parseFlags>,
+  api: KobeApi,
+  { command, gracePeriodMs, receiptFile, ...options }: Flags,
+  extraVariables: Readonly<Record<string, string>> = {},
 ): Promise<number> {
   const { output, signal } = context
-  const api = await context.api()
   const cluster = await leaseWith(api, {
     ...options,
     signal,
@@ -106,12 +161,13 @@ async function runWithLease(
     onEnded: (error) => output.note(errorLines({ message: 'the cluster is gone', why: error.why, fix: undefined })),
   }).finally(output.progressDone)
   output.hint(`${cluster.id}: cluster ${cluster.clusterName} until ${cluster.expiresAt ?? 'it is released'}`)
+  const variables = { ...variablesOf(cluster), ...extraVariables }
   let exitCode: number
   let loss: unknown
   try {
     exitCode = signal.aborted
       ? interruptCode(signal)
-      : await runChild(context, command, { variables: variablesOf(cluster), gracePeriodMs, stop: cluster.signal })
+      : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
     loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
   } finally {
     await releaseCluster(context, cluster, options.idleTimeout)

@@ -1,4 +1,6 @@
 /** The backends of `kobe up` and `kobe operator`, with the housekeeping that members on this machine need. */
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend } from '../../backends/backend.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { destroyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
@@ -16,6 +18,8 @@ export interface OpenBackends {
   migrate(installCrds: () => Promise<void>): Promise<void>
   /** Removes members on this machine whose ClusterInstance is gone. */
   destroyOrphans(): Promise<void>
+  /** Whether a member on this machine is not serving yet, although its status from before a restart says so. */
+  isResuming(instance: ClusterInstance): Promise<boolean>
   /** Stops the members on this machine and keeps their data. */
   stopLocalMembers(): Promise<void>
   close(): Promise<void>
@@ -40,6 +44,14 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
     migrate: (installCrds) => (simulateWorkloads ? keepWorkloadsOff(options, installCrds) : installCrds()),
     async destroyOrphans() {
       if (embedded !== undefined) await destroyOrphans({ ...options, backend: embedded })
+    },
+    async isResuming({ metadata, status }) {
+      if (status?.phase !== InstancePhase.Ready && status?.phase !== InstancePhase.Leased) return false
+      // The instance controller reports a member whose record cannot be read.
+      const member = await embedded?.peek(metadata.name, metadata.uid).catch(() => undefined)
+      if (member === undefined || member.state === 'Running') return false
+      // A broken member that is idle is about to be replaced, but a leased one stays.
+      return status.phase === InstancePhase.Ready || (member.state === 'Provisioning' && member.code === undefined)
     },
     async stopLocalMembers() {
       await embedded?.stopAll()

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
+import { LOCK_FILE } from '../../client/config-files.ts'
 import { makeFolder } from '../../client/make-folder.ts'
 import { CLIENT_FILE } from '../../client/target.ts'
 import { ConfigError } from '../../config.ts'
@@ -21,6 +22,8 @@ export interface StateDir {
   /** Endpoint and token for the CLI. */
   readonly clientFile: string
   readonly operatorLog: string
+  /** What `kobe up --detach` would have printed on a terminal. */
+  readonly detachedLog: string
   /** Ports and other choices that a restart keeps. */
   readonly settingsFile: string
 }
@@ -57,13 +60,14 @@ export function openStateDir(path: string): StateDir {
   }
   return {
     path: root,
-    lockFile: join(root, 'up.json'),
+    lockFile: join(root, LOCK_FILE),
     host: join(root, 'host'),
     members: join(root, 'members'),
     tls: join(root, 'tls'),
     hostKubeconfig: join(root, 'host.kubeconfig'),
     clientFile: join(root, CLIENT_FILE),
     operatorLog: join(root, 'operator.log'),
+    detachedLog: join(root, 'up.log'),
     settingsFile: join(root, 'settings.json'),
   }
 }

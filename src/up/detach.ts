@@ -1,0 +1,114 @@
+/** `kobe up --detach`: starts `kobe up` in the background, and returns when it is ready. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import type { CommandContext } from '../cli/define-command.ts'
+import { quoted } from '../cli/show-lease.ts'
+import { EXIT, UserError } from '../cli/user-error.ts'
+import { processEnv } from '../config.ts'
+import { systemClock } from '../kube/clock.ts'
+import { openStateDir, type StateDir } from '../operator/start/state-dir.ts'
+import { type RunningKobe, runningProcess } from './run-lock.ts'
+import { NEXT_STEPS, shellSetup } from './screen.ts'
+
+const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'kobe.js')
+const POLL_MS = 25
+/** Longer than the limits that `kobe up` has for its host, its caches and its pools together. */
+const START_TIMEOUT_MS = 180_000
+
+/** `flags` are those of the `kobe up` to start. Returns the exit code. */
+export async function runDetached(
+  stateDir: string,
+  flags: readonly string[],
+  context: CommandContext,
+): Promise<number> {
+  const dir = openStateDir(stateDir)
+  context.output.progress('starting Kobe')
+  try {
+    const running = await untilReady(dir, context.signal)
+    return running === undefined ? await start(dir, flags, context) : reportRunning(running, dir, context)
+  } finally {
+    context.output.progressDone()
+  }
+}
+
+async function start(dir: StateDir, flags: readonly string[], context: CommandContext): Promise<number> {
+  // Another start may be under way, so the log gets its name only when it is known which of them runs.
+  const log = `${dir.detachedLog}.${process.pid}`
+  const file = openSync(log, 'w', 0o600)
+  const child = spawn(process.execPath, [LAUNCHER, 'up', '--quiet', ...flags], {
+    cwd: context.cwd,
+    env: processEnv(),
+    detached: true,
+    stdio: ['ignore', file, file],
+  })
+  closeSync(file)
+  const exited = once(child, 'exit')
+  const running = await untilReady(dir, context.signal, child).catch(async (error: unknown) => {
+    child.kill('SIGTERM')
+    await exited
+    renameSync(log, dir.detachedLog)
+    throw error
+  })
+  context.output.progressDone()
+  if (running !== undefined && running.pid !== child.pid) {
+    child.kill('SIGTERM')
+    await exited
+    rmSync(log)
+    return reportRunning(running, dir, context)
+  }
+  const [printed = ''] = readFileSync(log, 'utf8').split(NEXT_STEPS)
+  renameSync(log, dir.detachedLog)
+  if (running !== undefined) return reportStarted(running, printed, dir, context)
+  const end = child.signalCode === null ? '' : ` (it was ended by ${child.signalCode})`
+  context.output.note([
+    ...printed.split('\n').filter(Boolean),
+    `Kobe did not start${end}; its log is ${dir.detachedLog}`,
+  ])
+  return child.exitCode || EXIT.failure
+}
+
+/** Returns the Kobe that holds the state directory once it is ready, or undefined if there is none and `child` has exited. */
+async function untilReady(dir: StateDir, signal: AbortSignal, child?: ChildProcess): Promise<RunningKobe | undefined> {
+  const deadline = systemClock.monotonic() + START_TIMEOUT_MS
+  for (;;) {
+    const mayStart = child?.exitCode === null && child.signalCode === null
+    const running = await runningProcess(dir.lockFile)
+    if (running === undefined ? !mayStart : running.starting !== true) return running
+    signal.throwIfAborted()
+    if (systemClock.monotonic() > deadline) {
+      throw new UserError(`Kobe was not ready within ${START_TIMEOUT_MS / 1000} s`, {
+        fix: `check ${dir.operatorLog}, run \`kobe down\`, and start it again`,
+        exitCode: EXIT.timeout,
+      })
+    }
+    await systemClock.after(POLL_MS)
+  }
+}
+
+function reportStarted(running: RunningKobe, summary: string, dir: StateDir, context: CommandContext): number {
+  const { output, cwd } = context
+  output.file(summary)
+  output.line()
+  output.line(`Kobe runs in the background as process ${running.pid}, and its output goes to ${dir.detachedLog}.`)
+  output.line(`\`${downCommand(dir, cwd)}\` stops it.`)
+  const shell = shellSetup(processEnv(), cwd, dir.path)
+  if (shell.length > 0) output.file(['To use it from this shell:', ...shell].join('\n  '))
+  if (running.problem === undefined) return EXIT.ok
+  throw new UserError('Kobe is running, but its default pool has no member to lease', {
+    why: running.problem,
+    fix: '`kobe explain pool` shows the cause',
+    exitCode: EXIT.unavailable,
+  })
+}
+
+function reportRunning({ pid }: RunningKobe, dir: StateDir, { output, cwd }: CommandContext): number {
+  output.progressDone()
+  output.line(`Kobe is already running in ${dir.path} as process ${pid}, with the options that it was started with.`)
+  output.line(`\`${downCommand(dir, cwd)}\` stops it.`)
+  return EXIT.ok
+}
+
+const downCommand = ({ path }: StateDir, cwd: string): string =>
+  path === join(cwd, '.kobe') ? 'kobe down' : `kobe down --state-dir ${quoted(path)}`

@@ -1,0 +1,95 @@
+/**
+ * The Kobe of `kobe with-lease --local`. The host API, the operator and the members all run in this process, which is the
+ * fastest way to start them, and leaves no process behind however this one ends.
+ */
+import { rmSync } from 'node:fs'
+import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
+import { errorMessage } from '../base/error-message.ts'
+import type { CommandContext } from '../cli/define-command.ts'
+import type { Output } from '../cli/output.ts'
+import { makeTemporaryFolder } from '../client/temporary-kubeconfig.ts'
+import { createPki, renderKubeconfig, startControlPlane } from '../control-plane/index.ts'
+import { createKubeClient } from '../kube/client/kube-client.ts'
+import { systemClock as clock } from '../kube/clock.ts'
+import { type Log, silentLog } from '../kube/log.ts'
+import { startOperator } from '../operator/operator.ts'
+import { KOBE_VERSION } from '../version.ts'
+import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL } from './seed.ts'
+import { EMBEDDED_VERSION } from './up-options.ts'
+import { type OnStop, withStops } from './with-stops.ts'
+
+interface LocalKobe {
+  readonly endpoint: string
+  readonly token: string
+  readonly pool: string
+}
+
+const LOOPBACK = '127.0.0.1'
+const namespace = 'kobe-system'
+/** A member is created when a lease asks for one, so no time is spent on a replacement that nobody will use. */
+const ON_DEMAND = { minReady: 0, maxClusters: 10 }
+
+/** Starts a Kobe, calls `use`, and then stops it and removes its files. */
+export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe) => Promise<T>): Promise<T> {
+  return withStops(async (onStop) => await use(await startLocalKobe(context, onStop)))
+}
+
+async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop): Promise<LocalKobe> {
+  const stateDir = makeTemporaryFolder()
+  const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
+  // Repeated signals and a closed stdout end the process without running the stops.
+  process.once('exit', removeFiles)
+  onStop(removeFiles)
+  const log = errorsTo(output)
+
+  const pki = await createPki({ hosts: [LOOPBACK] })
+  const tls = { cert: pki.servingCert, key: pki.servingKey, ca: pki.caCert }
+  const host = await startControlPlane({
+    storage: { type: 'memory' },
+    version: EMBEDDED_VERSION,
+    tls,
+    clientCa: pki.caCert,
+    onError: (err, message) => log.error({ err }, message),
+  })
+  onStop(() => host.close())
+  const admin = { caCert: pki.caCert, clientCert: pki.adminCert, clientKey: pki.adminKey }
+  const kubeconfig = renderKubeconfig({ name: 'host', server: host.url, ...admin })
+  const client = createKubeClient({ kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
+  onStop(() => client.close())
+  const backend = createEmbeddedBackend({ stateDir, inProcess: true, simulateWorkloads: true, clock, log })
+  onStop(() => backend.close())
+
+  let token = ''
+  const operator = await startOperator({
+    client,
+    backends: [backend],
+    namespace,
+    identity: 'kobe-local',
+    listen: { host: LOOPBACK, httpsPort: 0, httpPort: 0 },
+    tls,
+    installCrds: true,
+    // Objects that are stored before the caches start are known to the first request.
+    async migrate(installCrds) {
+      await Promise.all([installCrds(), ensureNamespace(client, namespace)])
+      token = await ensureLocalAdmin(client, namespace)
+      await ensureFirstPool(client, { namespace, storage: 'memory', version: EMBEDDED_VERSION, scaling: ON_DEMAND })
+    },
+    signal,
+    cacheTimeoutMs: 60_000,
+    clock,
+    log,
+  })
+  onStop(() => operator.stop())
+  return { endpoint: operator.httpUrl, token, pool: FIRST_POOL }
+}
+
+/** A log file would be removed with everything else, so errors go to the terminal. */
+function errorsTo(output: Output): Log {
+  const log: Log = {
+    ...silentLog,
+    error: (fields, message) =>
+      output.note(`kobe: ${message}${'err' in fields ? `: ${errorMessage(fields.err)}` : ''}`),
+    child: () => log,
+  }
+  return log
+}
