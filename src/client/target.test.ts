@@ -47,6 +47,16 @@ describe('the endpoint', () => {
     expect((await resolve(flags, env)).endpoint).toBe(endpoint)
   })
 
+  test.each([
+    ['http://localhost:7080', 'http://127.0.0.1:7080', 'local'],
+    ['http://127.0.0.1:7080/', 'http://127.0.0.1:7080', 'local'],
+    ['http://localhost:7081', 'http://localhost:7081', undefined],
+  ])('%s beside `kobe up` is %s, with token %s', async (given, endpoint, token) => {
+    local(project, 'http://127.0.0.1:7080')
+    const target = await resolve({ endpoint: given })
+    expect([target.endpoint, target.token]).toEqual([endpoint, token])
+  })
+
   test('the target in use, where nothing is nearer', async () => {
     userConfig({ current_target: 'a', ...TARGETS })
     expect(await resolve()).toMatchObject({ endpoint: 'http://a', token: 'token-a', name: 'a' })
