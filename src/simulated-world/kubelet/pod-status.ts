@@ -29,6 +29,7 @@ export function changedStatus(pod: Pod, change: Change, now: number): PodStatus 
   const { phase, ready, nodeIp, initContainerStatuses = pod.status?.initContainerStatuses } = change
   const started = change.state.running !== undefined
   const ip = pod.spec.hostNetwork ? nodeIp : podAddress(pod)
+  const hasEnded = phase === 'Succeeded' || phase === 'Failed'
   const hasAddress = started || pod.status?.podIP !== undefined
   return {
     ...pod.status,
@@ -39,8 +40,18 @@ export function changedStatus(pod: Pod, change: Change, now: number): PodStatus 
     conditions: podConditions(pod, { phase, ready, initialized: isInitialized(pod, initContainerStatuses) }, now),
     containerStatuses: pod.spec.containers.map((container) => containerStatus(pod, container, change)),
     ...ephemeralStatuses(pod, now),
-    ...(initContainerStatuses === undefined ? {} : { initContainerStatuses }),
+    ...(initContainerStatuses === undefined
+      ? {}
+      : { initContainerStatuses: initContainerStatuses.map((status) => (hasEnded ? stopped(status, now) : status)) }),
   }
+}
+
+/** A sidecar is stopped once the main containers have ended for good. */
+function stopped(status: ContainerStatus, now: number): ContainerStatus {
+  const running = status.state?.running
+  if (running === undefined) return status
+  const terminated = { ...running, exitCode: 0, reason: 'Completed', finishedAt: formatTimestamp(now) }
+  return { ...status, ready: false, started: false, state: { terminated } }
 }
 
 function containerStatus(pod: Pod, container: Container, change: Change): ContainerStatus {
