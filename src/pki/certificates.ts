@@ -75,7 +75,33 @@ export async function issueServingCertificate(request: ServingCertificateRequest
   return await issueServing(authority, request.hosts, notAfter)
 }
 
-async function loadAuthority(request: ClientCertificateRequest | ServingCertificateRequest) {
+export interface Subject {
+  readonly user: string
+  readonly groups: readonly string[]
+}
+
+/** Returns undefined unless the PEM is a PKCS #10 request that is signed with its own key. */
+export async function readSigningRequest(text: string): Promise<Subject | undefined> {
+  try {
+    const request = new x509.Pkcs10CertificateRequest(text)
+    if (!(await request.verify())) return undefined
+    return { user: request.subjectName.getField('CN')[0] ?? '', groups: request.subjectName.getField('O') }
+  } catch {
+    // The library has no error type for malformed input.
+    return undefined
+  }
+}
+
+type Signing = Pick<ClientCertificateRequest, 'caCert' | 'caKey' | 'notAfter'>
+
+/** Issues a client certificate for the subject and key of a request that `readSigningRequest` accepts. Its extensions are not copied. */
+export async function signClientRequest(signing: Signing & { readonly request: string }): Promise<string> {
+  const { authority, notAfter } = await loadAuthority(signing)
+  const { subjectName, publicKey } = new x509.Pkcs10CertificateRequest(signing.request)
+  return await sign(authority, { name: subjectName, notAfter, extensions: [clientUsage()] }, publicKey)
+}
+
+async function loadAuthority(request: Signing) {
   const cert = new x509.X509Certificate(request.caCert)
   const privateKey = await importKey(request.caKey)
   const last = cert.notAfter
@@ -127,8 +153,11 @@ function issueClient(
   groups: readonly string[],
   notAfter: Date,
 ): Promise<IssuedCertificate> {
-  const usage = new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth])
-  return issue(authority, { name: nameOf(user, groups), notAfter, extensions: [usage] })
+  return issue(authority, { name: nameOf(user, groups), notAfter, extensions: [clientUsage()] })
+}
+
+function clientUsage(): x509.Extension {
+  return new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth])
 }
 
 interface Leaf {
@@ -139,6 +168,14 @@ interface Leaf {
 
 async function issue(authority: Authority, leaf: Leaf): Promise<IssuedCertificate> {
   const keys = await newKeys()
+  return { cert: await sign(authority, leaf, keys.publicKey), key: await keyPem(keys.privateKey) }
+}
+
+async function sign(
+  authority: Authority,
+  leaf: Leaf,
+  publicKey: webcrypto.CryptoKey | x509.PublicKey,
+): Promise<string> {
   const cert = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: leaf.name,
@@ -147,7 +184,7 @@ async function issue(authority: Authority, leaf: Leaf): Promise<IssuedCertificat
     notBefore: new Date(Date.now() - BACKDATED_MS),
     notAfter: leaf.notAfter,
     signingAlgorithm: ALGORITHM,
-    publicKey: keys.publicKey,
+    publicKey,
     signingKey: authority.privateKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
@@ -156,7 +193,7 @@ async function issue(authority: Authority, leaf: Leaf): Promise<IssuedCertificat
       await x509.AuthorityKeyIdentifierExtension.create(authority.cert.publicKey),
     ],
   })
-  return { cert: pem(cert), key: await keyPem(keys.privateKey) }
+  return pem(cert)
 }
 
 function newKeys(): Promise<webcrypto.CryptoKeyPair> {

@@ -9,7 +9,7 @@ import { NODE_ANNOTATIONS } from './annotations.ts'
 import { nodeAddress, renderNodeStatus } from './kubelet/node-status.ts'
 import { type NodeSpec, renderNode } from './node-spec.ts'
 
-const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'
+export const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'
 export const VOLUME_DRIVER = 'sim.kobe.kunobi.ninja'
 
 /** It has the name of kind's default class, which manifests for tests often spell out. */

@@ -19,6 +19,7 @@ import { createDaemonSetController } from './daemon-set/controller.ts'
 import { createDeploymentController } from './deployment/controller.ts'
 import { createDisruptionBudgetController } from './disruption-budget/controller.ts'
 import { createEndpointSliceController } from './endpoint-slice/controller.ts'
+import { createEndpointsController } from './endpoints/controller.ts'
 import { createCaches } from './engine/caches.ts'
 import type { Random } from './engine/deps.ts'
 import type { WorldController } from './engine/planned-controller.ts'
@@ -31,7 +32,11 @@ import { type NodeSpec, nodeSpecs, renderNode } from './node-spec.ts'
 import { createReplicaSetController } from './replica-set/controller.ts'
 import { createScheduler } from './scheduler/controller.ts'
 import { createStatefulSetController } from './stateful-set/controller.ts'
-import { createClaimController, createVolumeController } from './volumes/controllers.ts'
+import {
+  createClaimController,
+  createEphemeralVolumeController,
+  createVolumeController,
+} from './volumes/controllers.ts'
 
 export type { Timings } from './engine/timings.ts'
 export type { NodeSpec } from './node-spec.ts'
@@ -53,6 +58,8 @@ const CONTROLLERS = {
   claim: createClaimController,
   volume: createVolumeController,
   loadbalancer: createLoadBalancerController,
+  endpoints: createEndpointsController,
+  ephemeralvolume: createEphemeralVolumeController,
 } as const satisfies Readonly<Record<string, (deps: KubeletDeps) => WorldController>>
 
 export type WorldControllerName = keyof typeof CONTROLLERS
@@ -60,8 +67,11 @@ export type WorldControllerName = keyof typeof CONTROLLERS
 /** What a cloud would provide. Off by default: on a host, people set up claims and volumes by hand to try drains. */
 export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer']
 
+/** Off by default: in a cluster of an earlier release, they would add objects to the Services and pods that exist. */
+export const NEW_CLUSTER_CONTROLLERS: readonly WorldControllerName[] = ['endpoints', 'ephemeralvolume']
+
 export const WORLD_CONTROLLERS = (Object.keys(CONTROLLERS) as WorldControllerName[]).filter(
-  (name) => !CLOUD_CONTROLLERS.includes(name),
+  (name) => !CLOUD_CONTROLLERS.includes(name) && !NEW_CLUSTER_CONTROLLERS.includes(name),
 )
 
 /** What a real API server with a real kube-controller-manager lacks. */

@@ -73,8 +73,8 @@ export interface Service extends KubeObject {
   }
 }
 
-interface Endpoints extends KubeObject {
-  subsets?: { addresses?: unknown[] }[] | null
+export interface Endpoints extends KubeObject {
+  subsets?: { addresses?: unknown[]; notReadyAddresses?: unknown[]; ports?: unknown[] }[] | null
 }
 
 const core = kindsOf('')

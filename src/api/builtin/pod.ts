@@ -75,7 +75,9 @@ export interface Volume extends OtherFields {
   readonly name: string
   readonly persistentVolumeClaim?: { readonly claimName: string }
   readonly emptyDir?: object
-  readonly ephemeral?: object
+  readonly ephemeral?: {
+    readonly volumeClaimTemplate?: { readonly metadata?: PodTemplate['metadata']; readonly spec?: object }
+  }
 }
 
 export interface PodSpec extends NodeConstraints, OtherFields {

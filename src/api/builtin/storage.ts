@@ -40,5 +40,6 @@ const storage = kindsOf('storage.k8s.io')
 
 export const VOLUME_CLAIMS = core<PersistentVolumeClaim>('PersistentVolumeClaim', 'persistentvolumeclaims')
 export const PERSISTENT_VOLUMES = core<PersistentVolume>('PersistentVolume', 'persistentvolumes', false)
+export const STORAGE_CLASSES = storage('StorageClass', 'storageclasses', false)
 export const VOLUME_ATTACHMENTS = storage<VolumeAttachment>('VolumeAttachment', 'volumeattachments', false)
 export const CSI_NODES = storage<CsiNode>('CSINode', 'csinodes', false)

@@ -24,15 +24,7 @@ const LARGEST = 1000
 
 export function planEndpointSlices({ service, pods, slices }: ObservedService): Plan {
   if (isTerminating(service) || service.spec?.selector === undefined) return { actions: [], notes: [] }
-  const placed = pods.filter(({ status }) => status?.podIP !== undefined && status.podIP !== '')
-  const endpoints = placed
-    .filter((pod) => !isFinished(pod))
-    .toSorted(byName)
-    .slice(0, LARGEST)
-  const wanted = {
-    endpoints: endpoints.map((pod) => endpointOf(service, pod)),
-    ports: portsOf(service, endpoints[0]),
-  }
+  const wanted = contentOf(service, pods)
   const [slice, ...surplus] = slices.filter((one) => !isTerminating(one))
   const removals = surplus.map((object): Action => ({ kind: 'Delete', type: ENDPOINT_SLICES, object }))
   if (slice === undefined) return { actions: [createSlice(service, wanted)], notes: [] }
@@ -44,6 +36,18 @@ export function planEndpointSlices({ service, pods, slices }: ObservedService): 
 interface Content {
   readonly endpoints: readonly Endpoint[]
   readonly ports: readonly EndpointPort[]
+}
+
+export function contentOf(service: Service, pods: readonly Pod[]): Content {
+  const placed = pods.filter(({ status }) => status?.podIP !== undefined && status.podIP !== '')
+  const endpoints = placed
+    .filter((pod) => !isFinished(pod))
+    .toSorted(byName)
+    .slice(0, LARGEST)
+  return {
+    endpoints: endpoints.map((pod) => endpointOf(service, pod)),
+    ports: portsOf(service, endpoints[0]),
+  }
 }
 
 /** An empty list may come back from the server as null. */

@@ -3,12 +3,12 @@
 import { CONTROLLER_REVISIONS, DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { CRON_JOBS, JOBS } from '../../api/builtin/batch.ts'
 import { LEASES } from '../../api/builtin/coordination.ts'
-import { SERVICES } from '../../api/builtin/core.ts'
+import { ENDPOINTS, SERVICES } from '../../api/builtin/core.ts'
 import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
-import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
+import { PERSISTENT_VOLUMES, STORAGE_CLASSES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
@@ -53,6 +53,8 @@ export function createCaches({ client, clock, log }: CachesOptions) {
     budgets: cache(DISRUPTION_BUDGETS),
     services: cache(SERVICES),
     slices: cache(ENDPOINT_SLICES),
+    endpoints: cache(ENDPOINTS),
+    storageClasses: cache(STORAGE_CLASSES),
     claims: cache(VOLUME_CLAIMS),
     volumes: cache(PERSISTENT_VOLUMES),
   }

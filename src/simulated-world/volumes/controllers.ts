@@ -1,22 +1,52 @@
 /** The controllers of volume claims and volumes. */
 
+import type { Pod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
+import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
-import { createPlannedController, type WorldController, wakeAll } from '../engine/planned-controller.ts'
+import { createPlannedController, onChange, type WorldController, wakeAll } from '../engine/planned-controller.ts'
+import { isTerminating } from '../objects/pods.ts'
 import { type ObservedClaim, type ObservedVolume, planClaim, planVolume } from './plan-volumes.ts'
+import { claimNamesOf, type ObservedPodClaims, planEphemeralClaims } from './pod-claims.ts'
 
 const component = 'persistentvolume-controller'
 
 export function createClaimController(deps: WorldDeps): WorldController {
-  const { claims, volumes } = deps.caches
-  return createPlannedController<PersistentVolumeClaim, ObservedClaim>(deps, {
-    name: 'claim',
-    component,
-    subjects: claims,
-    observe: (claim) => (claim.status?.phase === 'Bound' ? undefined : { claim, volumes: volumes.list() }),
-    plan: planClaim,
-    dependents: [volumes],
-    sources: [wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound')],
+  const { claims, volumes, storageClasses, pods } = deps.caches
+  return createPlannedController<PersistentVolumeClaim, ObservedClaim>(
+    deps,
+    {
+      name: 'claim',
+      component,
+      subjects: claims,
+      observe(claim) {
+        if (claim.status?.phase === 'Bound' && !isTerminating(claim)) return undefined
+        const near = pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? '')
+        return { claim, volumes: volumes.list(), classes: storageClasses.list(), pods: near }
+      },
+      plan: planClaim,
+      dependents: [volumes],
+      sources: [
+        wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound'),
+        onChange(pods, (pod) => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`)),
+      ],
+    },
+    [storageClasses, pods],
+  )
+}
+
+export function createEphemeralVolumeController(deps: WorldDeps): WorldController {
+  const { claims, pods } = deps.caches
+  return createPlannedController<Pod, ObservedPodClaims>(deps, {
+    name: 'ephemeralvolume',
+    component: 'ephemeral-volume-controller',
+    subjects: pods,
+    observe: (pod) => ({ pod, claimNamed: (name) => claims.get(pod.metadata.namespace, name) }),
+    plan: planEphemeralClaims,
+    dependents: [claims],
+    // By name, so that a pod also learns when the claim of its predecessor has gone.
+    sources: [onChange(claims, ownerKeys('Pod'))],
   })
 }
 

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
-import { meta } from '../../../test/support/objects/workloads.ts'
+import { at, meta, pod } from '../../../test/support/objects/workloads.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
+import { DEFAULT_CLASS_ANNOTATION } from '../initial-objects.ts'
 import { planClaim, planVolume } from './plan-volumes.ts'
 
 const metadata = { ...meta('data'), namespace: 'default' }
@@ -15,7 +16,7 @@ it.each<[string, NonNullable<PersistentVolumeClaim['spec']>, PersistentVolume['s
   ['waits for the volume that it names', { volumeName: 'other' }, {}, []],
   ['waits when it opts out of provisioning', { storageClassName: '' }, { storageClassName: 'a' }, []],
 ])('a claim %s', (_rule, spec, existing, actions) => {
-  const plan = planClaim({ claim: { metadata, spec }, volumes: [volume(existing)] })
+  const plan = planClaim({ claim: { metadata, spec }, volumes: [volume(existing)], classes: [], pods: [] })
   expect(plan.actions.map(({ kind }) => kind)).toEqual(actions)
 })
 
@@ -27,4 +28,34 @@ it('a volume whose claim is gone follows its reclaim policy', () => {
     })
   expect(plan('Delete').actions).toMatchObject([{ kind: 'Delete' }])
   expect(plan('Retain')).toMatchObject({ actions: [], status: { phase: 'Released' } })
+})
+
+it('a claim without a class gets the newest default class before its volume', () => {
+  const annotations = { [DEFAULT_CLASS_ANNOTATION]: 'true' }
+  const classes = [
+    { metadata: meta('old', { annotations, creationTimestamp: at(0) }) },
+    { metadata: meta('new', { annotations, creationTimestamp: at(1000) }) },
+    { metadata: meta('other', { creationTimestamp: at(2000) }) },
+  ]
+  expect(planClaim({ claim: { metadata, spec: {} }, volumes: [], classes, pods: [] }).actions).toMatchObject([
+    { kind: 'Patch', spec: { storageClassName: 'new' } },
+  ])
+})
+
+it('a deleted claim loses its protection, and no other finalizer, once no pod uses it', () => {
+  const finalizers = ['kubernetes.io/pvc-protection', 'example.com/own']
+  const claim = { metadata: { ...metadata, finalizers, deletionTimestamp: at(0) }, spec: {} }
+  const spec = { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }
+  const plan = (phase: string) => planClaim({ claim, volumes: [], classes: [], pods: [pod('p', { spec, phase })] })
+  expect(plan('Running').actions).toEqual([])
+  expect(plan('Succeeded').actions).toMatchObject([{ metadata: { finalizers: ['example.com/own'] } }])
+})
+
+it('a deleted volume loses its protection once its claim is gone', () => {
+  const deleted = {
+    metadata: meta('disk', { finalizers: ['kubernetes.io/pv-protection'], deletionTimestamp: at(0) }),
+    spec: { claimRef: { ...ref, uid: metadata.uid } },
+  }
+  expect(planVolume({ volume: deleted, claim: { metadata, spec: {} } }).actions).toEqual([])
+  expect(planVolume({ volume: deleted, claim: undefined }).actions).toMatchObject([{ metadata: { finalizers: [] } }])
 })

@@ -3,20 +3,26 @@
  * modes are not compared. The volume is reserved first, so a pass that is cut short is continued by the next.
  */
 
+import type { Pod } from '../../api/builtin/pod.ts'
 import {
   PERSISTENT_VOLUMES,
   type PersistentVolume,
   type PersistentVolumeClaim,
   VOLUME_CLAIMS,
 } from '../../api/builtin/storage.ts'
-import type { Draft } from '../../api/resource.ts'
+import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts'
+import { isSet } from '../annotations.ts'
 import { type Action, NOTHING, type Plan } from '../engine/plan.ts'
-import { VOLUME_DRIVER } from '../initial-objects.ts'
-import { isTerminating } from '../objects/pods.ts'
+import { DEFAULT_CLASS_ANNOTATION, VOLUME_DRIVER } from '../initial-objects.ts'
+import { isFinished, isTerminating } from '../objects/pods.ts'
+import { claimNamesOf } from './pod-claims.ts'
 
 export interface ObservedClaim {
   readonly claim: PersistentVolumeClaim
   readonly volumes: readonly PersistentVolume[]
+  readonly classes: readonly KubeObject[]
+  /** The pods of the claim's namespace. */
+  readonly pods: readonly Pod[]
 }
 
 export interface ObservedVolume {
@@ -27,8 +33,11 @@ export interface ObservedVolume {
 
 const only = (action: Action): Plan => ({ actions: [action], notes: [] })
 
-export function planClaim({ claim, volumes }: ObservedClaim): Plan {
-  if (isTerminating(claim)) return NOTHING
+export function planClaim({ claim, volumes, classes, pods }: ObservedClaim): Plan {
+  if (isTerminating(claim)) {
+    const isUsed = pods.some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(claim.metadata.name))
+    return isUsed ? NOTHING : unprotect(VOLUME_CLAIMS, claim, 'kubernetes.io/pvc-protection')
+  }
   const reserved = volumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
   if (reserved !== undefined) {
     const { capacity, accessModes } = reserved.spec
@@ -46,15 +55,34 @@ export function planClaim({ claim, volumes }: ObservedClaim): Plan {
       object: free,
       spec: { ...free.spec, claimRef: referenceTo(claim) },
     })
-  if (!claim.spec?.volumeName && claim.spec?.storageClassName !== '')
-    return only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim) })
+  if (!claim.spec?.volumeName && claim.spec?.storageClassName !== '') return provision(claim, classes)
   const message = 'the claim asks for an existing PersistentVolume, and none that matches is free'
   return { actions: [], notes: [{ type: 'Normal', reason: 'FailedBinding', message }] }
 }
 
+/** A claim without a class first gets the default one. Of several defaults, the newest counts. */
+function provision(claim: PersistentVolumeClaim, classes: readonly KubeObject[]): Plan {
+  const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? ''
+  const [newest] = classes
+    .filter((one) => isSet(one, DEFAULT_CLASS_ANNOTATION))
+    .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)))
+  if (newest === undefined || claim.spec?.storageClassName !== undefined)
+    return only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim) })
+  const spec = { ...claim.spec, storageClassName: newest.metadata.name }
+  return only({ kind: 'Patch', type: VOLUME_CLAIMS, object: claim, spec })
+}
+
+/** The server does not add these finalizers, but manifests that were exported from a cluster contain them. */
+function unprotect(type: ResourceType, object: KubeObject, finalizer: string): Plan {
+  const { finalizers = [] } = object.metadata
+  if (!finalizers.includes(finalizer)) return NOTHING
+  return only({ kind: 'Patch', type, object, metadata: { finalizers: finalizers.filter((one) => one !== finalizer) } })
+}
+
 function fits(volume: PersistentVolume, { metadata, spec = {} }: PersistentVolumeClaim): boolean {
   const { claimRef, storageClassName = '' } = volume.spec
-  if (claimRef?.uid || (spec.volumeName && spec.volumeName !== volume.metadata.name)) return false
+  if (isTerminating(volume) || claimRef?.uid) return false
+  if (spec.volumeName && spec.volumeName !== volume.metadata.name) return false
   if (claimRef !== undefined) return claimRef.name === metadata.name && claimRef.namespace === metadata.namespace
   return storageClassName === (spec.storageClassName ?? '')
 }
@@ -83,8 +111,10 @@ function renderVolume(claim: PersistentVolumeClaim): Draft<PersistentVolume> {
 export function planVolume({ volume, claim }: ObservedVolume): Plan {
   const { claimRef, persistentVolumeReclaimPolicy } = volume.spec
   const inPhase = (phase: string): Plan => ({ ...NOTHING, status: { ...volume.status, phase } })
-  if (!claimRef?.uid) return inPhase('Available')
-  if (claimRef.uid === claim?.metadata.uid) return inPhase('Bound')
-  const reclaim = persistentVolumeReclaimPolicy === 'Delete' && !isTerminating(volume)
-  return reclaim ? only({ kind: 'Delete', type: PERSISTENT_VOLUMES, object: volume }) : inPhase('Released')
+  if (claimRef?.uid && claimRef.uid === claim?.metadata.uid) return inPhase('Bound')
+  const unbound = inPhase(claimRef?.uid ? 'Released' : 'Available')
+  if (isTerminating(volume))
+    return { ...unbound, actions: unprotect(PERSISTENT_VOLUMES, volume, 'kubernetes.io/pv-protection').actions }
+  const reclaim = claimRef?.uid && persistentVolumeReclaimPolicy === 'Delete'
+  return reclaim ? only({ kind: 'Delete', type: PERSISTENT_VOLUMES, object: volume }) : unbound
 }

@@ -87,6 +87,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     await kobe.cliOk('down')
     await kobe.up()
     await expectIntact('reopened', '4h')
+    expect(await guest('get', 'nodes,storageclasses,endpoints', '-o=name')).toBe('')
     expect(await isSimulated(guest)).toBe(simulates)
     expect((await pool()).spec.backend.embedded?.workloads).toBe(simulates ? undefined : 'none')
 

@@ -85,11 +85,19 @@ function memberServer(
       clientCert: pki('adminCert'),
       clientKey: pki('adminKey'),
     })
+  const authority = () => ({ caCert: pki('caCert'), caKey: pki('caKey') })
   const { hasInitialObjects } = controlPlane
   const workloads =
     simulatedNodes === undefined
       ? undefined
-      : runWorkloadsOnDemand(controlPlane, { kubeconfig, simulatedNodes, hasInitialObjects, version, onError })
+      : runWorkloadsOnDemand(controlPlane, {
+          kubeconfig,
+          authority,
+          simulatedNodes,
+          hasInitialObjects,
+          version,
+          onError,
+        })
   return {
     port: controlPlane.port,
     isCurrent: () => readCurrentRecord(folder, launchId) !== undefined,

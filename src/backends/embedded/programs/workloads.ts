@@ -13,12 +13,20 @@ import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
-import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../simulated-world/world.ts'
+import {
+  CLOUD_CONTROLLERS,
+  NEW_CLUSTER_CONTROLLERS,
+  startSimulatedWorld,
+  WORLD_CONTROLLERS,
+} from '../../../simulated-world/world.ts'
 import { MAX_PODS, memberNodes } from './member-nodes.ts'
+import { type Authority, runSigner } from './signer.ts'
 
 export interface WorkloadsOptions {
   /** The kubeconfig of the member's administrator. */
   kubeconfig(): string
+  /** The member's CA, for CertificateSigningRequests. */
+  readonly authority: () => Authority
   readonly simulatedNodes: number
   /** False for a member of an earlier release, which gets its nodes with its first workload. */
   readonly hasInitialObjects: boolean
@@ -63,18 +71,25 @@ export async function runWorkloads(options: WorkloadsOptions, signal: AbortSigna
   }
 }
 
-async function simulate(run: Run, { simulatedNodes, version, hasInitialObjects }: WorkloadsOptions): Promise<void> {
+async function simulate(
+  run: Run,
+  { simulatedNodes, version, hasInitialObjects, authority }: WorkloadsOptions,
+): Promise<void> {
   const world = await startSimulatedWorld({
     ...run,
     // A node that the holder has deleted must not come back.
     nodes: hasInitialObjects ? [] : memberNodes(simulatedNodes, version),
-    controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS],
+    controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS, ...(hasInitialObjects ? NEW_CLUSTER_CONTROLLERS : [])],
     timings: { nodeReadyDelayMs: 0 },
     nodesFirst: true,
     maxPods: MAX_PODS,
   })
-  if (!run.signal.aborted) await once(run.signal, 'abort')
-  await world.stop()
+  try {
+    if (hasInitialObjects) await runSigner(run, authority)
+    if (!run.signal.aborted) await once(run.signal, 'abort')
+  } finally {
+    await world.stop()
+  }
 }
 
 async function explainInaction({ client, log, signal }: Run): Promise<void> {

@@ -1,0 +1,56 @@
+/** The Endpoints of a Service with a selector: the content of its EndpointSlice, in the older form. */
+import { isDeepStrictEqual } from 'node:util'
+import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../api/builtin/core.ts'
+import type { Endpoint } from '../../api/builtin/networking.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { contentOf } from '../endpoint-slice/plan-endpoint-slices.ts'
+import { NOTHING, type Plan } from '../engine/plan.ts'
+import { isTerminating, ownerReferenceTo } from '../objects/pods.ts'
+
+export interface ObservedEndpoints {
+  readonly service: Service
+  /** The pods that the Service's selector matches. */
+  readonly pods: readonly Pod[]
+  readonly endpoints: Endpoints | undefined
+}
+
+export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): Plan {
+  const { metadata, spec } = service
+  if (isTerminating(service) || spec?.selector === undefined || spec.type === 'ExternalName') return NOTHING
+  const subsets = subsetsOf(service, pods)
+  const labels = { ...metadata.labels, 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }
+  if (endpoints === undefined) {
+    // The owner reference has the garbage collector delete them with the Service.
+    const ownerReferences = [ownerReferenceTo(SERVICES, service)]
+    const { name, namespace = '' } = metadata
+    const object = { metadata: { name, namespace, labels, ownerReferences }, subsets }
+    return { actions: [{ kind: 'Create', type: ENDPOINTS, object }], notes: [] }
+  }
+  if (isDeepStrictEqual([endpoints.subsets ?? [], endpoints.metadata.labels], [subsets, labels])) return NOTHING
+  const object = { ...endpoints, metadata: { ...endpoints.metadata, labels }, subsets }
+  return { actions: [{ kind: 'Replace', type: ENDPOINTS, object }], notes: [] }
+}
+
+function subsetsOf(service: Service, pods: readonly Pod[]): NonNullable<Endpoints['subsets']> {
+  const { endpoints, ports } = contentOf(service, pods)
+  const ready = endpoints.filter(({ conditions }) => conditions.ready)
+  const notReady = endpoints.filter(({ conditions }) => !conditions.ready && !conditions.terminating)
+  if (ready.length + notReady.length === 0) return []
+  return [
+    omitUndefined({
+      addresses: unlessEmpty(ready.map(addressOf)),
+      notReadyAddresses: unlessEmpty(notReady.map(addressOf)),
+      ports: unlessEmpty(ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port }))),
+    }),
+  ]
+}
+
+function addressOf({ addresses, hostname, nodeName, targetRef }: Endpoint): object {
+  return omitUndefined({ ip: addresses[0], hostname, nodeName, targetRef })
+}
+
+/** The server leaves out empty lists, and what is compared with its answer must do the same. */
+function unlessEmpty<T>(list: T[]): T[] | undefined {
+  return list.length === 0 ? undefined : list
+}
