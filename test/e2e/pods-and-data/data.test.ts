@@ -1,9 +1,16 @@
 /** Machines with the only copy of a volume. The tests share one demo, and run in order. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
-import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/brisk-demo.ts'
-import { bindLocalVolume, nodeNames, podOf, runApp, wasCordoned } from '../../support/demo-workloads.ts'
+import {
+  bindLocalVolume,
+  holdDrain,
+  nodeNames,
+  podOf,
+  runApp,
+  untilOperationSays,
+  wasCordoned,
+} from '../../support/demo-workloads.ts'
 
 const ONLY_COPY = 'holds the only copy of volume ledger (claim default/ledger, pod default/ledger-0)'
 
@@ -37,14 +44,14 @@ describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
   })
 
   test('a volume that is bound during the drain gives the node back', async () => {
-    const onWorker3 = { nodeName: 'worker-3', terminationGracePeriodSeconds: 5 }
-    const remove = await runApp(demo, 'slow', onWorker3, { [POD_ANNOTATIONS.ignoreTermination]: 'true' })
+    const release = await holdDrain(demo, 'slow', 'worker-3')
     const rotation = demo.cli('node rotate demo --node worker-3 --max-surge 0')
     await until('worker-3 is cordoned', () => wasCordoned(demo, 'worker-3'))
+    await untilOperationSays(demo, 'default/slow-0')
     await bindLocalVolume(demo, 'late', 'worker-3')
     expect(await rotation).toMatchObject({ code: 9, output: expect.stringContaining('only copy of volume late') })
     expect((await demo.node('worker-3')).spec?.unschedulable).toBeUndefined()
-    await remove()
+    await release()
   })
 
   test('naming the volume gives it up, which the plan, an Event and the audit log record', async () => {
@@ -52,8 +59,8 @@ describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
     const warning = 'override discardVolumes: the data of ledger may be lost'
     expect([code, output]).toEqual([0, expect.stringContaining(warning)])
     expect(nodeNames(demo)).not.toContain('worker-2')
-    const { items } = await demo.client.list(EVENTS, { namespace: DEMO.namespace })
-    expect(items.find(({ reason }) => reason === 'Overridden')?.message).toBe(warning)
+    const events = async () => (await demo.client.list(EVENTS, { namespace: DEMO.namespace })).items
+    await expect.poll(async () => (await events()).find(({ reason }) => reason === 'Overridden')?.message).toBe(warning)
     expect(demo.kobe.log()).toMatch(/"audit":"cluster.change".*"overrides":\{"discardVolumes":\["ledger"\]\}/)
   })
 })

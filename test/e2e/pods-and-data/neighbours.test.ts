@@ -5,11 +5,12 @@ import type { Node } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
-import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/brisk-demo.ts'
+import { taintNextNode, timeOut, untilOperationSays } from '../../support/demo-workloads.ts'
 import { startScriptedServer } from '../../support/scripted-server.ts'
 
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers'
@@ -29,12 +30,6 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
   const versionsOf = (name: string) => demo.history.filter(({ node }) => node.metadata.name === name)
   const bootOf = async (name: string) => (await demo.node(name)).status?.nodeInfo?.bootID
   const newNodes = () => demo.nodes.list().filter(({ metadata }) => metadata.name.startsWith('demo-'))
-  const untilStatus = (text: string) =>
-    until(`an operation says "${text}"`, async () =>
-      (await demo.client.list(NODE_OPERATIONS)).items.some(
-        ({ status }) => !status?.finishedAt && JSON.stringify(status ?? {}).includes(text),
-      ),
-    )
   const untilNothingIsLeft = () =>
     expect
       .poll(() => demo.nodes.list().filter((node) => isExcluded(node) || isProtected(node) || node.spec?.unschedulable))
@@ -78,7 +73,7 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
     await demo.client.create(SERVICES, service)
     const boot = await bootOf('worker-1')
     const rollout = demo.operate('node rollout demo --restart --node worker-1')
-    await untilStatus('load balancers get 1m')
+    await untilOperationSays(demo, 'load balancers get 1m')
     await demo.patchNode('worker-1', { metadata: { annotations: { [Annotation.doNotDisrupt]: 'true' } } })
     expect((await rollout).message).toContain('worker-1: it is annotated do-not-disrupt')
     expect(await bootOf('worker-1')).toBe(boot)
@@ -96,9 +91,9 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
     await until('the pod runs', async () => hasReadyCondition(await demo.client.get(PODS, refOf(pod))))
     const boot = await bootOf('worker-2')
     const rollout = demo.cli('node rollout demo --restart --node worker-2')
-    await untilStatus('default/slow')
+    await untilOperationSays(demo, 'default/slow')
     const cancel = demo.cli('node cancel demo')
-    await untilStatus('cancelled and winding down')
+    await untilOperationSays(demo, 'cancelled and winding down')
     expect((await rollout).code).toBe(10)
     expect((await cancel).code).toBe(0)
     expect(await bootOf('worker-2')).toBe(boot)
@@ -136,20 +131,19 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
   })
 
   test('a start-up taint that stays freezes the rotation before any eviction, and the rotation label stays true', async () => {
-    await demo.patchSpec({ nodeTimeout: '12s' })
     const taints = [{ key: 'example.com/network-not-ready', effect: 'NoSchedule' }]
     const known = new Set(demo.nodes.list().map(({ metadata }) => metadata.name))
-    const rotation = demo.cli('node rotate demo --image v2 --node worker-1 --exit-on-freeze')
+    const tainted = 'it has the taint example.com/network-not-ready:NoSchedule'
+    const line = 'node rotate demo --image v2 --node worker-1 --exit-on-freeze'
+    expect((await timeOut(demo, line, tainted, await taintNextNode(demo, taints))).output).toContain(tainted)
     const { metadata } = await until('a new Node', () =>
       demo.nodes.list().find((node) => !known.has(node.metadata.name)),
     )
-    await demo.patchNode(metadata.name, { spec: { taints } })
-    expect((await rotation).output).toContain('it has the taint example.com/network-not-ready:NoSchedule')
     expect((await demo.node('worker-1')).metadata.labels).toMatchObject({ [Label.rotation]: 'old' })
     const nodeGroups = (await demo.cluster()).spec.nodeGroups.map((group) =>
       group.name === 'fast' ? { ...group, settings: { image: 'v3' } } : group,
     )
-    await demo.patchSpec({ nodeGroups, nodeTimeout: '5m' })
+    await demo.patchSpec({ nodeGroups })
     await demo.cli('node cancel demo')
     await demo.idle()
     expect(newNodes().map((node) => node.metadata.labels?.[Label.rotation])).not.toContain('updated')

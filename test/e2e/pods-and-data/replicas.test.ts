@@ -9,10 +9,9 @@ import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import type { RolloutPlan } from '../../../src/cli/nodes/plan-table.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
-import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { ensureLocalAdmin } from '../../../src/up/seed.ts'
 import { PATIENCE_MS, until } from '../../support/brisk-demo.ts'
-import { bindLocalVolume, runApp } from '../../support/demo-workloads.ts'
+import { bindLocalVolume, holdDrain, untilOperationSays } from '../../support/demo-workloads.ts'
 import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
 import { NODE, ROOT, run, start } from '../../support/run.ts'
 import { type ScriptedServer, startScriptedServer } from '../../support/scripted-server.ts'
@@ -73,21 +72,6 @@ describe('two replicas', { timeout: 2 * PATIENCE_MS }, () => {
     )
   const untilCheck = (result: string) =>
     until(`the check is ${result}`, async () => (await world.cluster()).status?.healthChecks?.[0]?.result === result)
-  const untilOperation = (text: string) =>
-    until(`an operation says "${text}"`, async () =>
-      (await world.client.list(NODE_OPERATIONS)).items.some(
-        ({ status }) => !status?.finishedAt && JSON.stringify(status ?? {}).includes(text),
-      ),
-    )
-  /** Its pod holds the drain of the node until the returned function is called. */
-  async function holdDrain(name: string, nodeName: string) {
-    const spec = { nodeName, terminationGracePeriodSeconds: 600 }
-    await runApp(world, name, spec, { [POD_ANNOTATIONS.ignoreTermination]: 'true' })
-    return async () => {
-      await world.client.raw('DELETE', `/apis/apps/v1/namespaces/default/statefulsets/${name}?propagationPolicy=Orphan`)
-      await world.client.delete(PODS, { name: `${name}-0`, namespace: 'default' }, { gracePeriodSeconds: 0 })
-    }
-  }
 
   test("both plan the leader's node last, and from the leader's results of a health check", async () => {
     await world.patchCluster({
@@ -111,11 +95,11 @@ describe('two replicas', { timeout: 2 * PATIENCE_MS }, () => {
   })
 
   test('a restart that a check paused during the drain fails naming that check', async () => {
-    const release = await holdDrain('slow', 'worker-3')
+    const release = await holdDrain(world, 'slow', 'worker-3')
     const rollout = follower.cli('node rollout demo --restart --node worker-3')
-    await untilOperation('default/slow-0')
+    await untilOperationSays(world, 'default/slow-0')
     shopStatus = 503
-    await untilOperation('paused: health check shop')
+    await untilOperationSays(world, 'paused: health check shop')
     await world.patchCluster({ nodeTimeout: '1s' })
     expect((await rollout).code).toBe(9)
     expect(await until('the error is stored', async () => (await world.cluster()).status?.lastError)).toContain(
@@ -146,9 +130,9 @@ describe('two replicas', { timeout: 2 * PATIENCE_MS }, () => {
   })
 
   test('a replica that takes over during a drain does not terminate the only copy of a volume', async () => {
-    const release = await holdDrain('ledger', 'worker-5')
+    const release = await holdDrain(world, 'ledger', 'worker-5')
     const rotation = follower.cli('node rotate demo --image v2 --node worker-5')
-    await untilOperation('default/ledger-0')
+    await untilOperationSays(world, 'default/ledger-0')
     await leader.kill()
     await bindLocalVolume(world, 'ledger', 'worker-5')
     await release()

@@ -3,7 +3,15 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { type BriskDemo, PATIENCE_MS, startBriskDemo } from '../../support/brisk-demo.ts'
-import { HOSTNAME, nodeNames, runApp, untilReady, wasCordoned } from '../../support/demo-workloads.ts'
+import {
+  HOSTNAME,
+  nodeNames,
+  runApp,
+  taintNextNode,
+  timeOut,
+  untilReady,
+  wasCordoned,
+} from '../../support/demo-workloads.ts'
 
 describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
@@ -19,13 +27,16 @@ describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
   async function giveUp(): Promise<void> {
     expect((await demo.cli('node cancel demo')).code).toBe(0)
     await demo.cli('node unfreeze demo')
-    await demo.patchSpec({ nodeTimeout: '5m' })
   }
 
   test('a pod that fits on no other node stops a rotation before anything is touched, and a script can tell', async () => {
-    await demo.patchSpec({ nodeTimeout: '3s' })
-    const { code, output } = await demo.cli('node rotate demo --older-than 1s --node worker-1 --exit-on-freeze')
-    expect([code, output]).toEqual([8, expect.stringContaining('default/pinned-0 of worker-1 would have no place')])
+    const noPlace = 'default/pinned-0 of worker-1 would have no place'
+    const { code, output } = await timeOut(
+      demo,
+      'node rotate demo --older-than 1s --node worker-1 --exit-on-freeze',
+      noPlace,
+    )
+    expect([code, output]).toEqual([8, expect.stringContaining(noPlace)])
     expect([wasCordoned(demo, 'worker-1'), nodeNames(demo, 'demo-')]).toEqual([false, []])
     await giveUp()
   })
@@ -47,27 +58,18 @@ describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
     const template = { spec: { nodeName: null, schedulerName: 'absent' } }
     const body = { spec: { updateStrategy: { type: 'OnDelete', rollingUpdate: null }, template } }
     await demo.client.patch(STATEFUL_SETS, { name: 'foreign', namespace: 'default' }, { type: 'merge', body })
-    await demo.patchSpec({ nodeTimeout: '15s' })
-    const { code, output } = await demo.cli(
-      'node rollout demo --restart --node worker-2 --node worker-3 --max-unavailable 1',
-    )
-    expect([code, output]).toEqual([9, expect.stringContaining('evicted pods have no node: default/foreign-0')])
+    const line = 'node rollout demo --restart --node worker-2 --node worker-3 --max-unavailable 1'
+    const pending = 'evicted pods have no node: default/foreign-0'
+    const { code, output } = await timeOut(demo, line, pending)
+    expect([code, output]).toEqual([9, expect.stringContaining(pending)])
     expect(wasCordoned(demo, 'worker-3')).toBe(false)
     await remove()
   })
 
   test('replacements that never take pods cost one worker at most', async () => {
     const taints = [{ key: 'cni.example.com/not-ready', effect: 'NoSchedule' }]
-    const tainting: Promise<unknown>[] = []
-    const stop = demo.nodes.on(({ type, object: { metadata } }) => {
-      if (type === 'ADDED' && metadata.name.startsWith('demo-'))
-        tainting.push(demo.patchNode(metadata.name, { spec: { taints } }))
-    })
-    const rotation = await demo.cli(
-      'node rotate demo --image v2 --group workers --max-unavailable 1 --max-surge 0 --exit-on-freeze',
-    )
-    stop()
-    await Promise.all(tainting)
+    const line = 'node rotate demo --image v2 --group workers --max-unavailable 1 --max-surge 0 --exit-on-freeze'
+    const rotation = await timeOut(demo, line, 'it has the taint cni.example.com', await taintNextNode(demo, taints))
     expect(rotation).toMatchObject({ code: 8, output: expect.stringContaining('it takes no pods') })
     expect(nodeNames(demo, 'worker')).toHaveLength(4)
     await giveUp()

@@ -2,11 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DAEMON_SETS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { type BriskDemo, PATIENCE_MS, startBriskDemo, until } from '../../support/brisk-demo.ts'
-import { nodeNames, podOf, runApp, untilReady, wasCordoned } from '../../support/demo-workloads.ts'
+import { nodeNames, podOf, runApp, timeOut, untilReady, wasCordoned } from '../../support/demo-workloads.ts'
 
 describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
@@ -15,19 +14,6 @@ describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
     demo = await startBriskDemo(cleanup)
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())
-
-  const running = async () => (await demo.client.list(NODE_OPERATIONS)).items.find(({ status }) => !status?.finishedAt)
-
-  /** Runs a command until its operation waits for `text`, and then ends the wait by shortening nodeTimeout. */
-  async function timeOut(line: string, text: string, meanwhile?: () => Promise<void>) {
-    const command = demo.cli(line)
-    await meanwhile?.()
-    await until(`the operation says "${text}"`, async () => JSON.stringify((await running()) ?? {}).includes(text))
-    await demo.patchSpec({ nodeTimeout: '2s' })
-    const result = await command
-    await demo.patchSpec({ nodeTimeout: '5m' })
-    return result
-  }
 
   /** Changes the pods that a workload creates from now on, and leaves the present ones alone. */
   const changeNewPods = (annotations: object, spec: object = {}) =>
@@ -51,7 +37,7 @@ describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
     const line = 'node rollout demo --restart --node worker-1 --node worker-2 --max-unavailable 1'
     const restarts = async () => (await podOf(demo, 'fragile'))?.status?.containerStatuses?.[0]?.restartCount ?? 0
     const failure = 'evicted pods fail on their new nodes: default/fragile-0'
-    const { code, output } = await timeOut(line, failure, async () => {
+    const { code, output } = await timeOut(demo, line, failure, async () => {
       await until('the pod has crashed', restarts)
       await demo.script({ [CLOUD_ANNOTATIONS.stuck]: null })
     })
@@ -68,7 +54,11 @@ describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
       return (await demo.client.get(DAEMON_SETS, agent)).status?.numberReady === 5
     })
     await demo.client.patch(DAEMON_SETS, agent, changeNewPods({ [POD_ANNOTATIONS.neverReady]: 'true' }))
-    const rotation = await timeOut('node rotate demo --image v2 --node worker-2 --exit-on-freeze', 'default/agent')
+    const rotation = await timeOut(
+      demo,
+      'node rotate demo --image v2 --node worker-2 --exit-on-freeze',
+      'default/agent',
+    )
     expect(rotation).toMatchObject({ code: 8, output: expect.stringContaining('default/agent') })
     expect(wasCordoned(demo, 'worker-2')).toBe(false)
     expect(await demo.cli('cluster scale demo --size 7')).toMatchObject({
@@ -96,7 +86,7 @@ describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
       await demo.patchNode(name, { metadata: { labels: { disk: 'ssd' } }, spec: { taints } })
     await runApp(demo, 'picky', { nodeSelector: { disk: 'ssd' }, tolerations: taints })
     const line = 'node rotate demo --image v2 --node worker-3 --node worker-4 --max-unavailable 1 --max-surge 0'
-    const { code, output } = await timeOut(`${line} --exit-on-freeze`, 'would have no place')
+    const { code, output } = await timeOut(demo, `${line} --exit-on-freeze`, 'would have no place')
     expect([code, output]).toEqual([8, expect.stringContaining('lose label disk=ssd, taint dedicated:NoSchedule')])
     const left = nodeNames(demo).filter((name) => name === 'worker-3' || name === 'worker-4')
     expect(left).toHaveLength(1)
