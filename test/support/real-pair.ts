@@ -2,11 +2,11 @@
  * Starts a real etcd and kube-apiserver, as the reference for how a Kubernetes API server behaves. Needs the programs of `npm run assets`
  * or KUBEBUILDER_ASSETS. Tests that use it declare `needs('kubernetes')`.
  */
-import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto'
+import { createHash, generateKeyPairSync, randomBytes, randomInt } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { get } from 'node:https'
-import { type AddressInfo, createServer } from 'node:net'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -187,21 +187,23 @@ async function end(program: Running): Promise<void> {
   await program.exited
 }
 
-/** Returns two ports that were free a moment ago. Both programs need an explicit port. */
+/**
+ * Returns two free ports, for programs that need explicit ones. They lie below the range from which the kernel assigns ports, so no other
+ * test can be given one of them before the program has started.
+ */
 export async function freePorts(): Promise<[number, number]> {
-  const servers = [createServer(), createServer()]
-  const [first, second] = await Promise.all(
-    servers.map(
-      (server) =>
-        new Promise<number>((resolve) => {
-          server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port))
-        }),
-    ),
-  )
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  if (first === undefined || second === undefined) throw new Error('no free port on 127.0.0.1')
-  return [first, second]
+  for (let attempt = 0; attempt < 100; attempt += 1) {
+    const port = randomInt(20_000, 29_999)
+    if ((await isFree(port)) && (await isFree(port + 1))) return [port, port + 1]
+  }
+  throw new Error('no free port on 127.0.0.1')
 }
+
+const isFree = (port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    const server = createServer().on('error', () => resolve(false))
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
+  })
 
 function renderKubeconfig(server: string, token: string, caPem: string): string {
   const ca = Buffer.from(caPem).toString('base64')
