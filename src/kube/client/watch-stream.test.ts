@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { kubeconfigText } from '../../../test/support/kubeconfig.ts'
 import { type ScriptedAnswer, sendStatus, startScriptedServer } from '../../../test/support/scripted-server.ts'
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
@@ -158,14 +158,20 @@ describe('a watch', () => {
   })
 
   it('outlives the time that a request may take', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    cleanups.push(() => vi.useRealTimers())
+    let end = (): unknown => undefined
     const { seen, done } = await watching(
       (_, response) => {
         response.write(line('ADDED', 'a', '1'))
-        setTimeout(() => response.end(line('ADDED', 'b', '2')), 250)
+        end = () => response.end(line('ADDED', 'b', '2'))
       },
       {},
       100,
     )
+    while (seen.length === 0) await Promise.race([nextTurn(), done])
+    vi.advanceTimersByTime(250)
+    end()
     await done
     expect(seen).toEqual(['ADDED a 1', 'ADDED b 2'])
   })
