@@ -49,6 +49,7 @@ describe('a merge diff', () => {
         expect(apply(from, patch ?? {})).toEqual(to)
         expect(mergeDiff(to, to)).toBeUndefined()
       }),
+      { seed: 7 },
     )
   })
 })

@@ -74,6 +74,7 @@ describe('the law against a history', () => {
         const told = expectedEvents(history, SCOPE).flatMap((event) => [event, bookmark(revisionOf(event))])
         expect(judgeAgainstHistory(told, history, SCOPE)).toEqual([])
       }),
+      { seed: 7 },
     )
   })
 
@@ -85,6 +86,7 @@ describe('the law against a history', () => {
         expect(judgeAgainstHistory(told, history, scope)).toEqual([])
         expect(told.filter(({ type }) => type !== 'DELETED').every(({ object }) => isOn(object))).toBe(true)
       }),
+      { seed: 7 },
     )
   })
 
@@ -97,7 +99,7 @@ describe('the law against a history', () => {
         const spoilt = tamper(honest, place % (honest.length - 2))
         expect(judgeAgainstHistory(spoilt, history, SCOPE)).not.toEqual([])
       }),
-      { numRuns: 200 },
+      { numRuns: 200, seed: 7 },
     )
   })
 

@@ -227,6 +227,6 @@ describe('hostile bodies are refused with an error', () => {
         }
       },
     )
-    fc.assert(property, { numRuns: 2000 })
+    fc.assert(property, { numRuns: 2000, seed: 7 })
   })
 })

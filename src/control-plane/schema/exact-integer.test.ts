@@ -13,6 +13,7 @@ it('keeps every int64 through parsing, copying, comparing and YAML', async () =>
       expect(equalJson(parseExactJson(`${integer}`), parseExactJson(`${integer ^ 1n}`))).toBe(false)
       expect(await convertYaml('toJson', await convertYaml('fromJson', text))).toBe(text)
     }),
+    { seed: 7 },
   )
 })
 

@@ -52,6 +52,7 @@ describe('a collection, after any writes', () => {
           expect(seen).toEqual(sorted(states[revision], prefix))
         }
       }),
+      { seed: 7 },
     )
   })
 
@@ -68,6 +69,7 @@ describe('a collection, after any writes', () => {
           expect(sorted(state, '')).toEqual(sorted(states.at(-1), ''))
         }
       }),
+      { seed: 7 },
     )
   })
 })

@@ -24,5 +24,6 @@ it('keeps every snapshot as it was, across splits and removals of chunks', () =>
         expect(snapshot.count(prefix, after)).toBe(expected.length)
       }
     }),
+    { seed: 7 },
   )
 })

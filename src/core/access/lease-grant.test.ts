@@ -123,6 +123,6 @@ describe('a lease', () => {
         }
       }
     })
-    fc.assert(judge, { numRuns: 300 })
+    fc.assert(judge, { numRuns: 300, seed: 7 })
   })
 })

@@ -24,6 +24,7 @@ describe('parseStrictJson', () => {
         const text = JSON.stringify(value, null, indent)
         expect(parseStrictJson(text)).toEqual(JSON.parse(text))
       }),
+      { seed: 7 },
     )
   })
 

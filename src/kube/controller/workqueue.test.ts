@@ -187,7 +187,7 @@ describe('a work queue', () => {
         expect([...owed, ...inFlight]).toEqual([])
         expect([queue.depth(), clock.pending]).toEqual([0, 0])
       }),
-      { numRuns: 60 },
+      { numRuns: 60, seed: 7 },
     )
   })
 })
