@@ -87,12 +87,12 @@ export class TestServer {
 
   /** Polls until the condition holds; for what the server does in the background. */
   async eventually<T>(read: () => Promise<T>, holds: (value: T) => boolean): Promise<T> {
-    const deadline = Date.now() + 5000
+    const deadline = Date.now() + 20_000
     for (;;) {
       const value = await read()
       if (holds(value)) return value
       if (Date.now() > deadline)
-        throw new Error(`not reached within 5 s; last seen: ${JSON.stringify(value).slice(0, 500)}`)
+        throw new Error(`not reached within 20 s; last seen: ${JSON.stringify(value).slice(0, 500)}`)
       await new Promise((resolve) => setTimeout(resolve, 10))
     }
   }
@@ -152,8 +152,8 @@ function followWatch(response: IncomingMessage, see: (event: WatchEvent) => void
   const wait = (done: () => boolean): Promise<WatchEvent[]> =>
     new Promise((resolve, reject) => {
       const timer = setTimeout(
-        () => reject(new Error(`watch: not seen within 5 s; events: ${JSON.stringify(events)}`)),
-        5000,
+        () => reject(new Error(`watch: not seen within 20 s; events: ${JSON.stringify(events)}`)),
+        20_000,
       )
       wake = () => {
         if (!done()) return

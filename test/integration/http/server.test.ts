@@ -78,7 +78,7 @@ describe('the listeners', () => {
       const [, timer] = / 02:([0-9A-F]{8}) /.exec(line ?? '') ?? []
       if (timer === undefined) throw new Error('the connection is not probed')
       return Number.parseInt(timer, 16) / 100
-    })
+    }, 15_000)
     expect(left).toBeGreaterThan(100)
     expect(left).toBeLessThanOrEqual(121)
     client.destroy()

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
-import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
@@ -112,10 +112,9 @@ describe('use of a cluster whose lease has an idle timeout of 20 s', () => {
     const [, socket] = (await once(request, 'upgrade')) as [unknown, Socket]
     expect(await writesIn(11, lease)).toEqual(['5: 5', '10: 10'])
     socket.destroy()
-    await vi.waitFor(async () => {
-      const metrics = await fixture.world.registry.getSingleMetricAsString('kobe_connect_proxy_open')
-      expect(metrics).toContain('kobe_connect_proxy_open{kind="upgrade"} 0')
-    })
+    await expect
+      .poll(() => fixture.world.registry.getSingleMetricAsString('kobe_connect_proxy_open'))
+      .toContain('kobe_connect_proxy_open{kind="upgrade"} 0')
     expect(await writesIn(20, lease)).toEqual(['15: 11'])
   })
 
