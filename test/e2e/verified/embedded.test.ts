@@ -89,10 +89,11 @@ describe.runIf(needs('kubectl'))('VerifiedDestroy with embedded members', () => 
     const { id, cluster_name: member } = await lease('--verified')
     cpSync(folderOf(member), folderOf('copy'), { recursive: true })
     await kobe.cliOk('release', id)
-    await expect
-      .poll(() => kobe.cliOk('quarantine', 'list'), POLL)
-      .toMatch(/\ds +still_present +Directory .*copy: still exists/)
-    expect(await kobe.cliOk('pools')).toContain('Quarantined')
+    await expect.poll(() => kobe.cliOk('quarantine', 'list'), POLL).toContain(member)
+    // On a busy machine, the process may still be ending at the deadline. The findings change only with the next attempt.
+    const afterRetry = () => kobe.cli('quarantine', 'retry', member).then(() => kobe.cliOk('quarantine', 'list'))
+    await expect.poll(afterRetry, POLL).toMatch(/\ds +still_present +Directory .*copy: still exists/)
+    await expect.poll(() => kobe.cliOk('pools'), POLL).toContain('Quarantined')
     expect((await kobe.cli('receipt', id, '--ack')).stderr).toContain('not final')
     expect((await kobe.cli('quarantine', 'release', member)).stderr).toContain('needs a reason')
     await kobe.cliOk('quarantine', 'release', member, '--reason', 'kept for OPS-412')
