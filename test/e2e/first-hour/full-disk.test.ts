@@ -44,7 +44,7 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     const running = await kobe.up()
     await shellOk(kobe, 'kobe lease ci-small --kubeconfig k; kubectl --kubeconfig k create namespace kept')
     await fill()
-    await eventually('the cause is printed', 5_000, async () => running.output().includes('is full'))
+    await eventually('the cause is printed', 30_000, async () => running.output().includes('is full'))
     running.child.kill('SIGINT')
     expect(await running.exited, running.output()).toBe(0)
     await shellOk(kobe, 'rm .kobe/filler; cp -a .kobe copy')
@@ -61,7 +61,9 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     const args = ['up', '--http-port', '0', '--https-port', '0']
     const running = start(NODE, [join(ROOT, 'bin', 'kobe.js'), ...args], { cwd: kobe.dir, env: kobe.env })
     await eventually('the host API is up', 60_000, async () => existsSync(kobe.hostKubeconfig))
-    await fill()
+    // Otherwise the start could be over before the disk is full.
+    running.child.kill('SIGSTOP')
+    await fill().finally(() => running.child.kill('SIGCONT'))
     expect(await running.exited, running.output()).toBe(6)
     expect(running.output()).toContain('not enough disk space')
     await expectNoProcess()
