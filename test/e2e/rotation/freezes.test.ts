@@ -69,8 +69,14 @@ describe('implicit freezes', { timeout: 300_000 }, () => {
       type: 'prometheus',
       prometheus: { url: prometheus.url, query: 'p99', is: 'Below', value: 1 },
     }
-    await world.patchCluster({ nodeTimeout: '6s', healthChecks: [check] })
+    await world.patchCluster({ healthChecks: [check] })
     const operation = await world.rotate('image', { image: 'v2', maxSurge: '3' })
+    // On a busy machine, a timeout that is short from the start could pass before the first query.
+    await world.until(
+      'the operation waits for data',
+      async () => (await world.operation(operation)).status?.message?.match(/p99.*no data/) ?? false,
+    )
+    await world.patchCluster({ nodeTimeout: '2s' })
     const { reason, message } = await world.frozen(operation)
     say(`${reason}: ${message}`)
     expect(reason).toBe('HealthCheckFailing')

@@ -68,8 +68,9 @@ describe('workloads during a rotation', () => {
       metadata,
       spec: {
         selector: { matchLabels: labels },
+        updateStrategy: { type: 'OnDelete' },
         template: {
-          metadata: { labels, annotations: { [POD_ANNOTATIONS.readyDelay]: '6s' } },
+          metadata: { labels },
           spec: { containers, volumes, nodeSelector: labels },
         },
       },
@@ -78,10 +79,18 @@ describe('workloads during a rotation', () => {
       'it serves',
       async () => (await world.client.get(STATEFUL_SETS, metadata)).status?.availableReplicas === 1,
     )
+    const neverReady = (value: string | null) => ({ metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } } })
+    await world.client.patch(STATEFUL_SETS, metadata, { type: 'merge', body: { spec: { template: neverReady('true') } } })
     await world.want('workers', { image: 'v3' })
     await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
     await reports('stateful', 'SuccessorNotReady: default/ledger')
+    const pod = { name: 'ledger-0', namespace: 'default' }
+    await world.until('the successor runs', async () => {
+      const { spec, status } = await world.client.get(PODS, pod)
+      return spec?.nodeName !== home && status?.phase === 'Running'
+    })
     expect(await nodeNamed(home)).toBeDefined()
+    await world.client.patch(PODS, pod, { type: 'merge', body: neverReady(null) })
     expect((await world.ended('stateful')).status?.message).toBe('1 node replaced')
   }, 240_000)
 })
