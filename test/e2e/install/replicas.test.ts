@@ -49,7 +49,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('stateless replicas', () => {
     await client.delete(SECRETS, ref('kobe-ca'))
     await edit('kobe-admin', { data: { token: null } })
     await soon('there is a new token', async () => (await target()).token !== first.token)
-    expect(await value('kobe-ca', 'ca.crt')).toBe(first.ca_data)
+    expect(await soon('the CA is restored', () => value('kobe-ca', 'ca.crt'))).toBe(first.ca_data)
     await soon('the new token works', async () => call(ports[0]!, 'localhost', await target()))
     await expect(call(ports[0]!, 'localhost', first)).rejects.toThrow('401')
   })

@@ -79,8 +79,13 @@ describe('workloads during a rotation', () => {
       'it serves',
       async () => (await world.client.get(STATEFUL_SETS, metadata)).status?.availableReplicas === 1,
     )
-    const neverReady = (value: string | null) => ({ metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } } })
-    await world.client.patch(STATEFUL_SETS, metadata, { type: 'merge', body: { spec: { template: neverReady('true') } } })
+    const neverReady = (value: string | null) => ({
+      metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } },
+    })
+    await world.client.patch(STATEFUL_SETS, metadata, {
+      type: 'merge',
+      body: { spec: { template: neverReady('true') } },
+    })
     await world.want('workers', { image: 'v3' })
     await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
     await reports('stateful', 'SuccessorNotReady: default/ledger')
