@@ -18,15 +18,18 @@ const BootstrapJobSchema = object('A Job that runs against the new member with i
   ),
 })
 
-const BootstrapSpecSchema = object('The files and job. `{{name}}` is replaced with the parameter of that name.', {
-  files: defaulted(
-    stringMap(
-      'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names.',
+const BootstrapSpecSchema = object(
+  'The files and job. `{{name}}` is replaced with the parameter of that name. Without one it stays, and an Event reports it.',
+  {
+    files: defaulted(
+      stringMap(
+        'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names; an Event reports any other.',
+      ),
+      {},
     ),
-    {},
-  ),
-  job: optional(BootstrapJobSchema),
-})
+    job: optional(BootstrapJobSchema),
+  },
+)
 
 export const BootstrapConfigSchema = kindSchema(
   'Files and a job that prepare a new member of a pool.',

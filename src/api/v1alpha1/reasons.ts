@@ -201,6 +201,8 @@ export const Reason = {
   UnmanagedMember: 'UnmanagedMember',
   /** Part of the spec is accepted but has no effect. */
   SpecIgnored: 'SpecIgnored',
+  /** Part of an addon or bootstrap was left out, or the member warned about it. The member still becomes Ready. */
+  SetupWarning: 'SetupWarning',
   /** Another controller's finalizer keeps a deleted object from going away. */
   WaitingForFinalizer: 'WaitingForFinalizer',
   /** A call to the backend failed and is retried. */

@@ -20,5 +20,6 @@ export async function checkGates(pass: InstancePass, { target, backend }: Served
       config: deps.caches.bootstraps.get(target.namespace, name),
     })),
     capabilities: backend.capabilities(target.backend),
+    onWarning: (message) => pass.warnings(observed, message),
   })
 }

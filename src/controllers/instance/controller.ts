@@ -15,6 +15,7 @@ import { createInstanceMetrics, type InstanceMetrics } from './instance-metrics.
 import { observeInstance } from './observe.ts'
 import { runHostJob } from './setup/bootstraps/host-job.ts'
 import { createMemberSetup, type MemberSetup } from './setup/member-setup.ts'
+import { createSetupWarnings, type SetupWarnings } from './setup-warnings.ts'
 
 /** More than the number of stages that a member can pass without waiting. */
 const MAX_PASSES = 12
@@ -25,6 +26,7 @@ export function createInstanceController(deps: ControllerDeps): Controller {
     memories: createInstanceMemories(deps.clock),
     notes: createNotePublisher(deps.recorder, deps.log),
     setup: createMemberSetup({ clock: deps.clock, log: deps.log, runJob: (run) => runHostJob(deps.client, run) }),
+    warnings: createSetupWarnings(deps),
     metrics: createInstanceMetrics(deps),
   }
   return createController(deps, {
@@ -43,11 +45,12 @@ interface InstanceParts {
   readonly memories: InstanceMemories
   readonly notes: NotePublisher
   readonly setup: MemberSetup
+  readonly warnings: SetupWarnings
   readonly metrics: InstanceMetrics
 }
 
 async function reconcile(parts: InstanceParts, subject: ClusterInstance): Promise<ReconcileResult> {
-  const { deps, memories, notes, setup, metrics } = parts
+  const { deps, memories, notes, setup, warnings, metrics } = parts
   for (let count = 0; count < MAX_PASSES; count += 1) {
     const instance = deps.caches.instances.get(subject.metadata.namespace, subject.metadata.name)
     if (instance === undefined) return {}
@@ -56,7 +59,7 @@ async function reconcile(parts: InstanceParts, subject: ClusterInstance): Promis
     const observed = await observeInstance(deps, instance, memory)
     const plan = planInstance(observed, deps.clock.now())
     notes.publish(instance, plan.notes)
-    const result = await executeInstance({ deps, setup, memory, observed }, plan)
+    const result = await executeInstance({ deps, setup, warnings, memory, observed }, plan)
     metrics.observe(instance, plan.status)
     if (result !== 'again') return result === 'done' ? { requeueAfterMs: plan.requeueAfterMs } : {}
   }

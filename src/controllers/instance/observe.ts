@@ -19,11 +19,13 @@ import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import { madeWith } from './member-target.ts'
 import type { MemberSetup } from './setup/member-setup.ts'
+import type { SetupWarnings } from './setup-warnings.ts'
 
 /** The context shared by all steps of one instance reconcile. */
 export interface InstancePass {
   readonly deps: ControllerDeps
   readonly setup: MemberSetup
+  readonly warnings: SetupWarnings
   readonly memory: InstanceMemory
   readonly observed: InstanceObserved
 }

@@ -72,6 +72,8 @@ export interface WriteOptions {
   readonly fieldManager?: string
   readonly force?: boolean
   readonly dryRun?: boolean
+  /** Called with each warning of the server about an accepted create or patch, such as a field that it dropped. */
+  readonly onWarning?: (message: string) => void
   readonly signal?: AbortSignal
 }
 

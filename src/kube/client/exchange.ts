@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { systemClock } from '../clock.ts'
 import { KubeError } from '../errors.ts'
-import { type HttpAnswer, type HttpRequest, requestName, retryAfterSeconds } from './http-request.ts'
+import { type HttpAnswer, type HttpRequest, requestName, retryAfterSeconds, warningsOf } from './http-request.ts'
 import { errorOfAnswer } from './response-error.ts'
 import type { Transport } from './transport.ts'
 
@@ -40,6 +40,11 @@ function bodyOf(request: HttpRequest, answer: HttpAnswer): unknown {
   return parsed(answer.text)
 }
 
+function accepted(request: HttpRequest, answer: HttpAnswer): unknown {
+  if (request.onWarning !== undefined) for (const message of warningsOf(answer)) request.onWarning(message)
+  return bodyOf(request, answer)
+}
+
 /**
  * @throws KubeError for a non-2xx response or none. Reads are retried up to three times on 429 and 503, if the wait is at
  * most 10 s.
@@ -47,7 +52,7 @@ function bodyOf(request: HttpRequest, answer: HttpAnswer): unknown {
 export async function exchange(transport: Transport, request: HttpRequest): Promise<unknown> {
   for (let attempt = 1; ; attempt++) {
     const answer = await transport.send(request)
-    if (answer.status >= 200 && answer.status < 300) return bodyOf(request, answer)
+    if (answer.status >= 200 && answer.status < 300) return accepted(request, answer)
     const error = errorOfAnswer(requestName(request), { ...answer, body: parsed(answer.text) })
     const delay = retryDelayMs(request, error, attempt)
     if (delay === undefined) throw error

@@ -10,6 +10,7 @@ export interface HttpRequest {
   readonly body?: string
   readonly contentType?: string
   readonly signal?: AbortSignal | undefined
+  readonly onWarning?: ((message: string) => void) | undefined
 }
 
 export interface HttpAnswer {
@@ -17,6 +18,8 @@ export interface HttpAnswer {
   readonly contentType: string
   readonly text: string
   readonly retryAfterSeconds?: number
+  /** The `Warning` headers, joined. */
+  readonly warning?: string
 }
 
 type Headers = Readonly<Record<string, string | string[] | undefined>>
@@ -54,7 +57,13 @@ export function answerOf(status: number, headers: Headers, text: string): HttpAn
     contentType: String(headers['content-type'] ?? ''),
     text,
     retryAfterSeconds: retryAfter,
+    warning: headers['warning']?.toString(),
   })
+}
+
+/** Returns the texts of the `Warning` headers, each of which has the form `299 - "text"`. */
+export function warningsOf({ warning = '' }: HttpAnswer): string[] {
+  return [...warning.matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) => text.replaceAll(/\\(.)/g, '$1'))
 }
 
 export function retryAfterSeconds(header: string | string[] | undefined): number | undefined {

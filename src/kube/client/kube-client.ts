@@ -115,7 +115,10 @@ function clientOver(transport: Transport): KubeClient {
     create: async (type, object, writeOptions) => {
       requireNamespace(type, object.metadata.namespace)
       const path = withQuery(collectionPath(type, object.metadata.namespace), writeQuery(writeOptions))
-      return write('POST', path, withKind(type, object), { signal: writeOptions?.signal })
+      return write('POST', path, withKind(type, object), {
+        signal: writeOptions?.signal,
+        onWarning: writeOptions?.onWarning,
+      })
     },
     replace: async (type, object, writeOptions) => {
       const path = objectPath(type, refOf(object), writeOptions?.subresource)
@@ -125,7 +128,11 @@ function clientOver(transport: Transport): KubeClient {
     patch: async (type, ref, patch, writeOptions) => {
       const path = withQuery(objectPath(type, ref, writeOptions?.subresource), writeQuery(writeOptions))
       const contentType = CONTENT_TYPES[patch.type]
-      return write('PATCH', path, patch.body, { contentType, signal: writeOptions?.signal })
+      return write('PATCH', path, patch.body, {
+        contentType,
+        signal: writeOptions?.signal,
+        onWarning: writeOptions?.onWarning,
+      })
     },
     delete: async (type, ref, deleteOptions) =>
       write<unknown>('DELETE', objectPath(type, ref), deleteBody(deleteOptions)),

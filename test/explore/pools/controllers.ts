@@ -98,7 +98,7 @@ const instance: Planner = async (session, deps, name) => {
   const observed = await observeInstance(deps, member, memory)
   const plan = planInstance(observed, session.world.now)
   const execute = async (): Promise<void> => {
-    await executeInstance({ deps, setup: NO_SETUP, memory, observed }, plan)
+    await executeInstance({ deps, setup: NO_SETUP, warnings: () => undefined, memory, observed }, plan)
     if (memory.released) markGone(session, uid)
   }
   return { plan, execute }

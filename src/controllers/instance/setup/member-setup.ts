@@ -66,6 +66,11 @@ export function createMemberSetup(deps: MemberSetupDeps): MemberSetup {
     clock: deps.clock,
     log: deps.log,
     runJob: deps.runJob,
+    warn: (message) => {
+      const key = `warning/${message}`
+      if (!guest.done.has(key)) request.onWarning?.(message)
+      guest.done.add(key)
+    },
     deadline: deps.clock.monotonic() + CHECK_BUDGET_MS,
   })
   const memberOf = (uid: string): Member => {

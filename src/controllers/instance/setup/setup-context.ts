@@ -15,6 +15,8 @@ export interface SetupContext {
   readonly fetch: PublicFetch
   readonly parse: ManifestParser
   readonly runJob: RunBootstrapJob | undefined
+  /** Reports something that does not stop the setup. A repeated message is dropped. */
+  readonly warn: (message: string) => void
   /** The monotonic time after which no further object is applied; the next check continues. */
   readonly deadline: number
 }

@@ -24,4 +24,6 @@ export interface SetupRequest {
   readonly readinessGates: readonly ReadinessGate[]
   readonly bootstraps: readonly BootstrapRequest[]
   readonly capabilities: BackendCapabilities
+  /** Called once for each part of an addon or bootstrap that is left out, and for each warning of the member. */
+  readonly onWarning?: (message: string) => void
 }

@@ -6,7 +6,7 @@ import type { SetupContext } from '../setup-context.ts'
 import type { BootstrapRequest } from '../setup-request.ts'
 import { DONE, failed, runStep, type StepResult, type UnfinishedStep, waiting } from '../step-result.ts'
 import { type BootstrapJobRun, bootstrapJobName } from './run-job.ts'
-import { substitute, substituteJob } from './substitute.ts'
+import { type Params, substitute, substituteJob, unknownPlaceholders } from './substitute.ts'
 
 type BootstrapsResult =
   | { readonly state: 'done' }
@@ -50,13 +50,24 @@ const MANIFEST_FILE = /\.ya?ml$/
 
 async function applyFiles(context: SetupContext, { name, config, params }: BootstrapRequest): Promise<StepResult> {
   if (config === undefined) return waiting(`bootstrap ${name}: waiting for its BootstrapConfig`)
-  const files = Object.entries(config.spec.files).filter(([file]) => MANIFEST_FILE.test(file))
+  const files = Object.entries(config.spec.files)
   files.sort(([left], [right]) => (left < right ? -1 : 1))
   for (const [file, text] of files) {
-    const result = await applyManifest(context, `bootstrap ${name}, file ${file}`, substitute(text, params))
+    const owner = `bootstrap ${name}, file ${file}`
+    if (!MANIFEST_FILE.test(file)) {
+      context.warn(`${owner} is not applied, because its name does not end in .yaml or .yml`)
+      continue
+    }
+    warnOfPlaceholders(context, owner, text, params)
+    const result = await applyManifest(context, owner, substitute(text, params))
     if (result.state !== 'done') return result
   }
   return DONE
+}
+
+function warnOfPlaceholders({ warn }: SetupContext, owner: string, text: string, params: Params): void {
+  for (const name of unknownPlaceholders(text, params))
+    warn(`${owner}: {{${name}}} stays as it is, because the pool gives this bootstrap no parameter of that name`)
 }
 
 async function runJob(context: SetupContext, { name, config, params }: BootstrapRequest): Promise<StepResult> {
@@ -64,6 +75,8 @@ async function runJob(context: SetupContext, { name, config, params }: Bootstrap
   if (job === undefined) return DONE
   const { runJob: start } = context
   if (start === undefined) return failed(noJobRunner(name))
+  const texts = [job.image, ...job.command, ...job.args, ...Object.values(job.env)]
+  for (const text of texts) warnOfPlaceholders(context, `bootstrap ${name}, job`, text, params)
   const { uid, namespace, name: instance } = context.request
   const run: BootstrapJobRun = {
     uid,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { bootstrapJobName } from './run-job.ts'
-import { substitute, substituteJob } from './substitute.ts'
+import { substitute, substituteJob, unknownPlaceholders } from './substitute.ts'
 
 describe('substitute', () => {
   test.each([
@@ -12,6 +12,12 @@ describe('substitute', () => {
     ['an empty value is a value', '[{{e}}]', '[]'],
   ])('%s', (_rule, text, expected) => {
     expect(substitute(text, { a: 'x', 'b-1': 'y', c: '{{a}}', d: '$& $1', e: '' })).toBe(expected)
+  })
+
+  test('placeholders without a parameter are found once each, except those of Go templates', () => {
+    expect(unknownPlaceholders('{{team}} {{taem}} {{ taem }} {{ .Values.a }} {{ end }}', { team: 'x' })).toEqual([
+      'taem',
+    ])
   })
 
   test('parameters of a job are put into image, command, args and values of env', () => {

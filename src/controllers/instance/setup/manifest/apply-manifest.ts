@@ -12,6 +12,7 @@ import type { ManifestObject } from './parse-manifest.ts'
 export async function applyManifest(context: SetupContext, owner: string, text: string): Promise<StepResult> {
   const manifest = await context.parse(text)
   if (!manifest.valid) return failed(`${owner}: ${manifest.reason}`)
+  for (const warning of manifest.warnings) context.warn(`${owner}: ${warning}`)
   const definitions: string[] = []
   for (const [index, object] of manifest.objects.entries()) {
     if (context.clock.monotonic() >= context.deadline) {
@@ -40,7 +41,7 @@ async function applyOnce(context: SetupContext, owner: string, position: Positio
     if (settled.state !== 'done') return settled
     definitions.length = 0
   }
-  const result = await runStep(`${owner}: ${object.position}`, () => applyObject(context.guest, owner, object))
+  const result = await runStep(`${owner}: ${object.position}`, () => applyObject(context, owner, object))
   if (result.state === 'done') done.add(key)
   return result
 }

@@ -4,27 +4,32 @@ import type { WriteOptions } from '../../../../kube/client/client.ts'
 import { refOf } from '../../../../kube/client/request-path.ts'
 import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
 import type { Guest } from '../guest.ts'
+import type { SetupContext } from '../setup-context.ts'
 import { DONE, failed, type StepResult, waiting } from '../step-result.ts'
 import type { ManifestObject } from './parse-manifest.ts'
 
-const WRITE: WriteOptions = { fieldManager: 'kobe-operator' }
 const DEFAULT_NAMESPACE = 'default'
 const UNSUPPORTED_MEDIA_TYPE = 415
 const INTERNAL_SERVER_ERROR = 500
 
 /** @param owner what the object belongs to, for messages: `addon cni`. */
-export async function applyObject(guest: Guest, owner: string, manifest: ManifestObject): Promise<StepResult> {
+export async function applyObject(
+  { guest, warn }: SetupContext,
+  owner: string,
+  manifest: ManifestObject,
+): Promise<StepResult> {
   const { apiVersion, kind, position } = manifest
   const type = await guest.kinds.find(apiVersion, kind)
   if (type === undefined) {
     return waiting(`${owner}: ${position}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
   }
   const object = placed(manifest, type)
+  const where = `${owner}: ${position} (${kind} ${nameOf(object)})`
   try {
-    await write(guest, type, object)
+    await write(guest, type, object, { fieldManager: 'kobe-operator', onWarning: (text) => warn(`${where}: ${text}`) })
     return DONE
   } catch (error) {
-    if (isKubeError(error)) return refused(error, `${owner}: ${position} (${kind} ${nameOf(object)})`)
+    if (isKubeError(error)) return refused(error, where)
     throw error
   }
 }
@@ -46,20 +51,20 @@ function placed(manifest: ManifestObject, type: ResourceType): DraftObject {
   return { ...manifest.object, metadata: { ...metadata, ...place } }
 }
 
-async function write(guest: Guest, type: ResourceType, object: DraftObject): Promise<void> {
-  if (guest.serverSideApply && (await applied(guest, type, object))) return
+async function write(guest: Guest, type: ResourceType, object: DraftObject, options: WriteOptions): Promise<void> {
+  if (guest.serverSideApply && (await applied(guest, type, object, options))) return
   try {
-    await guest.client.create(type, object, WRITE)
+    await guest.client.create(type, object, options)
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
-    await guest.client.patch(type, refOf(object), { type: 'merge', body: object }, WRITE)
+    await guest.client.patch(type, refOf(object), { type: 'merge', body: object }, options)
   }
 }
 
 /** Returns false if the object has to be written with create or merge patch instead. */
-async function applied(guest: Guest, type: ResourceType, object: DraftObject): Promise<boolean> {
+async function applied(guest: Guest, type: ResourceType, object: DraftObject, options: WriteOptions): Promise<boolean> {
   try {
-    await guest.client.patch(type, refOf(object), { type: 'apply', body: object }, { ...WRITE, force: true })
+    await guest.client.patch(type, refOf(object), { type: 'apply', body: object }, { ...options, force: true })
     return true
   } catch (error) {
     if (!isKubeError(error)) throw error
@@ -75,7 +80,7 @@ function isUnsupported({ details }: KubeError): boolean {
 
 /**
  * An unknown field, or one of the wrong type, makes apply fail with a 500 without a reason, which looks like a server failure. With create
- * or merge patch, an unknown field is dropped as usual, and the error names a wrong type.
+ * or merge patch, an unknown field is dropped with a warning, and the error names a wrong type.
  */
 function isUntyped({ details }: KubeError): boolean {
   return details.status === INTERNAL_SERVER_ERROR && details.reason === undefined

@@ -20,7 +20,7 @@ function kubectlTags(tags: Tags): Tags {
 }
 
 type YamlDocument =
-  | { readonly valid: true; readonly value: unknown }
+  | { readonly valid: true; readonly value: unknown; readonly duplicateKeyLines: readonly number[] }
   | { readonly valid: false; readonly reason: string }
 
 /** Parsing one MiB takes most of a second, so the parser yields to the event loop after this much text (about 40 ms). */
@@ -42,12 +42,15 @@ export async function* readYaml(text: string): AsyncGenerator<YamlDocument, void
 }
 
 function evaluated(document: Document.Parsed, lines: LineCounter): YamlDocument {
-  const [error] = document.errors
+  // kubectl accepts a repeated key and uses its last value.
+  const duplicates = document.errors.filter(({ code }) => code === 'DUPLICATE_KEY')
+  const error = document.errors.find(({ code }) => code !== 'DUPLICATE_KEY')
   if (error !== undefined) {
     return { valid: false, reason: `line ${lines.linePos(error.pos[0]).line}: ${firstLine(error.message)}` }
   }
   try {
-    return { valid: true, value: document.toJS({ maxAliasCount: 100 }) }
+    const duplicateKeyLines = duplicates.map(({ pos }) => lines.linePos(pos[0]).line)
+    return { valid: true, value: document.toJS({ maxAliasCount: 100 }), duplicateKeyLines }
   } catch (failure) {
     // Aliases are resolved here, so this catches unknown aliases and alias bombs.
     return { valid: false, reason: failure instanceof Error ? firstLine(failure.message) : String(failure) }

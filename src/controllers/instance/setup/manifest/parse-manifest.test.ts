@@ -31,7 +31,7 @@ metadata: {name: two, namespace: one}
 })
 
 test.each(['', '# nothing\n', '---\n---\n', 'null\n'])('%j holds no objects', async (text) => {
-  expect(await parseManifest(text)).toEqual({ valid: true, objects: [] })
+  expect(await parseManifest(text)).toEqual({ valid: true, objects: [], warnings: [] })
 })
 
 test('a List is expanded into its items', async () => {
@@ -57,7 +57,7 @@ describe('an invalid manifest says which document and why', () => {
   const good = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n'
   test.each([
     ['kind: [', 'document 2 cannot be parsed: '],
-    ['a: 1\na: 2', 'document 2 cannot be parsed: line 6: Map keys must be unique'],
+    ['a: 1\n b: 2', 'document 2 cannot be parsed: line 5: '],
     ['a: *unknown', 'document 2 cannot be parsed: '],
     ['text', 'document 2 is not an object'],
     ['- 1', 'document 2 is not an object'],
@@ -119,6 +119,15 @@ test('scalars are parsed as kubectl parses them', async () => {
       version: '1.10',
       hex: 31,
     },
+  })
+})
+
+test('the last of two equal keys wins, as with kubectl, and its line is reported', async () => {
+  expect(
+    await parseManifest('apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {k: one, k: two}'),
+  ).toMatchObject({
+    objects: [{ object: { data: { k: 'two' } } }],
+    warnings: ['document 1: line 4 repeats a key; only the last value is used'],
   })
 })
 

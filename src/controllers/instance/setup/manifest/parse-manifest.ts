@@ -19,7 +19,7 @@ export interface ManifestObject {
 }
 
 export type Manifest =
-  | { readonly valid: true; readonly objects: readonly ManifestObject[] }
+  | { readonly valid: true; readonly objects: readonly ManifestObject[]; readonly warnings: readonly string[] }
   | { readonly valid: false; readonly reason: string }
 
 export type ManifestParser = (text: string) => Promise<Manifest>
@@ -33,24 +33,27 @@ export async function parseManifest(text: string): Promise<Manifest> {
     return { valid: false, reason: `the manifest is larger than ${MAX_BODY_BYTES / 1024 / 1024} MiB` }
   }
   try {
-    return { valid: true, objects: await objectsOf(text) }
+    return { valid: true, ...(await contentOf(text)) }
   } catch (error) {
     if (error instanceof InvalidManifest) return { valid: false, reason: error.message }
     throw error
   }
 }
 
-async function objectsOf(text: string): Promise<ManifestObject[]> {
+async function contentOf(text: string): Promise<{ objects: ManifestObject[]; warnings: string[] }> {
+  const warnings: string[] = []
   const objects: ManifestObject[] = []
   let count = 0
   for await (const document of readYaml(text)) {
     const position = `document ${++count}`
     if (!document.valid) throw new InvalidManifest(`${position} cannot be parsed: ${document.reason}`)
+    for (const line of document.duplicateKeyLines)
+      warnings.push(`${position}: line ${line} repeats a key; only the last value is used`)
     // Only comments, or nothing, between two separators.
     if (document.value === null || document.value === undefined) continue
     objects.push(...flattened(document.value, position))
   }
-  return objects
+  return { objects, warnings }
 }
 
 /** `kubectl get -o yaml` and some generators wrap objects in a List. */
