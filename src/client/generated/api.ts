@@ -138,7 +138,7 @@ export interface Operations {
           samples: number
         }
         /**
-         * Clusters being created.
+         * Members being created or about to be replaced.
          */
         coming: number
         /**
@@ -273,7 +273,7 @@ export interface Operations {
           samples: number
         }
         /**
-         * Clusters being created.
+         * Members being created or about to be replaced.
          */
         coming: number
         /**
@@ -412,7 +412,7 @@ export interface Operations {
           samples: number
         }
         /**
-         * Clusters being created.
+         * Members being created or about to be replaced.
          */
         coming: number
         /**
@@ -859,7 +859,7 @@ export interface Operations {
           samples: number
         }
         /**
-         * Clusters being created.
+         * Members being created or about to be replaced.
          */
         coming: number
         /**
@@ -1772,7 +1772,7 @@ export interface Operations {
           samples: number
         }
         /**
-         * Clusters being created.
+         * Members being created or about to be replaced.
          */
         coming: number
         /**

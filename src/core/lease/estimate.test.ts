@@ -52,6 +52,17 @@ describe('estimateWait', () => {
     expect([1, 2, 3, 4, 5].map((place) => estimate(place, situation)?.seconds)).toEqual([3, 10, 103, 110, 203])
   })
 
+  it.each([
+    [{ phase: 'Ready', healthFailures: 1 }, 15],
+    [{ phase: 'Unhealthy', stateSince: at(-1) }, 15],
+    [{ phase: 'Recycling', stateSince: at(-1) }, 15],
+    [{ phase: 'Recycling', stateSince: at(-600) }, 1815],
+    [{ phase: 'Quarantined', stateSince: at(-1) }, 1815],
+  ])('counts the replacement of a member only if it is due: %j', (status, expected) => {
+    const instances = [{ metadata: {}, spec: {}, status } as ClusterInstance]
+    expect(estimate(1, { creations, instances, leases: [held(-10, 1800)] })?.seconds).toBe(expected)
+  })
+
   it('says what it is based on', () => {
     const situation = { creations, holds: seconds(30), instances: [creating(-5)], leases: [held(-1, 9)] }
     expect(estimate(1, situation)?.basis).toEqual({

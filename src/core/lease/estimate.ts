@@ -1,12 +1,13 @@
 /**
  * Estimates the remaining wait of a queued lease from measurements. Each member is a slot: a new one frees up after the
- * mean creation time, a leased one when its lease has ended and its replacement is ready. Leases beyond the number of
- * slots wait for further rounds.
+ * mean creation time, a failing or recycling one when its replacement is ready, and a leased one when its lease has ended
+ * and its replacement is ready. Leases beyond the number of slots wait for further rounds.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { bucketOf } from '../pool/member.ts'
 import { phaseOf } from './lease-state.ts'
 
 /** Milliseconds, oldest first. */
@@ -57,15 +58,17 @@ export function outlookOf({ instances, leases, times, now }: OutlookInput): Outl
   const bound = leases.filter((lease) => phaseOf(lease) === 'Bound')
   const creating = instances.filter(({ status }) => (status?.phase ?? 'Creating') === 'Creating')
   const arriving = createMs === undefined ? [] : creating.flatMap((instance) => readyAt(instance, createMs, now))
+  const replaced = instances.filter((instance) => isReplacementDue(instance, now))
+  const replacements = createMs === undefined ? [] : replaced.map(() => now + createMs)
   const ending = bound.flatMap((lease) => endsAt(lease, times, now).map((at) => at + (createMs ?? 0)))
   const holdMs = mean(times.holds) ?? mean(bound.flatMap(wholeLife))
   return omitUndefined({
-    places: [...arriving, ...ending].sort((a, b) => a - b),
+    places: [...arriving, ...replacements, ...ending].sort((a, b) => a - b),
     roundMs: holdMs === undefined ? undefined : holdMs + (createMs ?? 0),
     basis: {
       creations: measure(times.creations),
       holds: measure(times.holds),
-      coming: creating.length,
+      coming: creating.length + replaced.length,
       leased: bound.length,
     },
   })
@@ -94,6 +97,18 @@ const mean = (values: readonly number[]): number | undefined =>
 function measure(values: readonly number[]): Measure {
   const ms = mean(values)
   return omitUndefined({ samples: values.length, seconds: ms === undefined ? undefined : Math.round(ms / 1000) })
+}
+
+/** A member that takes longer than this to go away is probably stuck, and promises no replacement. */
+const LONGEST_RECYCLING_MS = 300_000
+
+function isReplacementDue(instance: ClusterInstance, now: number): boolean {
+  const { status } = instance
+  const bucket = bucketOf(instance)
+  // A Ready member that fails its probes either recovers or is replaced.
+  if (bucket === 'ready') return (status?.healthFailures ?? 0) > 0
+  const isLeaving = bucket === 'unhealthy' || bucket === 'recycling'
+  return isLeaving && now - (parseTimestamp(status?.stateSince) ?? now) < LONGEST_RECYCLING_MS
 }
 
 function readyAt({ metadata }: ClusterInstance, createMs: number, now: number): number[] {

@@ -79,7 +79,7 @@ const EstimateBasis = object('The inputs of the estimate.', {
     'From binding to end. Without samples, leases are assumed to run until they expire.',
     measured('recent lease durations in the pool'),
   ),
-  coming: count('Clusters being created.'),
+  coming: count('Members being created or about to be replaced.'),
   leased: count('Clusters that come free when their leases end.'),
 })
 
