@@ -105,6 +105,17 @@ describe('authentication', () => {
     expect(lines.map((line) => line.level)).toEqual(['warn'])
   })
 
+  it('reports a sandbox grant, which has no effect, and still authenticates', async () => {
+    const limits = { maxTtl: '1h', maxConcurrentLeases: 1, resourceCeiling: { maxCpu: '1', maxMemory: '1Gi' } }
+    await world.policy('sandy', 'sandy-token', { sandbox: { pools: ['*'], verbs: ['lease'], ...limits } })
+    await world.synced()
+    expect(await pools('Bearer sandy-token')).toBe(200)
+    const { body } = await world.call('GET', '/v1/status')
+    const message = 'AccessPolicy sandy: spec.rules[0].sandbox has no effect: sandbox pools are not implemented'
+    expect(body.notes).toEqual([{ reason: 'SpecIgnored', message }])
+    expect(world.logs.filter((line) => line.message === message)).toHaveLength(1)
+  })
+
   it('counts successes and failures, without identities', async () => {
     await pools(`Bearer ${TOKEN}`)
     await pools('Bearer wrong')

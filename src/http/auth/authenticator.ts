@@ -9,7 +9,7 @@ import { ApiError } from '../errors.ts'
 import type { Credential, CredentialVerifier } from './credential-verifier.ts'
 
 interface PolicyNote {
-  readonly reason: 'AuthMethodUnsupported' | 'CredentialMissing'
+  readonly reason: 'AuthMethodUnsupported' | 'CredentialMissing' | 'SpecIgnored'
   readonly message: string
 }
 
@@ -23,7 +23,7 @@ export interface Authenticator {
   authenticate(credential: Credential | undefined): Promise<{ principal: Principal; method: AuthMethod }>
   /** The policies whose method is supported, by type and name. */
   methods(): AuthMethodView[]
-  /** Unusable policies, with the reason. */
+  /** Policies that are unusable or have parts without effect, with the reason. */
   notes(): PolicyNote[]
 }
 
@@ -56,7 +56,7 @@ export function createAuthenticator(deps: AuthenticatorDeps): Authenticator {
         .flatMap((policy) => methodsOf(policy).map((type) => ({ type, policyName: nameOf(policy) })))
         .filter(({ type }) => supported.has(type))
         .sort((a, b) => (a.type === b.type ? 0 : a.type < b.type ? -1 : 1)),
-    notes: () => sorted().flatMap((policy) => notesOf(policy, deps.verifiers)),
+    notes: () => sorted().flatMap((policy) => [...notesOf(policy, deps.verifiers), ...ignoredParts(policy, supported)]),
   }
 }
 
@@ -118,6 +118,20 @@ function notesOf(policy: AccessPolicy, verifiers: readonly CredentialVerifier[])
     const message = `AccessPolicy ${nameOf(policy)}: ${missing}, so no ${verifier.method} is accepted`
     return [{ reason: 'CredentialMissing', message }]
   })
+}
+
+function ignoredParts(policy: AccessPolicy, supported: ReadonlySet<AuthMethod>): PolicyNote[] {
+  const methods = methodsOf(policy)
+  // A policy without any supported method has a note of its own.
+  const unused = methods.some((method) => supported.has(method))
+    ? methods.filter((method) => !supported.has(method))
+    : []
+  return [
+    ...unused.map((method) => `spec.auth.${method} has no effect: this operator does not support that method`),
+    ...policy.spec.rules.flatMap(({ sandbox }, index) =>
+      sandbox === undefined ? [] : `spec.rules[${index}].sandbox has no effect: sandbox pools are not implemented`,
+    ),
+  ].map((part) => ({ reason: 'SpecIgnored', message: `AccessPolicy ${nameOf(policy)}: ${part}` }))
 }
 
 function nameOf(policy: AccessPolicy): string {

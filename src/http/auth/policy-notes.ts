@@ -1,5 +1,5 @@
 /**
- * Logs once which AccessPolicies use an unsupported method. Missing Secrets are reported only by `/v1/status`, because a
+ * Logs once which AccessPolicies use an unsupported method or field. Missing Secrets are reported only by `/v1/status`, because a
  * policy and its Secret may be created in either order.
  */
 import type { HttpDeps } from '../deps.ts'
@@ -9,7 +9,7 @@ export function reportPolicyNotes(deps: HttpDeps, authenticator: Authenticator):
   const reported = new Set<string>()
   const report = (): void => {
     const messages = new Set(
-      authenticator.notes().flatMap(({ reason, message }) => (reason === 'AuthMethodUnsupported' ? [message] : [])),
+      authenticator.notes().flatMap(({ reason, message }) => (reason === 'CredentialMissing' ? [] : [message])),
     )
     for (const message of messages) if (!reported.has(message)) deps.log.warn({ kind: 'AccessPolicy' }, message)
     reported.clear()
