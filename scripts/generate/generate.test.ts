@@ -52,6 +52,17 @@ describe('generated files', () => {
     expect(page).toContain('| **`cluster.version`** | string |')
     expect(page.split('\n').filter((line) => line.startsWith('| ') && line.endsWith('|  |'))).toEqual([])
   })
+
+  it('list a repeated structure once, and a structure that is not implemented as one row', async () => {
+    const page = (await kindsReference.run()).get('docs/reference/kinds.md') ?? ''
+    expect(page.match(/backend\.k3s\.serviceCidr/g)).toHaveLength(1)
+    expect(page).toMatch(/`createdWith.backend` .* Fields: \[ClusterPool `backend`\]\(#clusterpool-spec\)/)
+    expect(page).toContain('### ClusterPool spec')
+    for (const field of ['snapshot', 'auth.oidc', 'auth.ssh', 'rules[].sandbox', 'createdWith.teardownPlan']) {
+      expect(page.split('\n').filter((line) => line.includes(`\`${field}\` |`))[0]).toContain('| Not implemented: ')
+      expect(page).not.toContain(`\`${field}.`)
+    }
+  })
 })
 
 describe('firstDifference', () => {

@@ -17,6 +17,7 @@ import {
   type TUnsafe,
   Type,
 } from '@sinclair/typebox'
+import { mapChildren, type StructuralSchema } from './structural.ts'
 
 /** A rule in CEL, checked by the API server on every write. */
 export interface Rule {
@@ -123,6 +124,18 @@ export const defaulted = <T extends TSchema>(schema: T, value: unknown): T & Def
   ...schema,
   default: value,
 })
+
+/** Begins the description of every field that does nothing. */
+export const NOT_IMPLEMENTED = 'Not implemented'
+
+/** Marks a field, and every field below it, that is accepted only so that published manifests apply. `effect` says what happens instead. */
+export function notImplemented<T extends TSchema>(schema: T, effect: string): T {
+  const marked = (field: StructuralSchema, mark = NOT_IMPLEMENTED): StructuralSchema => ({
+    ...mapChildren(field, (child) => marked(child)),
+    description: `${mark}. ${field.description ?? ''}`.trim(),
+  })
+  return { ...schema, ...marked(schema as StructuralSchema, `${NOT_IMPLEMENTED}: ${effect}`) }
+}
 
 export const withRules = <T extends TSchema>(schema: T, rules: readonly Rule[]): T => ({
   ...schema,

@@ -1,6 +1,18 @@
 /** AccessPolicy: grants access to pools and managed clusters. Without one, all access is denied. */
 import type { Static } from '@sinclair/typebox'
-import { choice, count, defaulted, duration, type Input, list, name, object, optional, text } from '../field.ts'
+import {
+  choice,
+  count,
+  defaulted,
+  duration,
+  type Input,
+  list,
+  name,
+  notImplemented,
+  object,
+  optional,
+  text,
+} from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
 import type { DraftObject } from '../resource.ts'
 
@@ -38,9 +50,9 @@ const ServiceAccountSchema = object('Tokens of one Kubernetes ServiceAccount.', 
 const AuthSchema = object(
   'How requesters authenticate.',
   {
-    oidc: optional(OidcSchema),
+    oidc: optional(notImplemented(OidcSchema, 'nobody can authenticate this way')),
     token: optional(TokenSchema),
-    ssh: optional(SshSchema),
+    ssh: optional(notImplemented(SshSchema, 'nobody can authenticate this way')),
     serviceAccount: optional(ServiceAccountSchema),
     cloudstack: optional(
       object('Signed requests to the CloudStack-compatible `/client/api`. `{sub}` is the name of the policy.', {
@@ -105,7 +117,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
       choice(LEASE_VERBS, 'One verb.'),
     ),
   ),
-  sandbox: optional(SandboxSchema),
+  sandbox: optional(notImplemented(SandboxSchema, 'there are no sandbox pools, so this grants nothing')),
   clusters: optional(list('Permissions on managed clusters; entries add up. Default: none.', ClusterGrantSchema)),
 })
 
@@ -113,7 +125,7 @@ const AccessPolicySpecSchema = object('The policy.', {
   auth: AuthSchema,
   identity: defaulted(
     name(
-      'Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; SSH has `{fingerprint}` and `{comment}`.',
+      'Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`.',
     ),
     '{sub}',
   ),

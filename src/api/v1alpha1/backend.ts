@@ -1,6 +1,19 @@
 /** `spec.backend` of a pool. */
 import type { Static } from '@sinclair/typebox'
-import { anyObject, choice, count, defaulted, flag, list, name, object, optional, text, withRules } from '../field.ts'
+import {
+  anyObject,
+  choice,
+  count,
+  defaulted,
+  flag,
+  list,
+  name,
+  notImplemented,
+  object,
+  optional,
+  text,
+  withRules,
+} from '../field.ts'
 import { K3sSchema } from './backend-k3s.ts'
 
 export const BACKEND_TYPES = ['k3s', 'k0s', 'capi', 'vkobe', 'vcluster', 'embedded'] as const
@@ -24,7 +37,7 @@ const DatastoreSchema = object('A PostgreSQL server on which each member gets a 
   secretRef: name('Name of the Secret that holds the connection URL.'),
   secretKey: defaulted(name('Key of the connection URL in that Secret.'), 'connection-url'),
   goldenTemplates: defaulted(
-    flag('Accepted for compatibility and without effect: every database starts empty.'),
+    notImplemented(flag('Copies each database from a template.'), 'every database starts empty'),
     false,
   ),
 })
@@ -88,12 +101,18 @@ const EmbeddedSchema = object(
 
 export const BackendSchema = withRules(
   object("The backend that creates the pool's clusters, and its settings.", {
-    type: defaulted(choice(BACKEND_TYPES, 'Backend type. Under `kobe up`, the default is `embedded`.'), 'k3s'),
+    type: defaulted(
+      choice(
+        BACKEND_TYPES,
+        'Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.',
+      ),
+      'k3s',
+    ),
     datastore: optional(DatastoreSchema),
     k3s: optional(K3sSchema),
-    capi: optional(CapiSchema),
-    vkobe: optional(VkobeSchema),
-    vcluster: optional(VclusterSchema),
+    capi: optional(notImplemented(CapiSchema, 'a pool of this type creates no members')),
+    vkobe: optional(notImplemented(VkobeSchema, 'a pool of this type creates no members')),
+    vcluster: optional(notImplemented(VclusterSchema, 'a pool of this type creates no members')),
     embedded: optional(EmbeddedSchema),
   }),
   [

@@ -9,6 +9,7 @@ import {
   list,
   longCount,
   name,
+  notImplemented,
   object,
   objectRef,
   optional,
@@ -55,7 +56,7 @@ const InstanceSpecSchema = withRules(
     bootstraps: defaulted(BootstrapsSchema, []),
     healthCheck: optional(HealthCheckSchema),
     readinessGates: defaulted(ReadinessGatesSchema, []),
-    snapshot: optional(SnapshotSchema),
+    snapshot: optional(notImplemented(SnapshotSchema, 'every member is created from scratch')),
   }),
   [
     {
@@ -81,14 +82,17 @@ const CreatedWithSchema = object(
   {
     operatorVersion: name('Version of the operator that created it.'),
     backendType: optional(choice(BACKEND_TYPES, 'Type of the backend.')),
-    kobeSyncImage: optional(text('Image of the sync sidecar. Backend vkobe only.')),
+    kobeSyncImage: optional(notImplemented(text('Image of the sync sidecar.'), 'only backend vkobe would use it')),
     poolUid: optional(name('UID of the pool.')),
     backend: optional(BackendSchema),
     configDigest: optional(text('SHA-256 of the backend block, in hex.', { pattern: '^[0-9a-f]{64}$' })),
     cluster: optional(ClusterTemplateSchema),
     resources: optional(ResourcesSchema),
     teardownPlan: optional(
-      list('Resources that a verified cleanup must prove are gone.', choice(TEARDOWN_SUBJECTS, 'One subject.')),
+      notImplemented(
+        list('Resources that a verified cleanup must prove are gone.', choice(TEARDOWN_SUBJECTS, 'One subject.')),
+        'Kobe uses `creationManifest` instead',
+      ),
     ),
   },
 )
@@ -147,10 +151,16 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   readySince: optional(timestamp('When it first became Ready.')),
   healthFailures: defaulted(count('Consecutive failed probes.'), 0),
   lastProbeTime: optional(timestamp('When it was last probed.')),
-  network: optional(NetworkSchema),
+  network: optional(notImplemented(NetworkSchema, 'Kobe never sets it')),
   createdWith: optional(CreatedWithSchema),
   creationManifest: optional(CreationManifestSchema),
-  teardownIdentities: defaulted(list('Names of volumes that must be gone after teardown.', text('One name.')), []),
+  teardownIdentities: defaulted(
+    notImplemented(
+      list('Names of volumes that must be gone after teardown.', text('One name.')),
+      'Kobe uses `creationManifest` instead',
+    ),
+    [],
+  ),
   quarantine: optional(QuarantineSchema),
   message: optional(text('Human-readable status.')),
   conditions: optional(ConditionsSchema),

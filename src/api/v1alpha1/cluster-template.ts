@@ -10,6 +10,7 @@ import {
   longCount,
   mapOf,
   name,
+  notImplemented,
   object,
   optional,
   quantityMap,
@@ -20,14 +21,14 @@ import {
 const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as const
 
 const PersistenceSchema = object('Keeps the data of the control plane on a volume claim.', {
-  storageType: optional(text('Kind of storage, such as `emptyDir` or `dynamic`.')),
+  storageType: optional(text('With `emptyDir`, no claim is created. Any other value, such as `dynamic`, creates one.')),
   storageClassName: optional(text("Storage class of the claim. Default: the host cluster's default class.")),
   storageRequestSize: optional(text('Size of the claim. Default: `10Gi`.')),
 })
 
 const ExposeSchema = object('How the API server of a member is reached from outside the host cluster.', {
   exposeType: name('Type of the Service, such as `ClusterIP`, `NodePort` or `LoadBalancer`.'),
-  ingressClassName: optional(text('Accepted for compatibility and without effect: no Ingress is made.')),
+  ingressClassName: optional(notImplemented(text('Class of the Ingress.'), 'no Ingress is created')),
   nodePort: optional(
     count('Fixed node port; chosen by the host cluster when left out.', { minimum: 1, maximum: 65_535 }),
   ),
@@ -89,18 +90,18 @@ const SharedMountSchema = object('Makes the kubelet directory a shared mount, fo
   server: defaulted(flag('For the servers.'), true),
   agents: defaulted(flag('For the agents.'), true),
   hostPathRoot: defaulted(
-    name('Accepted for compatibility and without effect: no host path is mounted.'),
+    notImplemented(name('Directory on the host.'), 'no host path is mounted'),
     '/var/lib/kobe/leases',
   ),
 })
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
-    'Version of the distribution or of Kubernetes, such as `v1.31.3+k3s1` (k3s), `v1.32.0+k0s.0` (k0s) or `v1.36.0` (embedded).',
+    'Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served.',
     { maxLength: 128 },
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),
-  agents: optional(count('Number of worker nodes; none when left out. Backends k3s and k0s only.')),
+  agents: optional(count('Number of worker nodes; none when left out. Backend k3s only.')),
   serverArgs: defaulted(list('Extra arguments of the server.', text('One argument.')), []),
   persistence: optional(PersistenceSchema),
   expose: optional(ExposeSchema),

@@ -8,6 +8,7 @@ import {
   list,
   longCount,
   name,
+  notImplemented,
   object,
   optional,
   text,
@@ -22,11 +23,14 @@ const ProvenanceSchema = object('The backend and configuration that created the 
   type: choice(BACKEND_TYPES, 'Type of the backend.'),
   configDigest: text('SHA-256 of the backend block, in hex.', SHA256),
   capi: optional(
-    object('Cluster API: the infrastructure object of the instance.', {
-      infrastructureApiVersion: name('apiVersion of the infrastructure object.'),
-      infrastructureKind: name('Kind of the infrastructure object.'),
-      infrastructurePlural: optional(name('Plural resource name of that kind.')),
-    }),
+    notImplemented(
+      object('Cluster API: the infrastructure object of the instance.', {
+        infrastructureApiVersion: name('apiVersion of the infrastructure object.'),
+        infrastructureKind: name('Kind of the infrastructure object.'),
+        infrastructurePlural: optional(name('Plural resource name of that kind.')),
+      }),
+      'Kobe never sets it',
+    ),
   ),
 })
 

@@ -10,6 +10,7 @@ import {
   flag,
   list,
   name,
+  notImplemented,
   object,
   optional,
   stringMap,
@@ -71,7 +72,7 @@ const ConnectionSchema = withRules(
 /** Each provider's block is named after its type, and is parsed by that provider. */
 const ProviderSchema = withRules(
   object('The machine provider.', {
-    type: choice(PROVIDER_TYPES, 'Which provider.'),
+    type: choice(PROVIDER_TYPES, 'Provider type. `clusterApi` is not implemented.'),
     reboot: optional(RebootSettingsSchema),
     webhook: optional(WebhookSettingsSchema),
     simulated: optional(
@@ -82,7 +83,9 @@ const ProviderSchema = withRules(
     ),
     cloudstack: optional(StoredCloudStackSchema),
     awsAutoScaling: optional(AwsSettingsSchema),
-    clusterApi: optional(anyObject('Settings of the Cluster API provider.')),
+    clusterApi: optional(
+      notImplemented(anyObject('Settings of the Cluster API provider.'), 'no operation runs with this provider'),
+    ),
   }),
   [
     ...PROVIDER_TYPES.map((type) => ({

@@ -1,6 +1,18 @@
 /** `status` of a ClusterPool. */
 import type { Static } from '@sinclair/typebox'
-import { choice, count, defaulted, keyedList, longCount, name, object, optional, text, timestamp } from '../field.ts'
+import {
+  choice,
+  count,
+  defaulted,
+  keyedList,
+  longCount,
+  name,
+  notImplemented,
+  object,
+  optional,
+  text,
+  timestamp,
+} from '../field.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { POOL_PHASES } from './phases.ts'
 
@@ -43,14 +55,14 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   creating: defaulted(count('Members being created.'), 0),
   recycling: defaulted(count('Members that are being destroyed.'), 0),
   unhealthy: defaulted(count('Members that failed to come up or failed their probes.'), 0),
-  quarantined: defaulted(count('Members whose cleanup could not be proven; they count against the ceiling.'), 0),
+  quarantined: defaulted(count('Members whose cleanup could not be proven; they count against the pool limit.'), 0),
   queueDepth: defaulted(count('Leases that wait for a member.'), 0),
   warmTarget: optional(count('Members that should be Ready or Creating, including surge and queued demand.')),
-  drifted: defaulted(count('Members built from an older template, including leased ones.'), 0),
+  drifted: defaulted(count('Outdated members, which were built from an older template, including leased ones.'), 0),
   currentSpecHash: optional(text('Spec hash of the current template.', SPEC_HASH)),
   specHashSources: optional(SpecHashSourcesSchema),
   highestIndex: defaulted(longCount('Highest number ever given to a member; numbers are never used again.'), 0),
-  effectiveSurge: optional(count('Surge that fits under the ceiling right now.')),
+  effectiveSurge: optional(count('Surge that fits under the pool limit right now.')),
   upgrade: optional(UpgradeStatusSchema),
   consecutiveFailures: defaulted(count('Creation failures since a member last became Ready.'), 0),
   failures: defaulted(
@@ -61,9 +73,15 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   ),
   nextAttemptAt: optional(timestamp('No member is created before this time.')),
   lastFailureReason: optional(text('The most recent failure.')),
-  goldenBackup: optional(text('Name of the backup that new members are restored from.')),
-  goldenTemplateDb: optional(text('Name of the template database that new members start from.')),
-  goldenGeneration: optional(longCount('Generation of the pool that the backup was made from.')),
+  goldenBackup: optional(
+    notImplemented(text('Name of the backup that new members are restored from.'), 'Kobe never sets it'),
+  ),
+  goldenTemplateDb: optional(
+    notImplemented(text('Name of the template database that new members start from.'), 'Kobe never sets it'),
+  ),
+  goldenGeneration: optional(
+    notImplemented(longCount('Generation of the pool that the backup was made from.'), 'Kobe never sets it'),
+  ),
   maxAttemptedIndex: defaulted(longCount('Highest number of a member whose creation was tried.'), 0),
   lastReadyMaxIndex: defaulted(longCount('Highest number of a member that became Ready.'), 0),
   conditions: optional(ConditionsSchema),
