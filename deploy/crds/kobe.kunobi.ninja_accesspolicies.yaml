@@ -42,35 +42,35 @@ spec:
                   type: object
                   properties:
                     oidc:
-                      description: JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.
+                      description: "Not implemented: nobody can authenticate this way. JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`."
                       type: object
                       properties:
                         issuer:
-                          description: Issuer URL; must equal the `iss` claim.
+                          description: Not implemented. Issuer URL; must equal the `iss` claim.
                           minLength: 1
                           type: string
                         jwksUrl:
-                          description: "URL of its keys. Default: `<issuer>/.well-known/jwks.json`."
+                          description: "Not implemented. URL of its keys. Default: `<issuer>/.well-known/jwks.json`."
                           minLength: 1
                           type: string
                         audience:
-                          description: Accepted values of the `aud` claim.
+                          description: Not implemented. Accepted values of the `aud` claim.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One audience.
+                            description: Not implemented. One audience.
                             type: string
                           default: []
                         authorizedParties:
-                          description: Accepted values of the `azp` claim.
+                          description: Not implemented. Accepted values of the `azp` claim.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One party.
+                            description: Not implemented. One party.
                             type: string
                           default: []
                         algorithms:
-                          description: Accepted signature algorithms.
+                          description: Not implemented. Accepted signature algorithms.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -85,11 +85,11 @@ spec:
                               - PS384
                               - PS512
                               - EdDSA
-                            description: One algorithm.
+                            description: Not implemented. One algorithm.
                           default:
                             - RS256
                         clientId:
-                          description: Client ID with which the command line logs in.
+                          description: Not implemented. Client ID with which the command line logs in.
                           minLength: 1
                           type: string
                       required:
@@ -105,22 +105,22 @@ spec:
                       required:
                         - secretRef
                     ssh:
-                      description: Requests signed with an SSH key. Ed25519 only.
+                      description: "Not implemented: nobody can authenticate this way. Requests signed with an SSH key. Ed25519 only."
                       type: object
                       properties:
                         authorizedKeys:
-                          description: Accepted public keys.
+                          description: Not implemented. Accepted public keys.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One key as a line of `authorized_keys`.
+                            description: Not implemented. One key as a line of `authorized_keys`.
                             type: string
                         revokedKeys:
-                          description: Revoked public keys; these override the accepted ones.
+                          description: Not implemented. Revoked public keys; these override the accepted ones.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One key.
+                            description: Not implemented. One key.
                             type: string
                           default: []
                       required:
@@ -161,7 +161,7 @@ spec:
                       required:
                         - secretRef
                 identity:
-                  description: "Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; SSH has `{fingerprint}` and `{comment}`."
+                  description: "Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`."
                   minLength: 1
                   type: string
                   default: "{sub}"
@@ -235,20 +235,20 @@ spec:
                             - release
                           description: One verb.
                       sandbox:
-                        description: Permissions on sandbox pools.
+                        description: "Not implemented: there are no sandbox pools, so this grants nothing. Permissions on sandbox pools."
                         type: object
                         properties:
                           pools:
-                            description: Patterns of pool names.
+                            description: Not implemented. Patterns of pool names.
                             x-kubernetes-list-type: atomic
                             minItems: 1
                             type: array
                             items:
-                              description: "`*`, `prefix*` or a name."
+                              description: Not implemented. `*`, `prefix*` or a name.
                               minLength: 1
                               type: string
                           verbs:
-                            description: Allowed verbs.
+                            description: Not implemented. Allowed verbs.
                             x-kubernetes-list-type: atomic
                             minItems: 1
                             type: array
@@ -260,28 +260,28 @@ spec:
                                 - logs
                                 - port-forward
                                 - release
-                              description: One verb.
+                              description: Not implemented. One verb.
                           maxTtl:
-                            description: Maximum duration of a sandbox lease.
+                            description: Not implemented. Maximum duration of a sandbox lease.
                             pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                             maxLength: 64
                             type: string
                           maxConcurrentLeases:
-                            description: Maximum active sandbox leases per requester.
+                            description: Not implemented. Maximum active sandbox leases per requester.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           resourceCeiling:
-                            description: Resource limits of one sandbox.
+                            description: Not implemented. Resource limits of one sandbox.
                             type: object
                             properties:
                               maxCpu:
-                                description: CPU limit, such as `2`.
+                                description: Not implemented. CPU limit, such as `2`.
                                 minLength: 1
                                 type: string
                               maxMemory:
-                                description: Memory limit, such as `4Gi`.
+                                description: Not implemented. Memory limit, such as `4Gi`.
                                 minLength: 1
                                 type: string
                             required:

@@ -63,7 +63,7 @@ spec:
                         - vkobe
                         - vcluster
                         - embedded
-                      description: Backend type. Under `kobe up`, the default is `embedded`.
+                      description: Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.
                       default: k3s
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -79,7 +79,7 @@ spec:
                           type: string
                           default: connection-url
                         goldenTemplates:
-                          description: "Accepted for compatibility and without effect: every database starts empty."
+                          description: "Not implemented: every database starts empty. Copies each database from a template."
                           type: boolean
                           default: false
                       required:
@@ -167,53 +167,53 @@ spec:
                                   maximum: 65535
                                   type: integer
                     capi:
-                      description: "Cluster API: which infrastructure object is created for a member."
+                      description: "Not implemented: a pool of this type creates no members. Cluster API: which infrastructure object is created for a member."
                       type: object
                       properties:
                         infrastructureApiVersion:
-                          description: apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
+                          description: Not implemented. apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
                           minLength: 1
                           type: string
                         infrastructureKind:
-                          description: Kind of the infrastructure object, such as `DockerCluster`.
+                          description: Not implemented. Kind of the infrastructure object, such as `DockerCluster`.
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Plural resource name of that kind; derived from the kind when left out.
+                          description: Not implemented. Plural resource name of that kind; derived from the kind when left out.
                           minLength: 1
                           type: string
                         infrastructureSpec:
                           type: object
-                          description: The `spec` of the infrastructure object, as its provider defines it.
+                          description: Not implemented. The `spec` of the infrastructure object, as its provider defines it.
                           x-kubernetes-preserve-unknown-fields: true
                       required:
                         - infrastructureApiVersion
                         - infrastructureKind
                     vkobe:
-                      description: "vkobe: a virtual control plane whose workload runs on the host cluster."
+                      description: "Not implemented: a pool of this type creates no members. vkobe: a virtual control plane whose workload runs on the host cluster."
                       type: object
                       properties:
                         dataStoreRef:
-                          description: The KobeStore that keeps the state of the member.
+                          description: Not implemented. The KobeStore that keeps the state of the member.
                           type: object
                           properties:
                             name:
-                              description: Name of the KobeStore.
+                              description: Not implemented. Name of the KobeStore.
                               minLength: 1
                               type: string
                           required:
                             - name
                         version:
-                          description: Kubernetes version of the control plane images.
+                          description: Not implemented. Kubernetes version of the control plane images.
                           minLength: 1
                           type: string
                           default: "1.32"
                         syncers:
-                          description: Kinds that are copied to the host cluster.
+                          description: Not implemented. Kinds that are copied to the host cluster.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: Plural name of a kind.
+                            description: Not implemented. Plural name of a kind.
                             type: string
                           default:
                             - pods
@@ -223,29 +223,29 @@ spec:
                             - endpoints
                             - ingresses
                         proxyPort:
-                          description: Port of the API proxy.
+                          description: Not implemented. Port of the API proxy.
                           format: int32
                           minimum: 1
                           maximum: 65535
                           type: integer
                           default: 8443
                         metricsPort:
-                          description: Port of the metrics endpoint.
+                          description: Not implemented. Port of the metrics endpoint.
                           format: int32
                           minimum: 1
                           maximum: 65535
                           type: integer
                           default: 9090
                         kcm:
-                          description: The controller manager of the member.
+                          description: Not implemented. The controller manager of the member.
                           type: object
                           properties:
                             controllers:
-                              description: Controllers that run.
+                              description: Not implemented. Controllers that run.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: Name of a controller.
+                                description: Not implemented. Name of a controller.
                                 type: string
                               default:
                                 - deployment
@@ -260,15 +260,15 @@ spec:
                       required:
                         - dataStoreRef
                     vcluster:
-                      description: "vcluster: a virtual cluster installed by its Helm chart."
+                      description: "Not implemented: a pool of this type creates no members. vcluster: a virtual cluster installed by its Helm chart."
                       type: object
                       properties:
                         chartVersion:
-                          description: "Helm chart version. Default: the one this operator was tested with."
+                          description: "Not implemented. Helm chart version. Default: the one this operator was tested with."
                           minLength: 1
                           type: string
                         values:
-                          description: Helm values as YAML text, merged over the values of the operator.
+                          description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
                       description: "Embedded: each member is an API server of its own beside the operator, without containers."
@@ -314,7 +314,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: Version of the distribution or of Kubernetes, such as `v1.31.3+k3s1` (k3s), `v1.32.0+k0s.0` (k0s) or `v1.36.0` (embedded).
+                      description: "Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -326,7 +326,7 @@ spec:
                       type: integer
                       default: 1
                     agents:
-                      description: Number of worker nodes; none when left out. Backends k3s and k0s only.
+                      description: Number of worker nodes; none when left out. Backend k3s only.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -344,7 +344,7 @@ spec:
                       type: object
                       properties:
                         storageType:
-                          description: Kind of storage, such as `emptyDir` or `dynamic`.
+                          description: With `emptyDir`, no claim is created. Any other value, such as `dynamic`, creates one.
                           type: string
                         storageClassName:
                           description: "Storage class of the claim. Default: the host cluster's default class."
@@ -361,7 +361,7 @@ spec:
                           minLength: 1
                           type: string
                         ingressClassName:
-                          description: "Accepted for compatibility and without effect: no Ingress is made."
+                          description: "Not implemented: no Ingress is created. Class of the Ingress."
                           type: string
                         nodePort:
                           description: Fixed node port; chosen by the host cluster when left out.
@@ -536,7 +536,7 @@ spec:
                           type: boolean
                           default: true
                         hostPathRoot:
-                          description: "Accepted for compatibility and without effect: no host path is mounted."
+                          description: "Not implemented: no host path is mounted. Directory on the host."
                           minLength: 1
                           type: string
                           default: /var/lib/kobe/leases
@@ -704,30 +704,30 @@ spec:
                       - type
                   default: []
                 snapshot:
-                  description: Restores new members from a Velero backup of a prepared one.
+                  description: "Not implemented: every member is created from scratch. Restores new members from a Velero backup of a prepared one."
                   type: object
                   properties:
                     enabled:
-                      description: Whether snapshots are used.
+                      description: Not implemented. Whether snapshots are used.
                       type: boolean
                       default: false
                     veleroNamespace:
-                      description: Namespace of Velero.
+                      description: Not implemented. Namespace of Velero.
                       minLength: 1
                       type: string
                       default: velero
                     storageLocation:
-                      description: Name of the BackupStorageLocation.
+                      description: Not implemented. Name of the BackupStorageLocation.
                       minLength: 1
                       type: string
                       default: default
                     goldenPrefix:
-                      description: Prefix of the names of the backups.
+                      description: Not implemented. Prefix of the names of the backups.
                       minLength: 1
                       type: string
                       default: golden
                     ttl:
-                      description: How long a backup is kept.
+                      description: Not implemented. How long a backup is kept.
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -737,7 +737,7 @@ spec:
                       enum:
                         - ProfileChange
                         - Manual
-                      description: "When a new backup is made: when the template of the pool changes, or on request only."
+                      description: "Not implemented. When a new backup is made: when the template of the pool changes, or on request only."
                       default: ProfileChange
               x-kubernetes-validations:
                 - rule: has(self.poolRef) || (has(self.backend) && has(self.cluster))
@@ -910,19 +910,19 @@ spec:
                           pattern: ^[0-9a-f]{64}$
                           type: string
                         capi:
-                          description: "Cluster API: the infrastructure object of the instance."
+                          description: "Not implemented: Kobe never sets it. Cluster API: the infrastructure object of the instance."
                           type: object
                           properties:
                             infrastructureApiVersion:
-                              description: apiVersion of the infrastructure object.
+                              description: Not implemented. apiVersion of the infrastructure object.
                               minLength: 1
                               type: string
                             infrastructureKind:
-                              description: Kind of the infrastructure object.
+                              description: Not implemented. Kind of the infrastructure object.
                               minLength: 1
                               type: string
                             infrastructurePlural:
-                              description: Plural resource name of that kind.
+                              description: Not implemented. Plural resource name of that kind.
                               minLength: 1
                               type: string
                           required:
@@ -974,15 +974,15 @@ spec:
                   format: date-time
                   type: string
                 network:
-                  description: Address ranges of the cluster.
+                  description: "Not implemented: Kobe never sets it. Address ranges of the cluster."
                   type: object
                   properties:
                     serviceCidr:
-                      description: Range of Service addresses.
+                      description: Not implemented. Range of Service addresses.
                       minLength: 1
                       type: string
                     clusterCidr:
-                      description: Range of pod addresses.
+                      description: Not implemented. Range of pod addresses.
                       minLength: 1
                       type: string
                   required:
@@ -1007,7 +1007,7 @@ spec:
                         - embedded
                       description: Type of the backend.
                     kobeSyncImage:
-                      description: Image of the sync sidecar. Backend vkobe only.
+                      description: "Not implemented: only backend vkobe would use it. Image of the sync sidecar."
                       type: string
                     poolUid:
                       description: UID of the pool.
@@ -1026,7 +1026,7 @@ spec:
                             - vkobe
                             - vcluster
                             - embedded
-                          description: Backend type. Under `kobe up`, the default is `embedded`.
+                          description: Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.
                           default: k3s
                         datastore:
                           description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -1042,7 +1042,7 @@ spec:
                               type: string
                               default: connection-url
                             goldenTemplates:
-                              description: "Accepted for compatibility and without effect: every database starts empty."
+                              description: "Not implemented: every database starts empty. Copies each database from a template."
                               type: boolean
                               default: false
                           required:
@@ -1130,53 +1130,53 @@ spec:
                                       maximum: 65535
                                       type: integer
                         capi:
-                          description: "Cluster API: which infrastructure object is created for a member."
+                          description: "Not implemented: a pool of this type creates no members. Cluster API: which infrastructure object is created for a member."
                           type: object
                           properties:
                             infrastructureApiVersion:
-                              description: apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
+                              description: Not implemented. apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
                               minLength: 1
                               type: string
                             infrastructureKind:
-                              description: Kind of the infrastructure object, such as `DockerCluster`.
+                              description: Not implemented. Kind of the infrastructure object, such as `DockerCluster`.
                               minLength: 1
                               type: string
                             infrastructurePlural:
-                              description: Plural resource name of that kind; derived from the kind when left out.
+                              description: Not implemented. Plural resource name of that kind; derived from the kind when left out.
                               minLength: 1
                               type: string
                             infrastructureSpec:
                               type: object
-                              description: The `spec` of the infrastructure object, as its provider defines it.
+                              description: Not implemented. The `spec` of the infrastructure object, as its provider defines it.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - infrastructureApiVersion
                             - infrastructureKind
                         vkobe:
-                          description: "vkobe: a virtual control plane whose workload runs on the host cluster."
+                          description: "Not implemented: a pool of this type creates no members. vkobe: a virtual control plane whose workload runs on the host cluster."
                           type: object
                           properties:
                             dataStoreRef:
-                              description: The KobeStore that keeps the state of the member.
+                              description: Not implemented. The KobeStore that keeps the state of the member.
                               type: object
                               properties:
                                 name:
-                                  description: Name of the KobeStore.
+                                  description: Not implemented. Name of the KobeStore.
                                   minLength: 1
                                   type: string
                               required:
                                 - name
                             version:
-                              description: Kubernetes version of the control plane images.
+                              description: Not implemented. Kubernetes version of the control plane images.
                               minLength: 1
                               type: string
                               default: "1.32"
                             syncers:
-                              description: Kinds that are copied to the host cluster.
+                              description: Not implemented. Kinds that are copied to the host cluster.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: Plural name of a kind.
+                                description: Not implemented. Plural name of a kind.
                                 type: string
                               default:
                                 - pods
@@ -1186,29 +1186,29 @@ spec:
                                 - endpoints
                                 - ingresses
                             proxyPort:
-                              description: Port of the API proxy.
+                              description: Not implemented. Port of the API proxy.
                               format: int32
                               minimum: 1
                               maximum: 65535
                               type: integer
                               default: 8443
                             metricsPort:
-                              description: Port of the metrics endpoint.
+                              description: Not implemented. Port of the metrics endpoint.
                               format: int32
                               minimum: 1
                               maximum: 65535
                               type: integer
                               default: 9090
                             kcm:
-                              description: The controller manager of the member.
+                              description: Not implemented. The controller manager of the member.
                               type: object
                               properties:
                                 controllers:
-                                  description: Controllers that run.
+                                  description: Not implemented. Controllers that run.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
-                                    description: Name of a controller.
+                                    description: Not implemented. Name of a controller.
                                     type: string
                                   default:
                                     - deployment
@@ -1223,15 +1223,15 @@ spec:
                           required:
                             - dataStoreRef
                         vcluster:
-                          description: "vcluster: a virtual cluster installed by its Helm chart."
+                          description: "Not implemented: a pool of this type creates no members. vcluster: a virtual cluster installed by its Helm chart."
                           type: object
                           properties:
                             chartVersion:
-                              description: "Helm chart version. Default: the one this operator was tested with."
+                              description: "Not implemented. Helm chart version. Default: the one this operator was tested with."
                               minLength: 1
                               type: string
                             values:
-                              description: Helm values as YAML text, merged over the values of the operator.
+                              description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                               type: string
                         embedded:
                           description: "Embedded: each member is an API server of its own beside the operator, without containers."
@@ -1281,7 +1281,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: Version of the distribution or of Kubernetes, such as `v1.31.3+k3s1` (k3s), `v1.32.0+k0s.0` (k0s) or `v1.36.0` (embedded).
+                          description: "Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                           minLength: 1
                           maxLength: 128
                           type: string
@@ -1293,7 +1293,7 @@ spec:
                           type: integer
                           default: 1
                         agents:
-                          description: Number of worker nodes; none when left out. Backends k3s and k0s only.
+                          description: Number of worker nodes; none when left out. Backend k3s only.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
@@ -1311,7 +1311,7 @@ spec:
                           type: object
                           properties:
                             storageType:
-                              description: Kind of storage, such as `emptyDir` or `dynamic`.
+                              description: With `emptyDir`, no claim is created. Any other value, such as `dynamic`, creates one.
                               type: string
                             storageClassName:
                               description: "Storage class of the claim. Default: the host cluster's default class."
@@ -1328,7 +1328,7 @@ spec:
                               minLength: 1
                               type: string
                             ingressClassName:
-                              description: "Accepted for compatibility and without effect: no Ingress is made."
+                              description: "Not implemented: no Ingress is created. Class of the Ingress."
                               type: string
                             nodePort:
                               description: Fixed node port; chosen by the host cluster when left out.
@@ -1503,7 +1503,7 @@ spec:
                               type: boolean
                               default: true
                             hostPathRoot:
-                              description: "Accepted for compatibility and without effect: no host path is mounted."
+                              description: "Not implemented: no host path is mounted. Directory on the host."
                               minLength: 1
                               type: string
                               default: /var/lib/kobe/leases
@@ -1530,7 +1530,7 @@ spec:
                               - type: integer
                               - type: string
                     teardownPlan:
-                      description: Resources that a verified cleanup must prove are gone.
+                      description: "Not implemented: Kobe uses `creationManifest` instead. Resources that a verified cleanup must prove are gone."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1554,7 +1554,7 @@ spec:
                           - process
                           - files
                           - port
-                        description: One subject.
+                        description: Not implemented. One subject.
                   required:
                     - operatorVersion
                 creationManifest:
@@ -1597,11 +1597,11 @@ spec:
                       message: entries of creationManifest are immutable
                       reason: FieldValueForbidden
                 teardownIdentities:
-                  description: Names of volumes that must be gone after teardown.
+                  description: "Not implemented: Kobe uses `creationManifest` instead. Names of volumes that must be gone after teardown."
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
-                    description: One name.
+                    description: Not implemented. One name.
                     type: string
                   default: []
                 quarantine:

@@ -273,19 +273,19 @@ spec:
                           pattern: ^[0-9a-f]{64}$
                           type: string
                         capi:
-                          description: "Cluster API: the infrastructure object of the instance."
+                          description: "Not implemented: Kobe never sets it. Cluster API: the infrastructure object of the instance."
                           type: object
                           properties:
                             infrastructureApiVersion:
-                              description: apiVersion of the infrastructure object.
+                              description: Not implemented. apiVersion of the infrastructure object.
                               minLength: 1
                               type: string
                             infrastructureKind:
-                              description: Kind of the infrastructure object.
+                              description: Not implemented. Kind of the infrastructure object.
                               minLength: 1
                               type: string
                             infrastructurePlural:
-                              description: Plural resource name of that kind.
+                              description: Not implemented. Plural resource name of that kind.
                               minLength: 1
                               type: string
                           required:

@@ -44,17 +44,19 @@ spec:
                   type: integer
                   default: 3
                 maxClusters:
-                  description: Most members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.
+                  description: Maximum number of members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
                   type: integer
                 ttl:
                   description: Default lease duration.
-                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                   default: 2h
+                  x-kubernetes-validations:
+                    - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                      message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                 backend:
                   description: The backend that creates the pool's clusters, and its settings.
                   type: object
@@ -68,7 +70,7 @@ spec:
                         - vkobe
                         - vcluster
                         - embedded
-                      description: Backend type. Under `kobe up`, the default is `embedded`.
+                      description: Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.
                       default: k3s
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -84,7 +86,7 @@ spec:
                           type: string
                           default: connection-url
                         goldenTemplates:
-                          description: "Accepted for compatibility and without effect: every database starts empty."
+                          description: "Not implemented: every database starts empty. Copies each database from a template."
                           type: boolean
                           default: false
                       required:
@@ -172,53 +174,53 @@ spec:
                                   maximum: 65535
                                   type: integer
                     capi:
-                      description: "Cluster API: which infrastructure object is created for a member."
+                      description: "Not implemented: a pool of this type creates no members. Cluster API: which infrastructure object is created for a member."
                       type: object
                       properties:
                         infrastructureApiVersion:
-                          description: apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
+                          description: Not implemented. apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
                           minLength: 1
                           type: string
                         infrastructureKind:
-                          description: Kind of the infrastructure object, such as `DockerCluster`.
+                          description: Not implemented. Kind of the infrastructure object, such as `DockerCluster`.
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Plural resource name of that kind; derived from the kind when left out.
+                          description: Not implemented. Plural resource name of that kind; derived from the kind when left out.
                           minLength: 1
                           type: string
                         infrastructureSpec:
                           type: object
-                          description: The `spec` of the infrastructure object, as its provider defines it.
+                          description: Not implemented. The `spec` of the infrastructure object, as its provider defines it.
                           x-kubernetes-preserve-unknown-fields: true
                       required:
                         - infrastructureApiVersion
                         - infrastructureKind
                     vkobe:
-                      description: "vkobe: a virtual control plane whose workload runs on the host cluster."
+                      description: "Not implemented: a pool of this type creates no members. vkobe: a virtual control plane whose workload runs on the host cluster."
                       type: object
                       properties:
                         dataStoreRef:
-                          description: The KobeStore that keeps the state of the member.
+                          description: Not implemented. The KobeStore that keeps the state of the member.
                           type: object
                           properties:
                             name:
-                              description: Name of the KobeStore.
+                              description: Not implemented. Name of the KobeStore.
                               minLength: 1
                               type: string
                           required:
                             - name
                         version:
-                          description: Kubernetes version of the control plane images.
+                          description: Not implemented. Kubernetes version of the control plane images.
                           minLength: 1
                           type: string
                           default: "1.32"
                         syncers:
-                          description: Kinds that are copied to the host cluster.
+                          description: Not implemented. Kinds that are copied to the host cluster.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: Plural name of a kind.
+                            description: Not implemented. Plural name of a kind.
                             type: string
                           default:
                             - pods
@@ -228,29 +230,29 @@ spec:
                             - endpoints
                             - ingresses
                         proxyPort:
-                          description: Port of the API proxy.
+                          description: Not implemented. Port of the API proxy.
                           format: int32
                           minimum: 1
                           maximum: 65535
                           type: integer
                           default: 8443
                         metricsPort:
-                          description: Port of the metrics endpoint.
+                          description: Not implemented. Port of the metrics endpoint.
                           format: int32
                           minimum: 1
                           maximum: 65535
                           type: integer
                           default: 9090
                         kcm:
-                          description: The controller manager of the member.
+                          description: Not implemented. The controller manager of the member.
                           type: object
                           properties:
                             controllers:
-                              description: Controllers that run.
+                              description: Not implemented. Controllers that run.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: Name of a controller.
+                                description: Not implemented. Name of a controller.
                                 type: string
                               default:
                                 - deployment
@@ -265,15 +267,15 @@ spec:
                       required:
                         - dataStoreRef
                     vcluster:
-                      description: "vcluster: a virtual cluster installed by its Helm chart."
+                      description: "Not implemented: a pool of this type creates no members. vcluster: a virtual cluster installed by its Helm chart."
                       type: object
                       properties:
                         chartVersion:
-                          description: "Helm chart version. Default: the one this operator was tested with."
+                          description: "Not implemented. Helm chart version. Default: the one this operator was tested with."
                           minLength: 1
                           type: string
                         values:
-                          description: Helm values as YAML text, merged over the values of the operator.
+                          description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
                       description: "Embedded: each member is an API server of its own beside the operator, without containers."
@@ -317,11 +319,11 @@ spec:
                   default:
                     type: k3s
                 cluster:
-                  description: The template for each member.
+                  description: The template for each member. Under `kobe up`, the default is the version that embedded members serve.
                   type: object
                   properties:
                     version:
-                      description: Version of the distribution or of Kubernetes, such as `v1.31.3+k3s1` (k3s), `v1.32.0+k0s.0` (k0s) or `v1.36.0` (embedded).
+                      description: "Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -333,7 +335,7 @@ spec:
                       type: integer
                       default: 1
                     agents:
-                      description: Number of worker nodes; none when left out. Backends k3s and k0s only.
+                      description: Number of worker nodes; none when left out. Backend k3s only.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -351,7 +353,7 @@ spec:
                       type: object
                       properties:
                         storageType:
-                          description: Kind of storage, such as `emptyDir` or `dynamic`.
+                          description: With `emptyDir`, no claim is created. Any other value, such as `dynamic`, creates one.
                           type: string
                         storageClassName:
                           description: "Storage class of the claim. Default: the host cluster's default class."
@@ -368,7 +370,7 @@ spec:
                           minLength: 1
                           type: string
                         ingressClassName:
-                          description: "Accepted for compatibility and without effect: no Ingress is made."
+                          description: "Not implemented: no Ingress is created. Class of the Ingress."
                           type: string
                         nodePort:
                           description: Fixed node port; chosen by the host cluster when left out.
@@ -543,10 +545,12 @@ spec:
                           type: boolean
                           default: true
                         hostPathRoot:
-                          description: "Accepted for compatibility and without effect: no host path is mounted."
+                          description: "Not implemented: no host path is mounted. Directory on the host."
                           minLength: 1
                           type: string
                           default: /var/lib/kobe/leases
+                  default:
+                    version: v1.34.3+k3s1
                   required:
                     - version
                 addons:
@@ -758,32 +762,40 @@ spec:
                       default: 0
                     scaleDownAfter:
                       description: How long a surplus member stays idle before it is removed.
-                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                       default: 5m
+                      x-kubernetes-validations:
+                        - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                          message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                     queueTimeout:
                       description: How long a lease may wait in the queue before it expires.
-                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                       default: 5m
+                      x-kubernetes-validations:
+                        - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                          message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                     creatingTimeout:
                       description: How long a member may take to become Ready before it is replaced.
-                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                       default: 10m
+                      x-kubernetes-validations:
+                        - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                          message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                     failureBackoff:
                       description: How long creation pauses after failures.
                       type: object
                       properties:
                         base:
                           description: Pause after the first failure.
-                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 5s
+                          x-kubernetes-validations:
+                            - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                              message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                         multiplier:
                           description: Factor by which the pause grows with each further failure.
                           format: double
@@ -792,21 +804,34 @@ spec:
                           default: 2
                         max:
                           description: Longest pause.
-                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 2m
+                          x-kubernetes-validations:
+                            - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                              message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                       default: {}
                 queueTimeout:
                   description: "How long a lease may wait in the queue of a fixed-size pool. Default: no limit."
-                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
+                  x-kubernetes-validations:
+                    - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                      message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
+                creatingTimeout:
+                  description: "How long a member of a fixed-size pool may take to become Ready before it is replaced. Default: `10m`."
+                  maxLength: 64
+                  type: string
+                  x-kubernetes-validations:
+                    - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                      message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                 cleanupTimeout:
                   description: "How long a verified cleanup may take before the member is quarantined. Default: `5m`."
-                  pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
+                  x-kubernetes-validations:
+                    - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                      message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                 upgradePolicy:
                   description: How members are replaced when the template of the pool changes.
                   type: object
@@ -878,43 +903,43 @@ spec:
                       reason: FieldValueForbidden
                       fieldPath: .includeSecrets
                 snapshot:
-                  description: Restores new members from a Velero backup of a prepared one.
+                  description: "Not implemented: every member is created from scratch. Restores new members from a Velero backup of a prepared one."
                   type: object
                   properties:
                     enabled:
-                      description: Whether snapshots are used.
+                      description: Not implemented. Whether snapshots are used.
                       type: boolean
                       default: false
                     veleroNamespace:
-                      description: Namespace of Velero.
+                      description: Not implemented. Namespace of Velero.
                       minLength: 1
                       type: string
                       default: velero
                     storageLocation:
-                      description: Name of the BackupStorageLocation.
+                      description: Not implemented. Name of the BackupStorageLocation.
                       minLength: 1
                       type: string
                       default: default
                     goldenPrefix:
-                      description: Prefix of the names of the backups.
+                      description: Not implemented. Prefix of the names of the backups.
                       minLength: 1
                       type: string
                       default: golden
                     ttl:
-                      description: How long a backup is kept.
-                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
+                      description: Not implemented. How long a backup is kept.
                       maxLength: 64
                       type: string
                       default: 720h
+                      x-kubernetes-validations:
+                        - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
+                          message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                     refreshOn:
                       type: string
                       enum:
                         - ProfileChange
                         - Manual
-                      description: "When a new backup is made: when the template of the pool changes, or on request only."
+                      description: "Not implemented. When a new backup is made: when the template of the pool changes, or on request only."
                       default: ProfileChange
-              required:
-                - cluster
             status:
               description: Observed state of the pool.
               type: object
@@ -971,7 +996,7 @@ spec:
                   type: integer
                   default: 0
                 quarantined:
-                  description: Members whose cleanup could not be proven; they count against the ceiling.
+                  description: Members whose cleanup could not be proven; they count against the pool limit.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -991,7 +1016,7 @@ spec:
                   maximum: 2147483647
                   type: integer
                 drifted:
-                  description: Members built from an older template, including leased ones.
+                  description: Outdated members, which were built from an older template, including leased ones.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1040,7 +1065,7 @@ spec:
                   type: integer
                   default: 0
                 effectiveSurge:
-                  description: Surge that fits under the ceiling right now.
+                  description: Surge that fits under the pool limit right now.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1127,13 +1152,13 @@ spec:
                   description: The most recent failure.
                   type: string
                 goldenBackup:
-                  description: Name of the backup that new members are restored from.
+                  description: "Not implemented: Kobe never sets it. Name of the backup that new members are restored from."
                   type: string
                 goldenTemplateDb:
-                  description: Name of the template database that new members start from.
+                  description: "Not implemented: Kobe never sets it. Name of the template database that new members start from."
                   type: string
                 goldenGeneration:
-                  description: Generation of the pool that the backup was made from.
+                  description: "Not implemented: Kobe never sets it. Generation of the pool that the backup was made from."
                   format: int64
                   minimum: 0
                   type: integer

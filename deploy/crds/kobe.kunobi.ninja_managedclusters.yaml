@@ -80,7 +80,7 @@ spec:
                         - cloudstack
                         - awsAutoScaling
                         - clusterApi
-                      description: Which provider.
+                      description: Provider type. `clusterApi` is not implemented.
                     reboot:
                       description: Nodes restart themselves through a privileged Job; no cloud API is needed.
                       type: object
@@ -422,7 +422,7 @@ spec:
                           type: string
                     clusterApi:
                       type: object
-                      description: Settings of the Cluster API provider.
+                      description: "Not implemented: no operation runs with this provider. Settings of the Cluster API provider."
                       x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-validations:
                     - rule: self.type == 'reboot' || !has(self.reboot)

@@ -3,10 +3,19 @@ import type { CustomResourceDefinition } from '../api/builtin/extensions.ts'
 import type { Draft } from '../api/resource.ts'
 import { type AdapterKind, unavailableMessage } from '../api/v1alpha1/availability.ts'
 import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
+import { EMBEDDED_VERSION, VERSION_PATTERN } from '../backends/embedded/git-version.ts'
 import { isRecord } from '../base/is-record.ts'
 import type { HostFeatures } from './host-features.ts'
 
 type Schema = Record<string, unknown>
+
+/** A pool that is already stored with such a version stays writable, and reports the version as unsupported. */
+const EMBEDDED_VERSION_RULE = {
+  rule: `self.backend.type != 'embedded' || self.cluster.version.matches('${VERSION_PATTERN}') || (oldSelf.hasValue() && oldSelf.value().cluster.version == self.cluster.version)`,
+  optionalOldSelf: true,
+  fieldPath: '.cluster.version',
+  message: `must be a Kubernetes version such as ${EMBEDDED_VERSION}. Embedded members only report it: they always serve the API of ${EMBEDDED_VERSION}`,
+}
 
 /** @param available types by kind; the first backend is the default */
 export function tailoredCrds(
@@ -14,13 +23,16 @@ export function tailoredCrds(
   host: Pick<HostFeatures, 'optionalOldSelf'>,
 ): Draft<CustomResourceDefinition>[] {
   const definitions = customResourceDefinitions()
-  const backend = property(specOf(definitions, 'ClusterPool'), 'backend')
+  const pool = specOf(definitions, 'ClusterPool')
+  const backend = property(pool, 'backend')
   const [preferred] = available.backend
   if (preferred !== undefined) {
     backend['default'] = { type: preferred }
     property(backend, 'type')['default'] = preferred
   }
+  if (preferred === 'embedded') property(pool, 'cluster')['default'] = { version: EMBEDDED_VERSION }
   if (host.optionalOldSelf) {
+    pool['x-kubernetes-validations'] = [EMBEDDED_VERSION_RULE]
     admitOnly(backend, 'backend', available.backend)
     admitOnly(property(specOf(definitions, 'ManagedCluster'), 'provider'), 'provider', available.provider)
   }

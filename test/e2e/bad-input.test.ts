@@ -111,7 +111,7 @@ describe('bad requests', () => {
     tell('kubectl apply with size -1', violation)
     expect(violation.code).toBe(1)
     expect(violation.stderr).toContain('spec.size')
-    expect((await apply(pool('{size: 1}'))).stderr).toContain('spec.cluster')
+    expect((await apply(pool('{size: 1, cluster: {}}'))).stderr).toContain('spec.cluster.version')
     expect((await apply(pool('{size: 1, cluster: {version: v1.36.3}, sise: 2}'))).stderr).toContain('sise')
     expect((await apply('spec: {size: 1\n  x')).code).toBe(1)
   })

@@ -1,7 +1,7 @@
 /** ClusterPool: identical warm clusters, ready to be leased. */
 
 import type { Static } from '@sinclair/typebox'
-import { count, defaulted, duration, object, optional, withRules } from '../field.ts'
+import { count, defaulted, duration, notImplemented, object, optional, withRules } from '../field.ts'
 import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
@@ -25,13 +25,20 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   size: defaulted(count('Members kept Ready. Ignored when `scaling` is set.'), 3),
   maxClusters: optional(
     count(
-      'Most members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.',
+      'Maximum number of members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.',
     ),
   ),
   ttl: defaulted(duration('Default lease duration.'), '2h'),
   // Explicit, because the block's CEL rules run on this default before nested defaults apply.
   backend: defaulted(BackendSchema, { type: 'k3s' }),
-  cluster: ClusterTemplateSchema,
+  cluster: defaulted(
+    {
+      ...ClusterTemplateSchema,
+      description: `${ClusterTemplateSchema.description} Under \`kobe up\`, the default is the version that embedded members serve.`,
+    },
+    // IMPORTANT: a pool that leaves this out rolls when the default changes and its manifest is replaced.
+    { version: 'v1.34.3+k3s1' },
+  ),
   addons: defaulted(AddonsSchema, []),
   bootstraps: defaulted(BootstrapsSchema, []),
   resources: optional(ResourcesSchema),
@@ -39,6 +46,9 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   readinessGates: defaulted(ReadinessGatesSchema, []),
   scaling: optional(ScalingSchema),
   queueTimeout: optional(duration('How long a lease may wait in the queue of a fixed-size pool. Default: no limit.')),
+  creatingTimeout: optional(
+    duration('How long a member of a fixed-size pool may take to become Ready before it is replaced. Default: `10m`.'),
+  ),
   cleanupTimeout: optional(
     duration('How long a verified cleanup may take before the member is quarantined. Default: `5m`.'),
   ),
@@ -47,7 +57,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     count('Maximum concurrent member creations. Default: set by the backend.', { minimum: 1 }),
   ),
   diagnostics: optional(DiagnosticsSchema),
-  snapshot: optional(SnapshotSchema),
+  snapshot: optional(notImplemented(SnapshotSchema, 'every member is created from scratch')),
 })
 
 /** `pool-<name>-<n>` has to stay a DNS label of at most 63 characters, with n up to seven digits. */

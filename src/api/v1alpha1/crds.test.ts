@@ -43,6 +43,15 @@ describe('customResourceDefinitions', () => {
     ])
   })
 
+  it('says in every field below one that is not implemented that it does nothing', () => {
+    const snapshot = KINDS.ClusterPool.schema.properties?.['spec']?.properties?.['snapshot']
+    expect(snapshot?.description).toMatch(/^Not implemented: every member is created from scratch\. /)
+    expect(snapshot?.properties?.['enabled']).toMatchObject({
+      description: expect.stringMatching(/^Not implemented\. /),
+      default: false,
+    })
+  })
+
   it('holds plain JSON only', () => {
     expect(JSON.parse(JSON.stringify(crds))).toStrictEqual(crds)
   })

@@ -1,7 +1,10 @@
 /** The CustomResourceDefinitions of this group: installed by the operator at start, and written to `deploy/crds`. */
 
 import type { CustomResourceDefinition } from '../builtin/extensions.ts'
+import { DURATION_FORM } from '../duration.ts'
+import { DURATION } from '../field.ts'
 import type { Draft } from '../resource.ts'
+import { mapChildren, type StructuralSchema } from '../structural.ts'
 import { ConditionType } from './conditions.ts'
 import { KIND_NAMES, KINDS, type Kind } from './kinds.ts'
 import { Reason } from './reasons.ts'
@@ -45,9 +48,21 @@ function definition(kind: Kind): Draft<CustomResourceDefinition> {
 
 /** A CRD's root schema may not constrain `metadata`. */
 function rootSchema(kind: Kind): Record<string, unknown> {
-  const properties = { ...kind.schema.properties, metadata: { type: 'object' }, ...statusDefault(kind) }
+  const schema = kind.resource.kind === 'ClusterPool' ? withDurationMessages(kind.schema) : kind.schema
+  const properties = { ...schema.properties, metadata: { type: 'object' }, ...statusDefault(kind) }
   const required = kind.schema.required?.filter((field) => field !== 'metadata') ?? []
   return { ...kind.schema, properties, required }
+}
+
+/**
+ * An API server answers a failed `pattern` by printing it, while a rule has a message. A rule costs more on every write, and exceeds the
+ * server's cost limit in a list without `maxItems`, so the other kinds keep the pattern.
+ */
+function withDurationMessages(schema: StructuralSchema): StructuralSchema {
+  const { pattern, ...rest } = schema
+  if (pattern !== DURATION) return mapChildren(schema, withDurationMessages)
+  const rule = { rule: `self.matches(${JSON.stringify(pattern)})`, message: `must be ${DURATION_FORM}` }
+  return { ...rest, 'x-kubernetes-validations': [rule] }
 }
 
 /**

@@ -3,7 +3,9 @@
  * condition and an Event, and from there reaches `kubectl get`, the CLI and waiting leases. The first cause that applies wins.
  */
 
+import { parseDuration } from '../../api/duration.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -29,6 +31,7 @@ const CAUSES: readonly CauseFinder[] = [
   impossibleUpgrade,
   pendingSetup,
   pausedUpgrade,
+  overCeiling,
   atCeiling,
   ignoredSettings,
 ]
@@ -173,6 +176,15 @@ function pausedUpgrade(facts: PoolFacts): Note | undefined {
   return info(Reason.UpgradePaused, message)
 }
 
+/** A lowered limit ends no lease, so the pool stays above it for a while. */
+function overCeiling({ by: { leased, ready }, options, observed }: PoolFacts): Note | undefined {
+  if (leased.length === 0 || leased.length + ready.length <= options.ceiling) return undefined
+  return info(
+    ready.length === 0 ? Reason.AllLeased : Reason.AtCeiling,
+    `the pool is over its limit of ${options.ceiling}, with ${leased.length} leased and ${ready.length} Ready, and creates no members; release a lease or raise ${ceilingField(observed.pool.spec)}`,
+  )
+}
+
 function atCeiling(facts: PoolFacts): Note | undefined {
   const { by, options, observed, queueDepth } = facts
   const remedy = `release a lease or raise ${ceilingField(observed.pool.spec)}`
@@ -194,11 +206,30 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
     const warm = options.scales ? 'spec.scaling.minReady' : 'spec.size'
     parts.push(`${warm} is ${options.warm}, but ${ceilingField(spec)} limits the pool to ${options.ceiling}`)
   }
-  const overridden = (['maxClusters', 'queueTimeout'] as const).filter(
+  const overridden = (['maxClusters', 'queueTimeout', 'creatingTimeout'] as const).filter(
     (key) => options.scales && spec[key] !== undefined,
   )
   for (const key of overridden) parts.push(`spec.${key} has no effect: use spec.scaling.${key}`)
+  parts.push(...overlongDurations(spec))
   for (const { name, manifest, url } of spec.addons)
     if ((manifest ?? url) === undefined) parts.push(`addon ${name} has no effect: give it a manifest or a url`)
   return parts.length === 0 ? undefined : warning(Reason.SpecIgnored, parts.join('; '))
+}
+
+/** The schema checks only the form of a duration. */
+function overlongDurations({ ttl, queueTimeout, creatingTimeout, cleanupTimeout, scaling }: PoolSpec): string[] {
+  const durations = {
+    ttl,
+    queueTimeout,
+    creatingTimeout,
+    cleanupTimeout,
+    'scaling.scaleDownAfter': scaling?.scaleDownAfter,
+    'scaling.queueTimeout': scaling?.queueTimeout,
+    'scaling.creatingTimeout': scaling?.creatingTimeout,
+    'scaling.failureBackoff.base': scaling?.failureBackoff?.base,
+    'scaling.failureBackoff.max': scaling?.failureBackoff?.max,
+  }
+  return Object.entries(durations)
+    .filter(([, text]) => text !== undefined && parseDuration(text) === undefined)
+    .map(([path]) => `spec.${path} has no effect: a duration is at most 365 days`)
 }

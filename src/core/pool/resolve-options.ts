@@ -67,7 +67,7 @@ function durationsOf(spec: ClusterPool['spec']): Durations {
   const scaleDownAfterMs = parseDuration(scaling?.scaleDownAfter)
   const queueTimeoutMs = parseDuration(scaling === undefined ? spec.queueTimeout : scaling.queueTimeout)
   return omitUndefined({
-    creatingTimeoutMs: parseDuration(scaling?.creatingTimeout) ?? DEFAULT_CREATING_TIMEOUT_MS,
+    creatingTimeoutMs: parseDuration((scaling ?? spec).creatingTimeout) ?? DEFAULT_CREATING_TIMEOUT_MS,
     scaleDownAfterMs,
     queueTimeoutMs,
   })

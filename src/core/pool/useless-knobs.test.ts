@@ -1,5 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { aPool, aReady, HASH_B, observedPool, scaling, T0 } from '../../../test/support/objects/builders.ts'
+import {
+  aLeased,
+  anInstance,
+  aPool,
+  aReady,
+  HASH_B,
+  observedPool,
+  scaling,
+  T0,
+} from '../../../test/support/objects/builders.ts'
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { planPool } from './plan-pool.ts'
 
@@ -62,4 +71,31 @@ test('a snapshot that no backend restores is reported, and its pool is still fil
   ])
   const plan = planPool(observedPool({ pool: aPool({ snapshot }) }), T0)
   expect(plan.actions.length).toBeGreaterThan(0)
+})
+
+test.each<[Partial<PoolSpec>, string]>([
+  [
+    { scaling: scaling({}), creatingTimeout: '1m' },
+    'spec.creatingTimeout has no effect: use spec.scaling.creatingTimeout',
+  ],
+  [{ ttl: '400d' }, 'spec.ttl has no effect: a duration is at most 365 days'],
+])('a duration without effect is reported: %j', (spec, message) => {
+  expect(warnings(spec)).toEqual([`SpecIgnored: ${message}`])
+})
+
+test('a pool of fixed size replaces a member after its own creatingTimeout', () => {
+  const observed = observedPool({
+    pool: aPool({ size: 1, creatingTimeout: '1m' }),
+    instances: [anInstance({ since: T0 })],
+  })
+  const failuresAt = (now: number) => planPool(observed, now).status.consecutiveFailures
+  expect([failuresAt(T0 + 60_000), failuresAt(T0 + 61_000)]).toEqual([0, 1])
+})
+
+test('a pool whose limit was lowered says that it is over it, not that every member is leased', () => {
+  const instances = [...[1, 2, 3, 4].map((n) => aLeased({ n })), aReady({ n: 5 }), aReady({ n: 6 })]
+  const { status } = planPool(observedPool({ pool: aPool({ size: 2, maxClusters: 3 }), instances }), T0)
+  expect(status.conditions?.find(({ type }) => type === 'Notice')?.message).toMatch(
+    /^the pool is over its limit of 3, with 4 leased and 2 Ready/,
+  )
 })

@@ -32,6 +32,7 @@ export function tailoredCrdsContract({ start, isReal }: HostKind): void {
       client = host.client()
       await installCustomResources(client, customResourceDefinitions(), systemClock)
       await post('ClusterPool', { cluster }, 'stored', '')
+      await post('ClusterPool', { cluster: { version: 'latest' }, backend: { type: 'embedded' } }, 'latest', '')
       const available = { backend: ['embedded'], provider: ['simulated'] }
       await installCustomResources(client, tailoredCrds(available, await readHostFeatures(client)), systemClock)
       await eventually('the new schemas are served', 20_000, async () => {
@@ -47,6 +48,37 @@ export function tailoredCrdsContract({ start, isReal }: HostKind): void {
 
     it.each([undefined, {}])('defaults the backend %j to one that runs', async (backend) => {
       expect(await tryPool(backend)).toMatchObject({ spec: { backend: { type: 'embedded' } } })
+    })
+
+    it('defaults the version to the one that embedded members serve', async () => {
+      expect(await post('ClusterPool', { size: 4 }, 'new')).toMatchObject({
+        spec: { cluster: { version: 'v1.36.3', servers: 1 } },
+      })
+    })
+
+    it.each(['latest', 'V1.34.3'])('refuses an embedded pool of version %s', async (version) => {
+      await expect(post('ClusterPool', { cluster: { version } }, 'new')).rejects.toThrow(
+        /spec.cluster.version.*must be a Kubernetes version/,
+      )
+    })
+
+    it('keeps a stored pool with such a version writable', async () => {
+      const body = { spec: { size: 7 } }
+      const patched = await client.patch(
+        CLUSTER_POOLS,
+        { name: 'latest', namespace: 'default' },
+        { type: 'merge', body },
+      )
+      expect(patched.spec).toMatchObject({ size: 7, cluster: { version: 'latest' } })
+    })
+
+    it('accepts days and fractions, and says what a duration is without a regular expression', async () => {
+      await expect(post('ClusterPool', { ttl: '1d', creatingTimeout: '1.5h' }, 'new')).resolves.toMatchObject({
+        spec: { ttl: '1d', creatingTimeout: '1.5h' },
+      })
+      const refusal = await post('ClusterPool', { ttl: '30min' }, 'new').catch(String)
+      expect(refusal).toMatch(/spec.ttl.*must be a duration above zero/)
+      expect(refusal).not.toContain('[0-9]')
     })
 
     it('refuses other types and lists those that work', async () => {

@@ -37,12 +37,12 @@ spec:
             metadata:
               type: object
             spec:
-              description: The files and job. `{{ "{{" }}name}}` is replaced with the parameter of that name.
+              description: The files and job. `{{ "{{" }}name}}` is replaced with the parameter of that name. Without one it stays, and an Event reports it.
               type: object
               properties:
                 files:
                   type: object
-                  description: File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names.
+                  description: File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names; an Event reports any other.
                   additionalProperties:
                     type: string
                   default: {}

@@ -84,7 +84,7 @@ spec:
                         - cloudstack
                         - awsAutoScaling
                         - clusterApi
-                      description: Which provider.
+                      description: Provider type. `clusterApi` is not implemented.
                       x-kubernetes-validations:
                         - rule: self in ["reboot","webhook","simulated","cloudstack","awsAutoScaling"] || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
@@ -430,7 +430,7 @@ spec:
                           type: string
                     clusterApi:
                       type: object
-                      description: Settings of the Cluster API provider.
+                      description: "Not implemented: no operation runs with this provider. Settings of the Cluster API provider."
                       x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-validations:
                     - rule: self.type == 'reboot' || !has(self.reboot)
