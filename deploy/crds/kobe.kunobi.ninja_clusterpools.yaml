@@ -754,7 +754,7 @@ spec:
                       type: integer
                       default: 8
                     scaleUpThreshold:
-                      description: When the Ready count drops to this, the pool scales up for recent demand; with 0 it waits until leases queue.
+                      description: At or below this many Ready members, the pool creates one more for each member leased within `scaleDownAfter`, even if no lease is queued.
                       format: int32
                       minimum: 0
                       maximum: 2147483647

@@ -84,7 +84,7 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
   maxClusters: defaulted(count('Maximum number of members, in any state.'), 8),
   scaleUpThreshold: defaulted(
     count(
-      'When the Ready count drops to this, the pool scales up for recent demand; with 0 it waits until leases queue.',
+      'At or below this many Ready members, the pool creates one more for each member leased within `scaleDownAfter`, even if no lease is queued.',
     ),
     0,
   ),
