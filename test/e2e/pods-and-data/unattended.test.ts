@@ -46,12 +46,14 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
     })
     await untilPolicy('policy.restarts is off, so these requests for a restart wait for you: worker-2')
 
-    const opens = Math.ceil(Date.now() / 1_000) * 1_000 + 10_000
     const windows = [{ start: '00:00', end: '00:00', timeZone: 'Europe/Berlin' }]
-    const exceptions = [{ start: '2020-01-01T00:00:00Z', end: formatTimestamp(opens) }]
+    const closedUntil = (end: number) => [{ start: '2020-01-01T00:00:00Z', end: formatTimestamp(end) }]
+    const exceptions = closedUntil(Date.now() + 3_600_000)
     await demo.patchSpec({ policy: { mode: 'Manual', restarts: { enabled: true }, windows, exceptions } })
     await untilPolicy('restart requested by worker-2')
     expect((await demo.cli('cluster show demo')).output).toMatch(/Next window.* in Europe\/Berlin/)
+    const opens = Math.ceil(Date.now() / 1_000) * 1_000 + 5_000
+    await demo.patchSpec({ policy: { exceptions: closedUntil(opens) } })
     await untilPolicy('every node is on target')
     const { items } = await demo.client.list(NODE_OPERATIONS)
     expect(items).toMatchObject([{ status: { phase: 'Succeeded', message: '1 node restarted' } }])
