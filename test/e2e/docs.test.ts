@@ -1,9 +1,10 @@
 /** Every command printed in the README and the guides works as it stands there, in that order and in one shell. */
-import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
+import { blocksOf, commandsIn, RUN_IN_ORDER } from '../support/manual.ts'
 import { needs } from '../support/needs.ts'
 import { eventually, KUBECTL, NODE, ok, ROOT, run } from '../support/run.ts'
 import { say } from '../support/say.ts'
@@ -12,36 +13,27 @@ import { say } from '../support/say.ts'
 const BESIDE: Readonly<Record<string, readonly string[]>> = {
   'docs/guides/runbook-rollout-stopped.md': ['--demo', 'nodes'],
 }
-const UP = /^(npx )?kobe up/
-const GUIDES = [
-  'getting-started',
-  'pools',
-  'workloads',
-  'ci-and-programs',
-  'access',
-  'verified-destroy',
-  'rotate-nodes',
-  'automatic-mode',
-  'pods-and-data',
-  'upgrade-a-cluster',
-  'change-node-settings',
-  'runbook-rollout-stopped',
-]
-const DOCUMENTS = ['README.md', ...GUIDES.map((name) => `docs/guides/${name}.md`), 'docs/reference/simulated-nodes.md']
+/** A `kobe up` that stays in the foreground, so the hook has to start it. */
+const UP = /^(npx )?kobe up(?! --detach)/
+/** The commands of these documents start and stop Kobe themselves. */
+const SELF_CONTAINED = ['README.md', 'docs/guides/getting-started.md']
 const LONGEST_MS = 170_000
 
-/** Lines of the fenced blocks without a language: those are commands; output and manifests have one. */
-function commandsOf(document: string): string[] {
-  const commands: string[] = []
-  let fence: string | undefined
-  for (const line of readFileSync(join(ROOT, document), 'utf8').split('\n')) {
-    if (line.startsWith('```')) fence = fence === undefined ? line.slice(3) : undefined
-    else if (fence === '') commands.push(line.replace(/\s+#.*$/, '').trim())
-  }
-  return commands.filter((line) => line !== '')
-}
+const commandsOf = (document: string): string[] =>
+  blocksOf(document)
+    .filter(({ language }) => language === '')
+    .flatMap(commandsIn)
 
-describe.runIf(needs('kubectl')).each(DOCUMENTS)('%s', (document) => {
+const printedInReadme = blocksOf('README.md')
+  .find(({ language }) => language === 'text')!
+  .lines.join('\n')
+const withoutAges = (table: string) =>
+  table
+    .replace(/\b(\d+[sm])+\b/g, '')
+    .trim()
+    .split(/\s+/)
+
+describe.runIf(needs('kubectl')).each(RUN_IN_ORDER)('%s', (document) => {
   let kobe: TestKobe
   let bin: string
 
@@ -54,11 +46,13 @@ describe.runIf(needs('kubectl')).each(DOCUMENTS)('%s', (document) => {
       chmodSync(join(bin, name), 0o755)
     }
     program('kubectl', `exec ${KUBECTL} "$@"`)
-    program('kobe', `exec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`)
+    const freePorts = '[ "$1" = up ] && set -- "$@" --http-port 0 --https-port 0'
+    program('kobe', `${freePorts}\nexec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`)
     program('npx', 'exec "$@"')
     program('../test.sh', 'kubectl get namespaces')
     symlinkSync(join(ROOT, 'examples'), join(kobe.dir, 'examples'))
     writeFileSync(join(kobe.dir, 'exports'), '')
+    if (SELF_CONTAINED.includes(document)) return
     const own = commandsOf(document).find((command) => UP.test(command))
     const args = own?.replace(UP, '').split(' ').filter(Boolean) ?? BESIDE[document] ?? []
     await kobe.up(args)
@@ -71,7 +65,6 @@ describe.runIf(needs('kubectl')).each(DOCUMENTS)('%s', (document) => {
       ...kobe.env,
       PATH: `${bin}:${process.env['PATH']}`,
       KUBECONFIG: join(kobe.dir, 'no-kubeconfig'),
-      JOB_ID: '4711',
     }
     // A watch goes on for ever; that it starts and prints is what can be shown.
     const endless = / -w$/.test(line)
@@ -91,7 +84,8 @@ describe.runIf(needs('kubectl')).each(DOCUMENTS)('%s', (document) => {
   const commands = commandsOf(document).filter((command) => !UP.test(command) && !command.startsWith('npm '))
 
   test.each(commands)('%s', async (command) => {
-    await shell(command)
+    const output = await shell(command)
+    if (document === 'README.md') expect(withoutAges(output)).toEqual(withoutAges(printedInReadme))
     if (command.includes('patch clusterpool')) await settled()
   })
 

@@ -129,7 +129,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server',
     onTestFinished(() => user.dispose())
     symlinkSync(join(ROOT, 'deploy'), join(user.dir, 'deploy'))
     const step = (heading: string) =>
-      shellOk(user, commandsUnder('helm-upgrade.md', heading), guideEnvironment(host.kubeconfigPath))
+      shellOk(user, commandsUnder('upgrading.md', heading), guideEnvironment(host.kubeconfigPath))
     const may = (what: string, answer: string) =>
       eventually(`the answer to "${what}" is ${answer}`, 30_000, async () => {
         const said = await ask(`auth can-i ${what} --as=system:serviceaccount:${NAMESPACE}:kobe-operator`).catch(String)

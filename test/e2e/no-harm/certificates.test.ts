@@ -69,7 +69,7 @@ describe.runIf(needs('kubectl'))('kobe up', { timeout: 240_000 }, () => {
     const { kubeconfigPath } = await kobe.json<{ kubeconfigPath: string }>('lease', 'ci-small')
     await kubectl(kubeconfigPath, ['create', 'configmap', 'work'], { env: kobe.env })
 
-    await shellOk(kobe, commandsUnder('certificates.md', 'Replace the CA now').replace('720h', '1s'))
+    await shellOk(kobe, commandsUnder('../reference/certificates.md', 'Replace the CA now').replace('720h', '1s'))
     const [, next = ''] = certificatesIn(JSON.parse(read(kobe, 'client.json')).ca)
     await soon('the new CA signs', () => get(kobe, '/readyz', next))
     await expect(get(kobe, '/readyz', old)).rejects.toThrow('unable to verify')
@@ -127,7 +127,7 @@ test.runIf(needs('kubectl', 'kubernetes'))(
       })
 
     const old = await value('kobe-ca', 'ca.crt')
-    await shellOk(newKobe(), commandsUnder('certificates.md', 'Replace the CA under'), {
+    await shellOk(newKobe(), commandsUnder('../reference/certificates.md', 'Replace the CA under'), {
       KUBECONFIG: host.kubeconfigPath,
     })
     await soon('the replacement is logged', async () => log().includes('Both CAs are trusted until'))

@@ -1,4 +1,4 @@
-/** docs/guides/helm.md and helm-upgrade.md, by their own commands, on a real cluster. Members run on node1 only. */
+/** docs/guides/helm.md and upgrading.md, by their own commands, on a real cluster. Members run on node1 only. */
 import { statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkServerIdentity } from 'node:tls'
@@ -39,7 +39,7 @@ describe.runIf(needs('kubectl', 'k3s'))('Kobe installed with Helm', { timeout: K
   const sh = (script: string, env = {}) =>
     shellOk(world.kobe, script, { ...guideEnvironment(world.cluster.kubeconfigPath), ...env })
   const step = (heading: string) => sh(commandsUnder('helm.md', heading))
-  const upgradeStep = (heading: string, env = {}) => sh(commandsUnder('helm-upgrade.md', heading), env)
+  const upgradeStep = (heading: string, env = {}) => sh(commandsUnder('upgrading.md', heading), env)
 
   beforeAll(async () => {
     images = ensureImages()
@@ -304,7 +304,7 @@ describe.runIf(needs('kubectl', 'k3s'))('Kobe installed with Helm', { timeout: K
 
   test('helm uninstall says what stays, and a new install resumes from it', async () => {
     const before = await inventory()
-    const said = await upgradeStep('Uninstall')
+    const said = await step('Uninstall')
     for (const kept of ['[CustomResourceDefinition] clusterpools', '[Namespace] kobe-members', '[Secret] kobe-ca']) {
       expect(said).toContain(kept)
     }
@@ -322,7 +322,7 @@ describe.runIf(needs('kubectl', 'k3s'))('Kobe installed with Helm', { timeout: K
 
   test('removing everything leaves nothing', async () => {
     stop.abort()
-    await upgradeStep('Remove everything')
+    await step('Remove everything')
     const kinds = 'crds,namespaces,clusterroles,clusterrolebindings,roles,rolebindings,configmaps'
     expect(await world.host('get', kinds, '-A', '-o=name')).not.toContain('kobe')
   })
