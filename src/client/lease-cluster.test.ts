@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { inTurn, json } from '../../test/support/cli-bench.ts'
 import { ClientClock } from '../../test/support/client-clock.ts'
 import {
@@ -284,4 +284,19 @@ describe('waiting', () => {
     await expect(lease({ signal: abort.signal })).rejects.toThrow('enough')
     expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
   })
+})
+
+test('an unknown option gives a warning, and the lease is made all the same', async () => {
+  const warnings: string[] = []
+  const collect = ({ message }: Error) => warnings.push(message)
+  process.on('warning', collect)
+  onTestFinished(() => {
+    process.off('warning', collect)
+  })
+  const options = { pool: 'ci', endpoint: server.url, token: 't', waitTimeout: 5 }
+  await using cluster = await leaseCluster(options)
+  expect(cluster.id).toBe(ID)
+  await expect
+    .poll(() => warnings.filter((text) => text.startsWith('leaseCluster')), { timeout: 10_000 })
+    .toEqual(['leaseCluster ignores the unknown option waitTimeout; did you mean waitTimeoutMs?'])
 })

@@ -10,6 +10,7 @@ import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-a
 import { ATTEMPT_TIMEOUT_MS, countDown, isTransient } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
+import { warnOfUnknownOptions } from './unknown-options.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
@@ -52,6 +53,27 @@ export interface LeaseClusterOptions {
   readonly onEnded?: ((error: KobeError) => void) | undefined
 }
 
+const OPTION_NAMES = Object.keys({
+  pool: true,
+  ttl: true,
+  name: true,
+  metadata: true,
+  fresh: true,
+  verified: true,
+  diagnostics: true,
+  idleTimeout: true,
+  extend: true,
+  waitTimeoutMs: true,
+  signal: true,
+  endpoint: true,
+  token: true,
+  ca: true,
+  onRetry: true,
+  onWaiting: true,
+  onTrouble: true,
+  onEnded: true,
+} satisfies Record<keyof LeaseClusterOptions, true>)
+
 /** `await using` calls `check` and then `release`, so a scope whose cluster was lost rejects. */
 export interface LeasedCluster extends AsyncDisposable {
   /** Id of the lease. */
@@ -82,6 +104,7 @@ export interface LeasedCluster extends AsyncDisposable {
  * idle timeout.
  */
 export async function leaseCluster(options: LeaseClusterOptions): Promise<LeasedCluster> {
+  warnOfUnknownOptions(options, OPTION_NAMES)
   const api = await apiOf(options, readEnvironment(processEnv()))
   return await leaseWith(api, options)
 }
