@@ -1,5 +1,5 @@
 /** A command is data: help, parsing, completion and the reference come from it; its `run` is thin. */
-import { parseDuration } from '../api/duration.ts'
+import { formatDuration, parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { Environment } from '../config.ts'
 import type { EndingSignal } from './interrupt.ts'
@@ -130,11 +130,24 @@ export function pairsOption(
 /** Returns `--wait-timeout` for `waitTimeout`. */
 export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
 
-/** Parses a duration such as `90s` or `1h30m` into milliseconds; undefined if the option was not given. */
+const UNIT_WORD = / ?(days?|hours?|hrs?|minutes?|mins?|seconds?|secs?) ?/g
+
+/** Parses a duration such as `1h30m`, `1.5h` or `30min` into milliseconds; undefined if the option was not given. */
 export function durationOption(input: CommandInput, name: string): number | undefined {
   const text = stringOption(input, name)
   if (text === undefined) return undefined
-  const ms = parseDuration(text)
+  const ms = parseDuration(text.replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)))
   if (ms !== undefined) return ms
-  throw usageError(`${flagOf(name)} ${text} is not a duration`, 'use a value such as 90s, 30m or 1h30m')
+  throw usageError(
+    `${flagOf(name)} ${text} is not a duration`,
+    'use a value such as 90s, 30m, 1.5h or 1d, above zero and up to 365d',
+  )
+}
+
+/** Returns a duration option in whole hours, minutes and seconds, which servers of every release read. */
+export function durationText(input: CommandInput, name: string): string | undefined {
+  const ms = durationOption(input, name)
+  const text = stringOption(input, name) ?? ''
+  if (ms === undefined) return undefined
+  return /^(\d+[hms])+$/.test(text) ? text : formatDuration(Math.ceil(ms / 1000) * 1000)
 }

@@ -47,22 +47,35 @@ export async function findLease(
   scope: LeaseScope = 'active',
   retries?: CallOptions,
 ): Promise<string> {
+  const id = await findLeaseIfAny(context, target, scope, retries)
+  if (id !== undefined) return id
+  throw new UserError(noLeaseText(target, scope), { fix: '`kobe list` shows your leases', exitCode: EXIT.notFound })
+}
+
+const kindOf = (scope: LeaseScope): string => (scope === 'active' ? 'active lease' : 'lease')
+
+export const noLeaseText = (target: string | undefined, scope: LeaseScope): string =>
+  target === undefined ? `you have no ${kindOf(scope)}` : `no ${kindOf(scope)} has the alias or pool ${target}`
+
+/** Like `findLease`, but returns undefined if nothing matches. */
+export async function findLeaseIfAny(
+  context: CommandContext,
+  target: string | undefined,
+  scope: LeaseScope,
+  retries?: CallOptions,
+): Promise<string | undefined> {
   const named = searchLeases(await leasesFor(context, target, retries), target, scope)
   const [only, ...others] = named
-  const kind = scope === 'active' ? 'active lease' : 'lease'
-  if (only === undefined) {
-    // An ended lease may no longer be listed; the server decides whether the ID exists.
-    if (target?.startsWith('lease-')) return target
-    throw new UserError(target === undefined ? `you have no ${kind}` : `no ${kind} has the alias or pool ${target}`, {
-      fix: '`kobe list` shows your leases',
-      exitCode: EXIT.notFound,
-    })
-  }
+  // An ended lease may no longer be listed; the server decides whether the ID exists.
+  if (only === undefined) return target?.startsWith('lease-') ? target : undefined
   if (others.length === 0) return only.id
   const rows = named.map(({ id, profile, phase, alias = '' }) => [id, profile, phase, alias])
   const chosen = await choose(context, 'Which lease?', rows)
   if (chosen !== undefined) return chosen
-  throw usageError(`${named.length} ${kind}s match: ${named.map(({ id }) => id).join(', ')}`, 'pass one of these IDs')
+  throw usageError(
+    `${named.length} ${kindOf(scope)}s match: ${named.map(({ id }) => id).join(', ')}`,
+    'pass one of these IDs',
+  )
 }
 
 /** A request by ID has retries of its own and must not depend on the list. */

@@ -147,7 +147,8 @@ describe('errors', () => {
     [404, { error: 'Profile not found' }, 4],
     [429, { error: 'limit', reason: 'quota_exhausted' }, 7],
     [503, { error: 'later', detail: 'backoff' }, 6],
-    [400, { error: 'Invalid TTL format' }, 1],
+    [400, { error: 'Invalid TTL format', reason: 'invalid_ttl' }, 2],
+    [400, { error: 'Maximum extensions reached' }, 1],
   ])('a %i answer ends with its own exit code', async (status, body, code) => {
     answers.set('POST /v1/leases', { status, body })
     const result = await kobe('lease', 'ci')
@@ -189,7 +190,8 @@ describe('which lease is meant', () => {
   test.each([
     ['an alias', 'mine', 0, 'lease-000000000001'],
     ['a pool with several leases', 'ci', 2, 'lease-000000000002'],
-    ['a lease that has ended', 'old', 4, 'no active lease'],
+    ['a lease that has ended', 'old', 0, 'nothing was released: no active lease'],
+    ['a lease that never existed', 'job-1', 0, 'nothing was released: no active lease has the alias or pool job-1'],
   ])('%s', async (_title, target, code, text) => {
     const result = await kobe('release', target)
     expect(result.code).toBe(code)

@@ -84,8 +84,16 @@ const CODE_EXITS: Readonly<Record<Exclude<KobeError['code'], 'refused'>, ExitCod
 /** Maps a client error to an exit code and a suggested next command. */
 export function userErrorOf(error: KobeError): UserError {
   const { exitCode, fix } = error.code === 'refused' ? adviceFor(error) : { exitCode: CODE_EXITS[error.code] }
-  return new UserError(error.message, { why: error.why, fix: error.fix ?? fix, exitCode, cause: error })
+  return new UserError(messageOf(error), { why: error.why, fix: error.fix ?? fix, exitCode, cause: error })
 }
+
+/** The HTTP API's published error texts call a pool a profile. */
+function messageOf({ reason = '', message }: KobeError): string {
+  const isAboutPool = ['pool_not_found', 'pool_forbidden', 'invalid_profile'].includes(reason)
+  return isAboutPool ? message.replace(/profile/i, 'pool') : message
+}
+
+const LIST_POOLS = '`kobe pools` lists the pools available to you'
 
 interface ExitAdvice {
   readonly exitCode: ExitCode
@@ -93,6 +101,11 @@ interface ExitAdvice {
 }
 
 const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
+  pool_not_found: { exitCode: EXIT.notFound, fix: LIST_POOLS },
+  invalid_profile: { exitCode: EXIT.usage, fix: LIST_POOLS },
+  invalid_alias: { exitCode: EXIT.usage },
+  invalid_ttl: { exitCode: EXIT.usage },
+  invalid_request: { exitCode: EXIT.usage, fix: 'correct that value and run the command again' },
   quota_exhausted: {
     exitCode: EXIT.quota,
     fix: 'release a lease you no longer need: `kobe list`, then `kobe release <id>`',

@@ -1,4 +1,4 @@
-import { defineCommand, durationOption, stringOption } from '../define-command.ts'
+import { defineCommand, durationText } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
 
 export const extendCommand = defineCommand({
@@ -18,9 +18,8 @@ export const extendCommand = defineCommand({
   ],
   options: [{ flags: '--ttl <duration>', description: 'time to add, such as 30m', default: '30m' }],
   async run(context, input) {
-    durationOption(input, 'ttl')
+    const body = { extend_ttl: durationText(input, 'ttl') ?? '30m' }
     const id = await findLease(context, input.args[0])
-    const body = { extend_ttl: stringOption(input, 'ttl') ?? '30m' }
     const { expires_at: expiresAt } = await context.call('extendLease', { params: { id }, body })
     await context.output.result({ leaseId: id, expiresAt }, () => context.output.line(`${id} expires ${expiresAt}`))
   },

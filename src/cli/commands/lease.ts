@@ -10,6 +10,7 @@ import {
   type CommandInput,
   defineCommand,
   durationOption,
+  durationText,
   stringOption,
 } from '../define-command.ts'
 import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../dotenv.ts'
@@ -110,14 +111,13 @@ interface LeaseFlags {
 
 function parseFlags(input: CommandInput): LeaseFlags {
   const on = (name: string) => input.options[name] === true
-  durationOption(input, 'idleTimeout')
   const flags: LeaseFlags = {
     request: requestOptions(input),
     ensure: on('ensure'),
     keepalive: on('keepalive'),
     print: on('print'),
     wait: input.options['wait'] !== false,
-    idleTimeout: stringOption(input, 'idleTimeout') ?? (on('keepalive') ? DEFAULT_IDLE_TIMEOUT : undefined),
+    idleTimeout: durationText(input, 'idleTimeout') ?? (on('keepalive') ? DEFAULT_IDLE_TIMEOUT : undefined),
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
     kubeconfig: stringOption(input, 'kubeconfig'),
     dotenv: stringOption(input, 'dotenv'),

@@ -1,12 +1,12 @@
 import { releaseLease } from '../../client/lease-cluster.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
-import { findLease } from '../find-lease.ts'
+import { findLeaseIfAny, noLeaseText } from '../find-lease.ts'
 import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../lease-files.ts'
 
 export const releaseCommand = defineCommand({
   details: [
     'Also takes the lease out of its kubeconfig, and deletes the file if Kobe created it and it holds nothing else.',
-    'Releasing a lease ID that is already gone is not an error.',
+    'A lease that has ended or never existed is not an error, so a cleanup step can always run this command.',
     '',
     "With the verb `release` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",
   ].join('\n'),
@@ -27,7 +27,12 @@ export const releaseCommand = defineCommand({
   async run(context, input) {
     const { output, signal } = context
     const api = await context.api()
-    const id = await findLease(context, input.args[0])
+    const [target] = input.args
+    const id = await findLeaseIfAny(context, target, 'active')
+    if (id === undefined) {
+      const text = `nothing was released: ${noLeaseText(target, 'active')}`
+      return await output.result({ status: 'not_found' }, () => output.line(text))
+    }
     const status = (await releaseLease(api, id, signal, stringOption(input, 'reason'))) ? 'released' : 'not_found'
     const files = filesOf(context, api, [id])
     // Someone else's lease is not found either, and its kubeconfig is still in use.

@@ -79,7 +79,7 @@ function poolOf(body: CreateLeaseBody): string {
   }
   if (!DNS_LABEL.test(pool)) {
     throw new ApiError('invalid_profile', {
-      detail: `profile '${shorten(pool)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`,
+      detail: `The pool name '${shorten(pool)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`,
       field: 'profile',
     })
   }

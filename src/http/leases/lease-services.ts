@@ -1,3 +1,4 @@
+import { usablePools } from '../server/read-object.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 import { type Admission, createAdmission } from './admission/admission.ts'
 import { type ConnectTokens, createConnectTokens } from './connect-token.ts'
@@ -25,7 +26,12 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
   const tokens = createConnectTokens({ ...deps, cache: caches.secrets })
   const waitTimes = createWaitTimes(caches, namespace)
   const findPolicy = (name: string) => caches.policies.get(namespace, name)
-  const admission = createAdmission({ ...deps, store, findPolicy })
+  const admission = createAdmission({
+    ...deps,
+    store,
+    findPolicy,
+    poolsOf: (principal) => usablePools(deps, principal),
+  })
   return {
     ...route,
     store,

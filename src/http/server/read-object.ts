@@ -3,6 +3,8 @@
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { mayUsePool } from '../../core/access/rule.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { HttpDeps } from '../deps.ts'
@@ -23,6 +25,18 @@ export async function readObject<T extends KubeObject>(
 /** Caches may span namespaces; HTTP serves one. */
 export function isSameNamespace(namespace: string): (object: KubeObject) => boolean {
   return (object) => object.metadata.namespace === namespace
+}
+
+/** Returns the pools that the principal may use, sorted by name. */
+export function usablePools(
+  { caches, namespace }: Pick<HttpDeps, 'caches' | 'namespace'>,
+  principal: Principal,
+): ClusterPool[] {
+  return caches.pools
+    .list()
+    .filter(isSameNamespace(namespace))
+    .filter((pool) => mayUsePool(principal.rule, pool.metadata.name))
+    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
 /** A cache miss falls back to the API server, because the pool may have just been created. */

@@ -7,8 +7,8 @@ import type { Session } from '../auth/sessions.ts'
 import { ApiError } from '../errors.ts'
 import { StatusView } from '../pools/pool-schema.ts'
 import { poolView } from '../pools/pool-view.ts'
-import { usablePools } from '../pools/routes/pools.ts'
 import { errorResponses } from './openapi.ts'
+import { usablePools } from './read-object.ts'
 import type { RouteDeps } from './route-deps.ts'
 
 const STATUS_SCHEMA = {
@@ -50,7 +50,7 @@ function statusOf(services: RouteDeps, authenticator: Authenticator, session: Se
         : [...new Set(methods.map(({ type }) => type))].map((type) => ({ type })),
       sessions: session === undefined ? [] : [sessionView(session)],
     },
-    pools: session === undefined ? [] : usablePools(services, session.principal).map(poolView).map(poolCounts),
+    pools: session === undefined ? [] : usablePools(services.deps, session.principal).map(poolView).map(poolCounts),
     notes: notes.length === 0 ? undefined : notes,
   })
 }

@@ -1,7 +1,6 @@
-import { formatDuration } from '../../../api/duration.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Input } from '../../../client/api.ts'
-import { type CommandInput, defineCommand, durationOption, stringOption } from '../../define-command.ts'
+import { type CommandInput, defineCommand, durationOption, durationText, stringOption } from '../../define-command.ts'
 import { createAndFollow, followingOf } from '../../nodes/begin-operation.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
@@ -23,7 +22,7 @@ export const rotateCommand = defineCommand({
       'kobe node rotate prod-1 --image v2 --group workers --zone a --max-surge 2',
       'the workers of one zone, two at a time',
     ],
-    ['kobe node rotate prod-1 --older-than 720h', 'replace machines older than 30 days'],
+    ['kobe node rotate prod-1 --older-than 30d', 'replace machines older than 30 days'],
     ['kobe node rotate prod-1 --node worker-4', 'replace this worker if it is outdated or not Ready'],
   ],
   args: [CLUSTER_ARGUMENT],
@@ -62,12 +61,11 @@ export const rotateCommand = defineCommand({
 
 function rotateBody(input: CommandInput): RotateBody {
   const ageMs = durationOption(input, 'olderThan')
-  const drainMs = durationOption(input, 'drainTimeout')
   return omitUndefined<RotateBody>({
     ...scopeOf(input),
     image: stringOption(input, 'image'),
     maxSurge: stringOption(input, 'maxSurge'),
-    drainTimeout: drainMs === undefined ? undefined : formatDuration(drainMs),
+    drainTimeout: durationText(input, 'drainTimeout'),
     createdBefore: ageMs === undefined ? undefined : new Date(Date.now() - ageMs).toISOString(),
     cordonAllOld: input.options['cordonAllOld'] === true || undefined,
   })

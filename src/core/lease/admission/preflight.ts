@@ -1,6 +1,7 @@
 /** Whether a pool can serve a new lease at all. Checked in this order; a pool with a Ready member always accepts. */
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { closest } from '../../../base/closest.ts'
 import { whyIneligible } from '../../cleanup/eligibility.ts'
 import { poolCeiling } from '../../pool/resolve-options.ts'
 import { grantedTtlMs } from './new-lease.ts'
@@ -11,13 +12,16 @@ const DEFAULT_RETRY_SECONDS = 30
 interface Preflight {
   readonly request: LeaseRequest
   readonly pool: ClusterPool | undefined
+  /** Names of the pools that the caller may use; only read if the pool does not exist. */
+  usablePools(): readonly string[]
   readonly now: number
   supportsVerifiedDestroy(pool: ClusterPool): boolean
 }
 
 /** The pool, or why it cannot serve. */
-export function checkPool({ request, pool, now, supportsVerifiedDestroy }: Preflight): ClusterPool | LeaseRefusal {
-  if (pool === undefined) return poolNotFound(request.pool)
+export function checkPool(preflight: Preflight): ClusterPool | LeaseRefusal {
+  const { request, pool, now, usablePools, supportsVerifiedDestroy } = preflight
+  if (pool === undefined) return poolNotFound(request.pool, usablePools())
   if (pool.metadata.deletionTimestamp !== undefined) {
     return {
       reason: 'pool_deleting',
@@ -44,11 +48,13 @@ function ttlTooShort(request: LeaseRequest, pool: ClusterPool): LeaseRefusal | u
   return { reason: 'ttl_too_short', detail: `The policy allows ${request.principal.rule.maxTtl}`, field: 'ttl' }
 }
 
-export function poolNotFound(name: string, field = 'profile'): LeaseRefusal {
+/** `usable` must hold only pools that the caller may use, because the refusal can name one. */
+export function poolNotFound(name: string, usable: readonly string[], field = 'profile'): LeaseRefusal {
+  const meant = closest(name, usable)
   return {
     reason: 'pool_not_found',
     error: `Profile '${name}' not found`,
-    detail: `There is no pool named '${name}' in the operator's namespace; GET /v1/pools lists those you may use`,
+    detail: `There is no pool named '${name}' in the operator's namespace${meant === undefined ? '' : `; did you mean '${meant}'?`}`,
     field,
   }
 }

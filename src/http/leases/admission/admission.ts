@@ -52,6 +52,8 @@ interface Line {
 type Deps = Pick<HttpDeps, 'client' | 'clock' | 'log' | 'namespace' | 'random' | 'supportsVerifiedDestroy'> & {
   readonly store: LeaseStore
   readonly findPolicy?: PolicyFinder
+  /** For suggesting a name when the requested pool does not exist. */
+  readonly poolsOf?: (principal: LeaseRequest['principal']) => readonly ClusterPool[]
 }
 
 interface Round {
@@ -155,11 +157,12 @@ function releaseSpareSlots({ deps, line }: Round): void {
 
 function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | undefined): Candidate {
   const supportsVerifiedDestroy = deps.supportsVerifiedDestroy ?? (() => false)
+  const usablePools = () => deps.poolsOf?.(request.principal).map(({ metadata }) => metadata.name) ?? []
   return {
     request,
     nameHex: deps.random.hex(6),
     entryId: deps.random.hex(6),
-    checkPool: () => checkPool({ request, pool, now: deps.clock.now(), supportsVerifiedDestroy }),
+    checkPool: () => checkPool({ request, pool, now: deps.clock.now(), usablePools, supportsVerifiedDestroy }),
   }
 }
 

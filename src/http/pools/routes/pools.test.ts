@@ -56,6 +56,21 @@ describe('GET /v1/pools', () => {
     expect(await as('/v1/pools/web-2')).toMatchObject({ status: 404, body: { error: "Profile 'web-2' not found" } })
     expect((await as('/v1/pools/secret/leases')).status).toBe(403)
   })
+
+  it('suggests a pool for a misspelt name, but never one that the caller may not use', async () => {
+    await world.policy('prefix', 'prefix-token', { pools: ['shop-*'] })
+    await world.pool('shop-small')
+    await world.pool('shopx1')
+    await world.synced()
+    const as = { authorization: 'Bearer prefix-token' }
+    for (const [typed, ending] of [
+      ['shop-smal', /did you mean 'shop-small'\?$/],
+      ['shop-1', /namespace$/],
+    ] as const) {
+      expect((await world.call('GET', `/v1/pools/${typed}`, undefined, as)).body.detail).toMatch(ending)
+      expect((await world.call('POST', '/v1/leases', { pool: typed }, as)).body.detail).toMatch(ending)
+    }
+  })
 })
 
 describe('GET /v1/pools/:name/leases', () => {

@@ -19,7 +19,7 @@ import type { LeaseServices } from '../../leases/lease-services.ts'
 import { leaseSummary } from '../../leases/lease-view.ts'
 import { waitingView } from '../../leases/waiting-view.ts'
 import { routeSchemas } from '../../server/openapi.ts'
-import { findPool, isSameNamespace } from '../../server/read-object.ts'
+import { findPool, isSameNamespace, usablePools } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
 import { array } from '../../server/schema.ts'
 import { PoolExplanation } from '../pool-explanation-schema.ts'
@@ -72,7 +72,7 @@ export function poolRoutes(app: FastifyInstance, services: LeaseServices): void 
   const counted = { onRequest: sessions.requireCounted }
 
   app.get('/v1/pools', { ...options, schema: LIST_SCHEMA }, async (request) =>
-    usablePools(services, sessions.principalOf(request)).map(poolView),
+    usablePools(services.deps, sessions.principalOf(request)).map(poolView),
   )
   app.get<{ Params: Params }>('/v1/pools/:name', { ...options, schema: GET_SCHEMA }, async (request) =>
     poolView(await usablePool(services, request)),
@@ -94,14 +94,6 @@ export function poolRoutes(app: FastifyInstance, services: LeaseServices): void 
       .sort(byAge)
       .map((lease) => leaseInPool(services, lease, principal))
   })
-}
-
-export function usablePools({ deps }: RouteDeps, principal: Principal): ClusterPool[] {
-  return deps.caches.pools
-    .list()
-    .filter(isSameNamespace(deps.namespace))
-    .filter((pool) => mayUsePool(principal.rule, pool.metadata.name))
-    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
 /** A recreated pool does not own its predecessor's members. */
@@ -127,15 +119,17 @@ async function usablePool(
   request: FastifyRequest<{ Params: Params }>,
 ): Promise<ClusterPool> {
   const { name } = request.params
-  if (!mayUsePool(sessions.principalOf(request).rule, name)) {
+  const principal = sessions.principalOf(request)
+  if (!mayUsePool(principal.rule, name)) {
     throw new ApiError('pool_forbidden', {
       error: `Profile '${name}' not allowed for your identity type`,
       field: 'name',
     })
   }
   const pool = DNS_LABEL.test(name) ? await findPool(deps, name) : undefined
-  if (pool === undefined) throw toApiError(poolNotFound(name, 'name'))
-  return pool
+  if (pool !== undefined) return pool
+  const usable = usablePools(deps, principal).map(({ metadata }) => metadata.name)
+  throw toApiError(poolNotFound(name, usable, 'name'))
 }
 
 function leaseInPool(services: LeaseServices, lease: ClusterLease, principal: Principal): LeaseSummary {
