@@ -280,9 +280,9 @@ describe('explain and plan of a lease', () => {
     const because = { reason: 'Warming', message: 'members are being created' }
     answers[`GET /v1/leases/${ID}/explain`] = json(200, { ...PENDING, because, at, notes, upcoming })
     const { stdout } = await kobe('explain', 'lease', ID)
-    expect(stdout).toMatch(/^Because +Warming: members are being created$/m)
+    expect(stdout).toMatch(/^Reason +Warming: members are being created$/m)
     expect(stdout).toMatch(/^QueueTimeout +2026-01-05T12:05:00Z +5m +it gives up$/m)
-    expect(stdout).not.toContain('NOTE')
+    expect(stdout).not.toContain('OBJECT')
     expect((await kobe('explain', 'lease', ID, '-o', 'wide')).stdout).toMatch(/^Warming +- +members are/m)
   })
 

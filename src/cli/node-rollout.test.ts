@@ -31,6 +31,12 @@ const valuesIn = (text: string) =>
 const withoutTimes = (text: string) => text.replaceAll(/^(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d {2}/gm, '')
 
 describe('node rollout', () => {
+  test('--dry-run prints the plan and starts nothing', async () => {
+    const { code, stdout } = await bench.kobe('node', 'rollout', 'demo', '--dry-run')
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^BATCH +NODE +GROUP +REASON/m)])
+    expect(bench.sent('POST /v1/operations')).toEqual([])
+  })
+
   test('says the plan in short, then what happens line by line, and ends with code 0', async () => {
     const { code, stdout, stderr } = await bench.kobe('node', 'rollout', 'demo')
     expect(stderr).toContain('kobe node plan demo')
@@ -184,7 +190,7 @@ describe('what is refused', () => {
     [['cluster', 'set', 'demo', '--group', 'workers'], 'no setting is given'],
     [['node', 'rollout', 'demo', '--max-unavailable', '0'], 'neither a number nor a percentage'],
     [['node', 'rollout', 'demo', '--label', 'x'], 'not a key and a value'],
-    [['node', 'rollout', 'demo', '--no-wait', '--timeout', '1m'], 'cannot go with'],
+    [['node', 'rollout', 'demo', '--no-wait', '--timeout', '1m'], 'cannot be combined with'],
     [['node', 'status', '--follow'], '--follow needs'],
     [['cluster', 'set', 'demo'], 'nothing to store'],
     [['cluster', 'set', 'demo', '--group', 'a', '--root-disk', '4x'], 'not a size'],

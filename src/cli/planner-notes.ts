@@ -11,7 +11,7 @@ type PlannerNote = Answer<'planPool'>['notes'][number]
 export function printNotes(output: Output, notes: readonly PlannerNote[], details: boolean): void {
   const shown = notes.filter(({ level }) => details || level !== 'Debug')
   output.section(
-    ['WHY', 'ABOUT', 'NOTE'],
+    ['REASON', 'OBJECT', 'MESSAGE'],
     shown.map(({ reason, about = '-', message }) => [reason, about, message]),
   )
 }
@@ -22,7 +22,7 @@ export function printMoments(
   { at: now, upcoming }: Pick<Answer<'planLease'>, 'at' | 'upcoming'>,
 ): void {
   output.section(
-    ['AHEAD', 'AT', 'IN', 'MEANING'],
+    ['EVENT', 'AT', 'IN', 'MEANING'],
     upcoming.map(({ kind, at, message }) => [kind, at, shortDuration(Date.parse(at) - Date.parse(now)), message]),
   )
 }

@@ -4,7 +4,7 @@ import type { PoolView } from '../client/api.ts'
 import type { Output, OutputFormat } from './output.ts'
 
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
-const WIDE_HEADER = [...HEADER, 'SIZE', 'WARM', 'MOST', 'TTL', 'QUEUE TIMEOUT']
+const WIDE_HEADER = [...HEADER, 'MODE', 'WARM', 'LIMIT', 'TTL', 'QUEUE TIMEOUT']
 
 export function printPools(output: Output, format: OutputFormat, pools: readonly PoolView[]): void {
   const wide = format === 'wide'

@@ -23,7 +23,7 @@ function printLease({ output, format }: CommandContext, lease: ShownLease, kubec
     ['Cluster', lease.cluster_name],
     ['TTL', format === 'wide' ? lease.ttl : undefined],
     ['Expires', lease.expires_at],
-    ['Idle after', lease.idle_timeout],
+    ['Idle timeout', lease.idle_timeout],
     ['Cleanup', lease.cleanup_mode],
     ['Kubeconfig', kubeconfigPath],
   ])

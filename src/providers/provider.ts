@@ -170,7 +170,7 @@ export interface Provider {
   serves(cluster: ClusterTarget, machineId: string): Promise<boolean>
   /**
    * Returns the settings that the whole cluster was created with, or undefined if there are none. They apply to every machine type that has
-   * no settings of its own [C]. Implemented by providers that have a notion of a cluster.
+   * no settings of its own. Implemented by providers that have a notion of a cluster.
    */
   clusterSettings?(cluster: ClusterTarget): Promise<MachineSettings | undefined>
   /** Returns what the provider keeps in the cluster between operations, if anything. It is removed before the ManagedCluster is gone. */

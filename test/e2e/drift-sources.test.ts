@@ -131,10 +131,10 @@ describe.runIf(needs('kubectl'))('the sources of drift', () => {
     await patch('clusterpool', 'plain', { spec: { cluster: { version: 'v1.36.1' } } })
     const explained = await eventually('the members are outdated', 30_000, async () => {
       const text = await kobe.cliOk('explain', 'pool', 'plain')
-      return text.includes('drifted') && text
+      return /[0-9a-f]{16} +outdated/.test(text) && text
     })
     say(explained)
-    expect(explained).toMatch(/drifted +spec, workload/)
+    expect(explained).toMatch(/outdated +spec, workload/)
     expect(explained).toContain('cluster.version: "v1.36.0" -> "v1.36.1"')
     const policy = { maxRecycling: 1, maxSurge: 1, minReadyDuringUpgrade: 2 }
     await patch('clusterpool', 'plain', { spec: { upgradePolicy: policy } })

@@ -14,11 +14,11 @@ export const clusterCommand = defineCommand({
     'pools; `kobe pools` shows those.',
   ].join('\n'),
   examples: [
-    ['kobe cluster list', 'those that you may see'],
+    ['kobe cluster list', 'list the clusters available to you'],
     ['kobe cluster show prod-1', 'its groups and nodes'],
     [
       'kobe cluster set prod-1 --group workers --offering large',
-      'what its workers should be, from the next rollout on',
+      'set the machine size for the next rollout',
     ],
   ],
   subcommands: [

@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { plural } from '../../base/plural.ts'
 import type { Answer } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
 import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
@@ -37,7 +38,7 @@ export const diagnosticsCommand = defineCommand({
     await output.result({ ...stored, ...(folder === undefined ? {} : { folder, files }) }, () => {
       show(context, stored)
       if (folder === undefined) output.hint(`kobe diagnostics ${params.id} --output-dir . downloads them`)
-      else printFields(context, [['Written', `${files.length} files in ${folder}`]])
+      else printFields(context, [['Written', `${plural(files.length, 'file')} in ${folder}`]])
     })
   },
 })

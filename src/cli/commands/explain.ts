@@ -45,14 +45,14 @@ function printLease(context: CommandContext, lease: LeaseExplanation): void {
     ['Pool', lease.profile],
     ['Phase', lease.phase],
     ...(lease.phase === 'Pending' ? waitFields(lease) : []),
-    ['Because', `${reason}: ${message}`],
+    ['Reason', `${reason}: ${message}`],
     ['Cluster', lease.cluster_name],
-    ['Asked', lease.created_at],
+    ['Requested', lease.created_at],
     ['Bound', lease.bound_at],
     ['TTL', lease.ttl],
     ['Extended', lease.extensions === undefined ? undefined : plural(lease.extensions, 'time')],
     ['Expires', lease.expires_at === undefined ? undefined : `${lease.expires_at}${leftText(lease)}`],
-    ['Idle after', lease.idle_timeout],
+    ['Idle timeout', lease.idle_timeout],
     ['Last use', lease.last_heartbeat],
     ['Diagnostics', lease.diagnostics_url],
   ])
@@ -94,7 +94,7 @@ function printPool(context: CommandContext, pool: PoolExplanation): void {
   )
   output.line()
   if (pool.members.length === 0) output.line('No members.')
-  else output.table(['MEMBER', 'PHASE', 'SPEC HASH', 'STATE', 'BECAUSE OF'], pool.members.map(memberRow))
+  else output.table(['MEMBER', 'PHASE', 'SPEC HASH', 'STATE', 'CHANGED'], pool.members.map(memberRow))
   for (const member of pool.members.filter(({ changes }) => changes.length > 0)) {
     output.line()
     output.line(`${member.name}, changes since it was created:`)
@@ -107,7 +107,7 @@ const memberRow = ({ name, phase, specHash, state, changedSources }: MemberExpla
   name,
   phase,
   specHash ?? '-',
-  state,
+  state === 'drifted' ? 'outdated' : state,
   changedSources.length === 0 ? '-' : changedSources.join(', '),
 ]
 

@@ -14,7 +14,7 @@ export const nodeCommand = defineCommand({
   ].join('\n'),
   examples: [
     ['kobe node plan prod-1', 'which nodes, in which order, what blocks, how long'],
-    ['kobe node rollout prod-1 --group workers --offering large --max-unavailable 2', 'do it, and watch'],
+    ['kobe node rollout prod-1 --group workers --offering large --max-unavailable 2', 'run the rollout and follow it'],
     ['kobe node status prod-1 --follow', 'follow the running operation'],
   ],
   subcommands: [
@@ -27,8 +27,8 @@ export const nodeCommand = defineCommand({
     },
     { name: 'freeze', summary: 'Pause all node changes of a cluster', load: async () => freezeCommand },
     { name: 'unfreeze', summary: 'Resume the node changes of a frozen cluster', load: async () => unfreezeCommand },
-    { name: 'cancel', summary: 'End an operation after the nodes in flight', load: async () => cancelCommand },
-    { name: 'status', summary: 'Show operations, or follow the one of a cluster', load: async () => nodeStatusCommand },
+    { name: 'cancel', summary: 'Cancel an operation once its nodes in progress finish', load: async () => cancelCommand },
+    { name: 'status', summary: 'Show or follow node operations', load: async () => nodeStatusCommand },
     {
       name: 'explain',
       summary: 'Explain what an operation is doing or waiting for',

@@ -9,7 +9,7 @@ export const operatorCommand = defineCommand({
   offline: true,
   details: [
     'Several replicas can share a host cluster. All serve the HTTP API; one is the leader, and another takes over',
-    'within 20 s if it fails. Logs go to stdout as JSON lines.',
+    'if it fails. Logs go to stdout as JSON lines.',
   ].join('\n'),
   examples: [
     [

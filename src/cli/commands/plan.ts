@@ -34,13 +34,13 @@ function printLease(context: CommandContext, plan: LeasePlan): void {
     ['Lease', id],
     ['Phase', phase === next_phase ? phase : `${phase}, next ${next_phase}`],
     ['Planned for', at],
-    ['Next look', nextLookText(next_look_seconds)],
+    ['Next check', nextLookText(next_look_seconds)],
   ])
   output.line()
   if (actions.length === 0) output.line('Nothing to do.')
   else {
     output.table(
-      ['STEP', 'CLUSTER', 'BECAUSE'],
+      ['STEP', 'CLUSTER', 'MESSAGE'],
       actions.map(({ kind, cluster = '-', message }) => [kind, cluster, message]),
     )
   }
@@ -57,7 +57,7 @@ function printPool(context: CommandContext, plan: PoolPlan): void {
   printFields(context, [
     ['Pool', name],
     ['Planned for', at],
-    ['Next look', nextLookText(nextLookSeconds)],
+    ['Next check', nextLookText(nextLookSeconds)],
     ['Upgrade', upgrade === undefined ? undefined : upgradeText(upgrade)],
   ])
   output.line()
@@ -67,7 +67,7 @@ function printPool(context: CommandContext, plan: PoolPlan): void {
     )
   else {
     output.table(
-      ['STEP', 'MEMBER', 'REASON', 'BECAUSE'],
+      ['STEP', 'MEMBER', 'REASON', 'MESSAGE'],
       actions.map(({ kind, member = '-', reason = '-', message }) => [kind, member, reason, message]),
     )
   }

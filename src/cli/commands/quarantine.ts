@@ -39,7 +39,7 @@ const retryCommand = defineCommand({
 
 const releaseCommand = defineCommand({
   details: [
-    'Frees the place in the pool. The member is never leased again, and Kobe stops tracking what is left of it.',
+    'Frees its slot in the pool. The member is never leased again, and Kobe stops tracking what is left of it.',
     'Your identity and the reason go into the receipt and the audit log.',
   ].join('\n'),
   examples: [["kobe quarantine release pool-ci-small-3 --reason 'disk shredded, OPS-412'", 'give up the proof']],

@@ -17,10 +17,10 @@ export const EXIT_ON_FREEZE: OptionDefinition = {
 }
 
 export const FOLLOW_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--no-wait', description: 'do not follow it; `kobe node status <cluster> --follow` does that later' },
+  { flags: '--no-wait', description: 'return immediately; use `kobe node status <cluster> --follow` later' },
   {
     flags: '--timeout <duration>',
-    description: 'stop watching after this long; the operation goes on (default: never)',
+    description: 'stop watching after this long; the operation continues (default: never)',
   },
   EXIT_ON_FREEZE,
 ]
@@ -39,7 +39,7 @@ export function followingOf(input: CommandInput): Following {
   const exitOnFreeze = input.options['exitOnFreeze'] === true
   if (wait || (timeoutMs === undefined && !exitOnFreeze)) return { wait, timeoutMs, exitOnFreeze }
   const option = exitOnFreeze ? '--exit-on-freeze' : '--timeout'
-  throw usageError(`${option} cannot go with --no-wait`, 'leave one of them out')
+  throw usageError(`${option} cannot be combined with --no-wait`, 'remove one of them')
 }
 
 export async function beginAndFollow(

@@ -10,7 +10,7 @@ export type ClusterDetail = Answer<'getCluster'>
 type Group = ClusterView['groups'][number]
 type NodeRow = ClusterDetail['nodes'][number]
 
-const HEADER = ['CLUSTER', 'STATE', 'NODES', 'READY', 'OUT OF DATE', 'UNAVAILABLE', 'OPERATION']
+const HEADER = ['CLUSTER', 'STATE', 'NODES', 'READY', 'OUTDATED', 'UNAVAILABLE', 'OPERATION']
 const WIDE_HEADER = [...HEADER, 'PROVIDER', 'LAST ERROR']
 
 export function printClusters({ output, format }: CommandContext, clusters: readonly ClusterView[]): void {
@@ -78,12 +78,12 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
   ])
   output.line()
   output.table(
-    ['GROUP', 'TYPE', 'NODES', 'READY', 'OUT OF DATE', 'UNAVAILABLE', 'AT MOST', 'SETTINGS'],
+    ['GROUP', 'TYPE', 'NODES', 'READY', 'OUTDATED', 'UNAVAILABLE', 'MAX UNAVAILABLE', 'SETTINGS'],
     cluster.groups.map(groupRow),
   )
   output.line()
   if (cluster.nodes.length === 0) output.line('No nodes found.')
-  else output.table(['NODE', 'GROUP', 'MACHINE', 'READY', 'CORDON', 'STEP', 'OUT OF DATE'], cluster.nodes.map(nodeRow))
+  else output.table(['NODE', 'GROUP', 'MACHINE', 'READY', 'CORDON', 'STEP', 'OUTDATED'], cluster.nodes.map(nodeRow))
   const { conditions = [], healthChecks } = cluster
   if (healthChecks !== undefined) {
     output.line()

@@ -24,7 +24,7 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
   if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? nothing)
   else {
     output.table(
-      ['BATCH', 'NODE', 'GROUP', 'BECAUSE', 'BLOCKED BY', 'ESTIMATE'],
+      ['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'],
       plan.batches.flatMap((batch, index) => batchRows(batch, index + 1)),
     )
   }

@@ -22,9 +22,9 @@ export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
     repeatable: true,
     complete: 'group',
   },
-  { flags: '--offering <name>', description: 'size of the machines, as their provider calls it' },
+  { flags: '--offering <name>', description: "machine size, by the provider's name for it" },
   { flags: '--root-disk <GB>', description: 'size of the root disks in GB; disks grow and never shrink' },
-  { flags: '--affinity <groups>', description: 'affinity groups, all of them, separated by commas; empty: none' },
+  { flags: '--affinity <groups>', description: 'the full list of affinity groups, comma-separated; empty for none' },
   {
     flags: '--unset <setting>',
     description: 'remove this setting from the group; may be repeated',

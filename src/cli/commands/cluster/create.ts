@@ -18,12 +18,13 @@ type GroupType = (typeof TYPES)[number]
 
 export const createClusterCommand = defineCommand({
   details: [
-    'Registers an existing cluster so that Kobe can manage its nodes. The cluster itself is not changed. Whatever the',
-    'options do not say comes from --file: a ManagedCluster, or only its spec, in YAML or JSON; docs/reference/kinds.md has every',
-    'field, and an unknown one is refused. Without any group there are `control` and `workers`, and for CloudStack `etcd`.',
+    'Registers an existing cluster so that Kobe can manage its nodes. The cluster itself is not changed.',
     '',
-    'A kubeconfig is kept in a Secret and never shown again. One that runs programs, signs in through a provider, or names files is',
-    'refused: `kubectl config view --flatten --minify --raw` writes one that holds everything itself.',
+    '--file takes a ManagedCluster, or only its spec, in YAML or JSON, and options override it. docs/reference/kinds.md lists the',
+    'fields; an unknown field is refused. The default groups are `control` and `workers`, and for CloudStack also `etcd`.',
+    '',
+    'The kubeconfig is stored in a Secret and never shown again. It must be self-contained, without exec plugins, auth providers',
+    'or file paths. `kubectl config view --flatten --minify --raw` embeds the files.',
   ].join('\n'),
   examples: [
     ['kobe cluster create prod --kubeconfig ./prod.yaml --provider reboot', 'nodes that restart themselves'],
@@ -33,17 +34,17 @@ export const createClusterCommand = defineCommand({
     ],
     ['kobe cluster create prod-1 --kubeconfig ./prod-1.yaml --file ./prod-1-cluster.yaml', 'with provider and groups'],
     ['kobe cluster create here --in-cluster --provider simulated', 'the cluster that the operator runs in'],
-    ['kobe cluster create prod-2 --kubeconfig-secret prod-2 --file ./c.yaml --group big=worker', 'one group more'],
+    ['kobe cluster create prod-2 --kubeconfig-secret prod-2 --file ./c.yaml --group big=worker', 'add a group to those in the file'],
   ],
   args: [{ name: 'cluster', description: 'name of the cluster; a DNS label', required: true }],
   options: [
     { flags: '-f, --file <path>', description: 'a ManagedCluster or its spec, YAML or JSON', complete: 'file' },
     { flags: '--kubeconfig <path>', description: 'kubeconfig of the cluster; `-`: stdin', complete: 'file' },
-    { flags: '--kubeconfig-secret <name>', description: 'a Secret that holds it under the key kubeconfig, instead' },
-    { flags: '--in-cluster', description: 'it is the cluster that the operator runs in, instead' },
+    { flags: '--kubeconfig-secret <name>', description: 'read the kubeconfig from this Secret (key kubeconfig)' },
+    { flags: '--in-cluster', description: 'register the cluster that the operator runs in' },
     {
       flags: '--api-server <url>',
-      description: 'another API server of it, tried while the first is down; may be repeated',
+      description: 'a fallback API server of the cluster; may be repeated',
       repeatable: true,
     },
     ...PROVIDER_OPTIONS,

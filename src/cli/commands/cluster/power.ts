@@ -36,19 +36,19 @@ function powerCommand({ type, details, options = [] }: Power): CommandDefinition
 
 export const startCommand = powerCommand({
   type: 'Start',
-  details: 'External etcd first, then the control nodes, then the workers, each once those before it run.',
+  details: 'Starts external etcd, then the control nodes, then the workers. Each step waits until the previous machines run.',
 })
 
 export const stopCommand = powerCommand({
   type: 'Stop',
-  details: 'Workers first, then the control nodes, then external etcd. Nothing is drained: everything goes down.',
+  details: 'Stops the workers, then the control nodes, then external etcd. Nodes are not drained.',
 })
 
 export const destroyCommand = powerCommand({
   type: 'Destroy',
   details:
-    'Its machines are destroyed, and what is on them is lost. At a terminal you are asked for the name; a script says --yes.',
-  options: [{ flags: '-y, --yes', description: 'do not ask' }],
+    'Destroys all machines and their data. On a terminal, asks you to type the name of the cluster; in a script, pass --yes.',
+  options: [{ flags: '-y, --yes', description: 'do not ask for confirmation' }],
 })
 
 async function askForName({ ask }: CommandContext, cluster: string): Promise<void> {

@@ -10,7 +10,7 @@ export const scaleCommand = defineCommand({
     'New workers get the stored settings of their group. Workers that leave are all cordoned and drained before any machine is',
     'terminated; if one cannot be drained, all are uncordoned and none is removed.',
     '',
-    'Ctrl-C and --timeout stop watching, not the operation. Codes: 0 done, 9 failed, 10 cancelled, 11 refused.',
+    'Ctrl-C and --timeout stop watching, not the operation. Exit codes: 0 done, 9 failed, 10 cancelled, 11 refused.',
   ].join('\n'),
   examples: [
     ['kobe cluster scale prod-1 --size 8', 'grow or shrink to eight workers'],

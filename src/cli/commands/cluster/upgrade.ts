@@ -11,7 +11,7 @@ export const upgradeCommand = defineCommand({
     'Upgrades Kubernetes in place: control nodes one at a time, then workers. Each node is drained, upgraded, verified and',
     'uncordoned. Version skew and removed APIs are checked first. Run it again with the same version to resume.',
     '',
-    'Ctrl-C and --timeout stop watching, not the upgrade. Codes: 0 done, 9 failed, 10 cancelled, 11 refused.',
+    'Ctrl-C and --timeout stop watching, not the upgrade. Exit codes: 0 done, 9 failed, 10 cancelled, 11 refused.',
   ].join('\n'),
   examples: [
     ['kobe cluster upgrade prod-1 --to 1.34.2 --dry-run', 'run the checks and list the batches'],

@@ -6,8 +6,8 @@ import { findOperation, type OperationAnswer } from '../../nodes/find-operation.
 
 export const cancelCommand = defineCommand({
   details: [
-    'The nodes that are being worked on are finished first; a later rollout picks up the rest. With --wait it',
-    'is followed to that end; the code is 0 then, unless it fails (9).',
+    'Nodes in progress finish first; a later rollout picks up the rest. With --wait, follows the operation until it ends',
+    'and exits with 0, or with 9 if it fails.',
   ].join('\n'),
   examples: [
     ['kobe node cancel prod-1', 'the running operation of this cluster'],
@@ -15,7 +15,7 @@ export const cancelCommand = defineCommand({
   ],
   args: [OPERATION_ARGUMENT],
   options: [
-    { flags: '--wait', description: 'follow it until it has ended' },
+    { flags: '--wait', description: 'follow the operation until it ends' },
     { flags: '--timeout <duration>', description: 'stop watching after this long (default: never)' },
   ],
   async run(context, input) {

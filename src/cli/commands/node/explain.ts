@@ -5,7 +5,7 @@ import { printOperation } from '../../nodes/operation-table.ts'
 import { printNotes } from '../../planner-notes.ts'
 
 export const explainOperationCommand = defineCommand({
-  details: 'What it does, waits for or refuses at this moment, in the words of the planner that decides it.',
+  details: "Shows the operation's current state and the operator's reasons for its next step, wait or refusal.",
   examples: [
     ['kobe node explain prod-1', 'why the running operation makes no progress'],
     ['kobe node explain prod-1 -o wide', 'include debug notes'],

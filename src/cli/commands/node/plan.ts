@@ -5,14 +5,14 @@ import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
 
 export const planRolloutCommand = defineCommand({
   details: [
-    'Every node that would be rolled, batch by batch, with the reason, what its drain would meet (evictions are asked for as dry',
-    'runs) and an estimate. With settings: as if they were stored. Asking changes nothing; a rollout that would be refused is an',
-    'answer too, and no error.',
+    'Lists the nodes of each batch, why each would be rolled, what would block its drain (evictions are tried as dry runs) and',
+    'an estimate. Settings given as options are previewed, not stored. Changes nothing, and exits with 0 even if the rollout',
+    'would be refused; `kobe node rollout --dry-run` prints the same and exits with 11 in that case.',
   ].join('\n'),
   examples: [
-    ['kobe node plan prod-1', 'with the settings as they are stored'],
-    ['kobe node plan prod-1 --group workers --offering large', 'with others'],
-    ['kobe node plan prod-1 -o json', 'for a program'],
+    ['kobe node plan prod-1', 'preview the stored settings'],
+    ['kobe node plan prod-1 --group workers --offering large', 'preview a new machine size'],
+    ['kobe node plan prod-1 -o json', 'print the plan as JSON'],
   ],
   args: [CLUSTER_ARGUMENT],
   options: ROLLOUT_OPTIONS,

@@ -8,13 +8,13 @@ import { usageError } from '../../user-error.ts'
 
 export const nodeStatusCommand = defineCommand({
   details: [
-    'Of a cluster: the operation that holds it, node by node, or the last one, and those before it. Without one: the operations of',
-    'all clusters, running ones first. With --follow as `kobe node rollout` does, and with its exit codes.',
+    'With a cluster, shows its current or last operation node by node, and lists the earlier ones. Without one, lists the',
+    'operations of all clusters, running ones first. With --follow, output and exit codes are those of `kobe node rollout`.',
   ].join('\n'),
   examples: [
     ['kobe node status', 'operations of all clusters'],
-    ['kobe node status prod-1', 'in this cluster, node by node'],
-    ['kobe node status prod-1 --follow', 'until it ends'],
+    ['kobe node status prod-1', 'the latest operation of a cluster, node by node'],
+    ['kobe node status prod-1 --follow', 'follow it until it ends'],
   ],
   args: [
     {
@@ -27,7 +27,7 @@ export const nodeStatusCommand = defineCommand({
   options: [
     { flags: '--fleet <name>', description: 'show the clusters labelled kobe.kunobi.ninja/fleet=<name>, wave by wave' },
     { flags: '-f, --follow', description: 'follow the operation until it ends' },
-    { flags: '--timeout <duration>', description: 'stop watching after this long; the operation goes on' },
+    { flags: '--timeout <duration>', description: 'stop watching after this long; the operation continues' },
     EXIT_ON_FREEZE,
   ],
   async run(context, input) {
@@ -37,7 +37,7 @@ export const nodeStatusCommand = defineCommand({
     const fleet = stringOption(input, 'fleet')
     if (fleet !== undefined) {
       if (name === undefined && !isFollowed) return await showFleet(context, fleet)
-      throw usageError('--fleet cannot go with a name or --follow', 'leave one of them out')
+      throw usageError('--fleet cannot be combined with a name or --follow', 'remove one of them')
     }
     if (name === undefined) {
       if (isFollowed) throw usageError('--follow needs a cluster or an operation', 'name a cluster')
@@ -60,7 +60,7 @@ async function showAll(context: CommandContext): Promise<undefined> {
     if (operations.length > 0) printOperations(context, operations)
     else
       output.note(
-        'No operation on clusters that you may see. `kobe node plan <cluster>` shows what a rollout would do.',
+        'No operations on the clusters available to you. `kobe node plan <cluster>` shows what a rollout would do.',
       )
   })
 }
