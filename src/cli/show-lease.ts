@@ -37,7 +37,8 @@ export function printFields(
   { output }: Pick<CommandContext, 'output'>,
   rows: ReadonlyArray<readonly [string, string | undefined]>,
 ): void {
-  for (const [name, value] of rows) if (value) output.line([piece(name.padEnd(12), 'faint'), piece(value)])
+  const width = Math.max(12, ...rows.map(([name, value]) => (value ? name.length + 1 : 0)))
+  for (const [name, value] of rows) if (value) output.line([piece(name.padEnd(width), 'faint'), piece(value)])
 }
 
 /** Quotes a path for the shell if necessary. */

@@ -35,6 +35,10 @@ test.each([
   ['2 hours', '2h'],
   ['1hr 30mins', '1h30m'],
   ['45sec', '45s'],
+  ['1d', '24h'],
+  ['1.5h', '1h30m'],
+  ['2 days', '48h'],
+  ['90s', '90s'],
 ])('the duration %j is sent as %s', async (typed, sent) => {
   expect((await bench.kobe('lease', 'ci', '--ttl', typed, '--idle-timeout', typed, '--no-wait')).code).toBe(0)
   expect(bench.bodyOf(CREATE)).toMatchObject({ ttl: sent, idle_timeout: sent })

@@ -16,10 +16,7 @@ export const clusterCommand = defineCommand({
   examples: [
     ['kobe cluster list', 'list the clusters available to you'],
     ['kobe cluster show prod-1', 'its groups and nodes'],
-    [
-      'kobe cluster set prod-1 --group workers --offering large',
-      'set the machine size for the next rollout',
-    ],
+    ['kobe cluster set prod-1 --group workers --offering large', 'set the machine size for the next rollout'],
   ],
   subcommands: [
     { name: 'list', summary: 'List the managed clusters', load: async () => listClustersCommand },

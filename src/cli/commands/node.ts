@@ -27,7 +27,11 @@ export const nodeCommand = defineCommand({
     },
     { name: 'freeze', summary: 'Pause all node changes of a cluster', load: async () => freezeCommand },
     { name: 'unfreeze', summary: 'Resume the node changes of a frozen cluster', load: async () => unfreezeCommand },
-    { name: 'cancel', summary: 'Cancel an operation once its nodes in progress finish', load: async () => cancelCommand },
+    {
+      name: 'cancel',
+      summary: 'Cancel an operation once its nodes in progress finish',
+      load: async () => cancelCommand,
+    },
     { name: 'status', summary: 'Show or follow node operations', load: async () => nodeStatusCommand },
     {
       name: 'explain',

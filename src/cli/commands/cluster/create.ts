@@ -34,7 +34,10 @@ export const createClusterCommand = defineCommand({
     ],
     ['kobe cluster create prod-1 --kubeconfig ./prod-1.yaml --file ./prod-1-cluster.yaml', 'with provider and groups'],
     ['kobe cluster create here --in-cluster --provider simulated', 'the cluster that the operator runs in'],
-    ['kobe cluster create prod-2 --kubeconfig-secret prod-2 --file ./c.yaml --group big=worker', 'add a group to those in the file'],
+    [
+      'kobe cluster create prod-2 --kubeconfig-secret prod-2 --file ./c.yaml --group big=worker',
+      'add a group to those in the file',
+    ],
   ],
   args: [{ name: 'cluster', description: 'name of the cluster; a DNS label', required: true }],
   options: [

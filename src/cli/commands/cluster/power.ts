@@ -36,7 +36,8 @@ function powerCommand({ type, details, options = [] }: Power): CommandDefinition
 
 export const startCommand = powerCommand({
   type: 'Start',
-  details: 'Starts external etcd, then the control nodes, then the workers. Each step waits until the previous machines run.',
+  details:
+    'Starts external etcd, then the control nodes, then the workers. Each step waits until the previous machines run.',
 })
 
 export const stopCommand = powerCommand({

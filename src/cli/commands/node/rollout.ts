@@ -5,7 +5,7 @@ import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
 
 export const rolloutCommand = defineCommand({
   details: [
-    'Applies each group\'s settings to its outdated nodes: Kobe cordons, drains, stops, changes, starts, verifies and uncordons each.',
+    "Applies each group's settings to its outdated nodes: Kobe cordons, drains, stops, changes, starts, verifies and uncordons each.",
     'External etcd goes first, then the control nodes one at a time, then the workers. Settings given as options are stored first.',
     '',
     'Prints a summary and then the progress on stdout: redrawn in place on a terminal, otherwise one line per change. With -o json,',
