@@ -149,5 +149,5 @@ export function durationText(input: CommandInput, name: string): string | undefi
   const ms = durationOption(input, name)
   const text = stringOption(input, name) ?? ''
   if (ms === undefined) return undefined
-  return /^(\d+[hms])+$/.test(text) ? text : formatDuration(Math.ceil(ms / 1000) * 1000)
+  return /^(\d+[hms])+$/.test(text) ? text : formatDuration(ms)
 }

@@ -11,7 +11,7 @@ import type { CreateLeaseBody } from './lease-schema.ts'
 
 export const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const LONGEST_KEY = 255
-const DURATION_HELP = "Use a format like '30m', '1h', '2h30m' (units h, m, s; at most 365 days)."
+const DURATION_HELP = "Use a format like '30m', '1.5h', '2h30m' or '7d' (at most 365 days)."
 
 /** Throws the first `ApiError` in the order of the checks: profile, policy, alias, TTL, the rest. */
 export function parseLeaseRequest(
