@@ -53,8 +53,8 @@ async function run(
   const host = options.host ?? '127.0.0.1'
   const crds = new CrdLifecycle()
   const core = createCore(options, persistence, crds, onError)
-  await crds.start(core)
   storeInitialObjects(core, options)
+  await crds.start(core)
   bootstrap(core)
   if (options.furnishNamespaces !== false) new NamespaceFurniture(core, options.clientCa).start()
   const tokens = new TokenService(core, { key: options.serviceAccountKey, rootCa: options.clientCa })

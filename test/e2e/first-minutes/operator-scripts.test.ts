@@ -39,10 +39,7 @@ const WORKING: readonly Step[] = [
   ['Flux', `kubectl rollout status deploy/manager ${WAIT}`, /successfully rolled out/],
   ['Prometheus Operator', `kubectl wait pods --all --all-namespaces --for=condition=Ready ${WAIT}`, /condition met/],
   ['KEDA', `kubectl wait apiservices --all --for=condition=Available ${WAIT}`, /v1\.example\.org condition met/],
-  [
-    'Kubebuilder',
-    'until kubectl get endpoints manager | grep :8443; do sleep 0.2; done', /\d:8443/,
-  ],
+  ['Kubebuilder', 'until kubectl get endpoints manager | grep :8443; do sleep 0.2; done', /\d:8443/],
   [
     'Kubebuilder',
     'kubectl --token="$(kubectl create token manager)" auth can-i get /metrics && kubectl get --raw /metrics',
