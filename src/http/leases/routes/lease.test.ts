@@ -3,11 +3,14 @@ import { parse } from 'yaml'
 import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/http-world.ts'
 import { SECRETS } from '../../../api/builtin/core.ts'
 import { ACCESS_POLICIES, CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
+import { systemClock } from '../../../kube/clock.ts'
 import { KubeError } from '../../../kube/errors.ts'
 
 let world: HttpWorld
+let frozenAt: number | undefined
 beforeEach(async () => {
-  world = await createHttpWorld()
+  frozenAt = undefined
+  world = await createHttpWorld({ deps: { clock: { ...systemClock, now: () => frozenAt ?? systemClock.now() } } })
   await world.pool('ci-small')
   await world.synced()
 })
@@ -288,6 +291,8 @@ describe('POST /v1/leases/:id/heartbeat', () => {
   it('records the sign of life, moves no expiry, and writes once a second at most', async () => {
     const id = await bound()
     const before = (await stored(id)).status
+    // Both heartbeats have to fall within the same second.
+    frozenAt = systemClock.now()
     const { status, body } = await beat(id)
     expect(status).toBe(200)
     expect(body).toMatchObject({
