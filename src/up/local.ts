@@ -3,6 +3,7 @@
  * fastest way to start them, and leaves no process behind however this one ends.
  */
 import { rmSync } from 'node:fs'
+import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { errorMessage } from '../base/error-message.ts'
 import type { CommandContext } from '../cli/define-command.ts'
@@ -49,6 +50,7 @@ async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop
     version: EMBEDDED_VERSION,
     tls,
     clientCa: pki.caCert,
+    initialObjects: storedCrds,
     onError: (err, message) => log.error({ err }, message),
   })
   onStop(() => host.close())
@@ -59,7 +61,10 @@ async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop
   const backend = createEmbeddedBackend({ stateDir, inProcess: true, simulateWorkloads: true, clock, log })
   onStop(() => backend.close())
 
-  let token = ''
+  // Objects that are stored before the operator's caches start are known to its first request.
+  await ensureNamespace(client, namespace)
+  const token = await ensureLocalAdmin(client, namespace)
+  await ensureFirstPool(client, { namespace, storage: 'memory', version: EMBEDDED_VERSION, scaling: ON_DEMAND })
   const operator = await startOperator({
     client,
     backends: [backend],
@@ -67,13 +72,7 @@ async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop
     identity: 'kobe-local',
     listen: { host: LOOPBACK, httpsPort: 0, httpPort: 0 },
     tls,
-    installCrds: true,
-    // Objects that are stored before the caches start are known to the first request.
-    async migrate(installCrds) {
-      await Promise.all([installCrds(), ensureNamespace(client, namespace)])
-      token = await ensureLocalAdmin(client, namespace)
-      await ensureFirstPool(client, { namespace, storage: 'memory', version: EMBEDDED_VERSION, scaling: ON_DEMAND })
-    },
+    installCrds: false,
     signal,
     cacheTimeoutMs: 60_000,
     clock,
@@ -81,6 +80,14 @@ async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop
   })
   onStop(() => operator.stop())
   return { endpoint: operator.httpUrl, token, pool: FIRST_POOL }
+}
+
+/** Installing the CRDs through the API, which validates them, would take a fifth of the start. */
+function storedCrds() {
+  return customResourceDefinitions().map((crd) => ({
+    resource: 'customresourcedefinitions.apiextensions.k8s.io',
+    object: JSON.parse(JSON.stringify(crd)),
+  }))
 }
 
 /** A log file would be removed with everything else, so errors go to the terminal. */
