@@ -65,7 +65,8 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     rewriteUrl: (raw) => collapseSlashes(raw.url ?? '/'),
     routerOptions: { maxParamLength: 500, ignoreTrailingSlash: true },
     frameworkErrors: (error, request, reply) => answer(error, request, reply, deps.log),
-    ajv: { customOptions: { coerceTypes: false, removeAdditional: false, useDefaults: false } },
+    // TypeBox builds the schemas. Checking them against the meta-schema would delay the first request.
+    ajv: { customOptions: { coerceTypes: false, removeAdditional: false, useDefaults: false, validateSchema: false } },
     schemaController: { compilersFactory: lazyCompilers },
     forceCloseConnections: true,
   })
