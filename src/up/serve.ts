@@ -107,6 +107,8 @@ function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServ
 /** After this timeout, the summary is printed even if the pools are not warm. */
 const WARM_TIMEOUT_MS = 60_000
 
+/** A member that the controllers leave stopped must not use up the whole wait. */
+const RESUME_TIMEOUT_MS = 20_000
 const RESUME_POLL_MS = 25
 
 async function warmUp({ operator, backends }: RunningServices, { context, diskFull }: UpContext, seedsPool: boolean) {
@@ -115,7 +117,8 @@ async function warmUp({ operator, backends }: RunningServices, { context, diskFu
   const timeout = AbortSignal.timeout(WARM_TIMEOUT_MS)
   const signal = AbortSignal.any([context.signal, diskFull, timeout])
   const isResuming = async () => (await Promise.all(caches.instances.list().map(backends.isResuming))).includes(true)
-  while (!signal.aborted && (await isResuming())) {
+  const deadline = systemClock.monotonic() + RESUME_TIMEOUT_MS
+  while (!signal.aborted && systemClock.monotonic() < deadline && (await isResuming())) {
     context.output.progress('restarting the members')
     await systemClock.after(RESUME_POLL_MS)
   }

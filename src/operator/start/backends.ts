@@ -18,7 +18,7 @@ export interface OpenBackends {
   migrate(installCrds: () => Promise<void>): Promise<void>
   /** Removes members on this machine whose ClusterInstance is gone. */
   destroyOrphans(): Promise<void>
-  /** Whether a member on this machine is not serving yet, although its status from before a restart says so. */
+  /** Whether a member on this machine is not serving yet, although its status from before a restart says Ready. */
   isResuming(instance: ClusterInstance): Promise<boolean>
   /** Stops the members on this machine and keeps their data. */
   stopLocalMembers(): Promise<void>
@@ -46,12 +46,11 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
       if (embedded !== undefined) await destroyOrphans({ ...options, backend: embedded })
     },
     async isResuming({ metadata, status }) {
-      if (status?.phase !== InstancePhase.Ready && status?.phase !== InstancePhase.Leased) return false
+      // A leased member may stay stopped for good, for example while its lease is damaged.
+      if (status?.phase !== InstancePhase.Ready) return false
       // The instance controller reports a member whose record cannot be read.
       const member = await embedded?.peek(metadata.name, metadata.uid).catch(() => undefined)
-      if (member === undefined || member.state === 'Running') return false
-      // A broken member that is idle is about to be replaced, but a leased one stays.
-      return status.phase === InstancePhase.Ready || (member.state === 'Provisioning' && member.code === undefined)
+      return member !== undefined && member.state !== 'Running'
     },
     async stopLocalMembers() {
       await embedded?.stopAll()
