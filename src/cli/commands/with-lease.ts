@@ -11,6 +11,7 @@ import {
   type CommandInput,
   defineCommand,
   durationOption,
+  durationText,
   flagOf,
   stringOption,
 } from '../define-command.ts'
@@ -89,7 +90,6 @@ export const withLeaseCommand = defineCommand({
 })
 
 function parseFlags(input: CommandInput) {
-  durationOption(input, 'idleTimeout')
   const request = requestOptions(input)
   const receiptFile = stringOption(input, 'receipt')
   return {
@@ -99,7 +99,7 @@ function parseFlags(input: CommandInput) {
     pool: input.args[0] ?? '',
     command: input.rest,
     gracePeriodMs: durationOption(input, 'gracePeriod') ?? DEFAULT_GRACE_PERIOD_MS,
-    idleTimeout: stringOption(input, 'idleTimeout') ?? DEFAULT_IDLE_TIMEOUT,
+    idleTimeout: durationText(input, 'idleTimeout') ?? DEFAULT_IDLE_TIMEOUT,
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
   }
 }
