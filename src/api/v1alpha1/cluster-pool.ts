@@ -21,6 +21,11 @@ export type { ClusterTemplate, Resources } from './cluster-template.ts'
 export type { FailureBackoff } from './pool-policy.ts'
 export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
 
+const PoolTemplateSchema: typeof ClusterTemplateSchema = {
+  ...ClusterTemplateSchema,
+  description: `${ClusterTemplateSchema.description} Under \`kobe up\`, the default is the version that embedded members serve.`,
+}
+
 const PoolSpecSchema = object('Desired state of the pool.', {
   size: defaulted(count('Members kept Ready. Ignored when `scaling` is set.'), 3),
   maxClusters: optional(
@@ -31,14 +36,8 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   ttl: defaulted(duration('Default lease duration.'), '2h'),
   // Explicit, because the block's CEL rules run on this default before nested defaults apply.
   backend: defaulted(BackendSchema, { type: 'k3s' }),
-  cluster: defaulted(
-    {
-      ...ClusterTemplateSchema,
-      description: `${ClusterTemplateSchema.description} Under \`kobe up\`, the default is the version that embedded members serve.`,
-    },
-    // IMPORTANT: a pool that leaves this out rolls when the default changes and its manifest is replaced.
-    { version: 'v1.34.3+k3s1' },
-  ),
+  // IMPORTANT: a pool that leaves this out rolls when the default changes and its manifest is replaced.
+  cluster: defaulted(PoolTemplateSchema, { version: 'v1.34.3+k3s1' }),
   addons: defaulted(AddonsSchema, []),
   bootstraps: defaulted(BootstrapsSchema, []),
   resources: optional(ResourcesSchema),
