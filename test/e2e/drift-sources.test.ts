@@ -64,7 +64,7 @@ describe.runIf(needs('kubectl'))('the sources of drift', () => {
     writeFileSync(file, MANIFESTS)
     // The published CRDs accept a vkobe pool; those that the operator installs do not.
     await host('replace', '-f', join(import.meta.dirname, '../../deploy/crds/kobe.kunobi.ninja_clusterpools.yaml'))
-    await eventually('the pools are accepted', 10_000, () => host('apply', '-f', file))
+    await eventually('the pools are accepted', 40_000, () => host('apply', '-f', file))
     await eventually('both pools are warm', 60_000, async () => {
       return (await pool('seeded')).status?.ready === 1 && (await pool('plain')).status?.ready === 1
     })

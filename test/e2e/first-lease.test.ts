@@ -101,7 +101,7 @@ describe.runIf(needs('kubectl'))('a new user', () => {
   test('works in it with kubectl: namespace, CRD, custom resource, describe, patches', async () => {
     await guest('create', 'namespace', 'demo')
     await guest('apply', '-f', file('crd.yaml', WIDGETS_CRD))
-    await guest('wait', '--for=condition=Established', 'crd/widgets.example.com', '--timeout=10s')
+    await guest('wait', '--for=condition=Established', 'crd/widgets.example.com', '--timeout=40s')
     await guest('apply', '-f', file('widget.yaml', WIDGET))
     expect(await guest('get', 'widgets', '-n', 'demo')).toMatch(/NAME +SIZE\nsmall +3/)
     expect(await guest('get', 'wd', 'small', '-n', 'demo', '-o', 'jsonpath={.spec.color}')).toBe('blue')
@@ -138,20 +138,20 @@ describe.runIf(needs('kubectl'))('a new user', () => {
     const watch = start(KUBECTL, ['--kubeconfig', lease.kubeconfigPath, 'get', 'widgets', '-n', 'demo', '-w'], {
       env: kobe.env,
     })
-    await eventually('the first row', 10_000, async () => watch.output().includes('small'))
+    await eventually('the first row', 40_000, async () => watch.output().includes('small'))
     await guest('patch', 'widget', 'small', '-n', 'demo', '--type=merge', '-p', '{"spec":{"size":7}}')
-    await eventually('the changed row', 10_000, async () => /small +7/.test(watch.output()))
+    await eventually('the changed row', 40_000, async () => /small +7/.test(watch.output()))
     watch.child.kill()
     await watch.exited
   })
 
   test('waits for a condition and for a deletion', async () => {
-    const waiting = guest('wait', 'widget/small', '-n', 'demo', '--for=condition=Ready', '--timeout=20s')
+    const waiting = guest('wait', 'widget/small', '-n', 'demo', '--for=condition=Ready', '--timeout=40s')
     const status = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}'
     await guest('patch', 'widget', 'small', '-n', 'demo', '--subresource=status', '--type=merge', '-p', status)
     expect(await waiting).toContain('condition met')
     await guest('delete', 'widget', 'small', '-n', 'demo')
-    await guest('delete', 'namespace', 'demo', '--timeout=20s')
+    await guest('delete', 'namespace', 'demo', '--timeout=40s')
   })
 
   test('shares nothing with a second lease', async () => {

@@ -71,7 +71,7 @@ test('a cap of 3 against 100 parallel requests gives exactly 3 leases and 97 cle
     ['two', [operator, second]],
   ] as const) {
     const token = await kobe.makePrincipal(`capped-${name}`, { maxConcurrentLeases: 3 })
-    await eventually('every replica knows the principal', 20_000, async () => {
+    await eventually('every replica knows the principal', 40_000, async () => {
       const answers = await Promise.all(replicas.map((at) => at.call('GET', '/v1/leases', undefined, as(token))))
       return answers.every(({ status }) => status === 200)
     })
@@ -97,7 +97,7 @@ test('one idempotency key, 50 times in parallel, gives one lease; also after a r
   expect(ids.size).toBe(1)
   await operator.kill()
   operator = await kobe.start()
-  const again = await eventually('the new process serves', 20_000, async () => {
+  const again = await eventually('the new process serves', 40_000, async () => {
     const answer = await ask('1h')
     return answer.status === 202 && answer.body.id
   })

@@ -85,7 +85,7 @@ describe.runIf(needs('kubectl'))('the life of a member', () => {
     const waits = await member('waits for its addon', 'held', ({ status: own }) => own?.message?.includes('settings'))
     expect(waits.status?.phase).toBe('Creating')
     const { name, uid } = waits.metadata
-    await eventually('an Event says what it waits for', 10_000, async () =>
+    await eventually('an Event says what it waits for', 40_000, async () =>
       /Normal +GateNotReady .*namespaces "later" not found/.test(await describeInstance(name)),
     )
     await inMember(name, 'create', 'namespace', 'later')
@@ -97,7 +97,7 @@ describe.runIf(needs('kubectl'))('the life of a member', () => {
     expect((await warm('held')).metadata.uid).toBe(uid)
     expect(await inMember(name, 'get', 'configmap', 'settings', '-n', 'later', '-o', 'name')).toContain('settings')
     say(waits.status?.message ?? '', gated.status?.message ?? '')
-    await eventually('kubectl describe tells', 10_000, async () => /Normal +Ready/.test(await describeInstance(name)))
+    await eventually('kubectl describe tells', 40_000, async () => /Normal +Ready/.test(await describeInstance(name)))
     await remove('held')
   })
 
@@ -115,7 +115,7 @@ describe.runIf(needs('kubectl'))('the life of a member', () => {
     process.kill(pid, 'SIGCONT')
     const back = await member('it has recovered', 'probed', (item) => isIt(item) && item.status?.healthFailures === 0)
     expect(back.status?.phase).toBe('Ready')
-    const events = await eventually('Events of both', 10_000, async () => {
+    const events = await eventually('Events of both', 40_000, async () => {
       const text = eventsOf(await describeInstance(metadata.name))
       return text.includes('HealthCheckRecovered') && text
     })

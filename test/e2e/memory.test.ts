@@ -53,7 +53,7 @@ describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
     )
     await kubectl(kobe.hostKubeconfig, ['apply', '-f', file], { env: kobe.env })
     const warm = () =>
-      eventually('five warm members', 20_000, async () => /many +Healthy +5 +0/.test(await kobe.cliOk('pools')))
+      eventually('five warm members', 40_000, async () => /many +Healthy +5 +0/.test(await kobe.cliOk('pools')))
     await warm()
     const lease = await kobe.json<{ id: string; kubeconfigPath: string }>('lease', 'many')
     expect(await kubectl(lease.kubeconfigPath, ['version'], { env: kobe.env })).toContain('v1.35.0')

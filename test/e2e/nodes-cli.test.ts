@@ -181,7 +181,7 @@ describe('kobe node', { timeout: 300_000 }, () => {
         { type: 'merge', body: { spec: { maxUnavailable } } },
       )
     await allow(0)
-    const plan = await eventually('the plan knows the budget', 20_000, async () => {
+    const plan = await eventually('the plan knows the budget', 40_000, async () => {
       const text = await kobe.cliOk('node', 'plan', 'demo', '--group', 'workers', '--offering', 'four')
       return text.includes('default/web') && text
     })

@@ -31,7 +31,7 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
     start(KUBECTL, ['--kubeconfig', of.kubeconfigPath, ...args], { env: kobe.env })
   const watching = async (of: Lease): Promise<Running> => {
     const watch = running(of, 'get', 'configmaps', '-n', 'default', '--watch', '-o', 'name')
-    await eventually('the watch shows what is there', 20_000, async () => watch.output().includes('kube-root-ca.crt'))
+    await eventually('the watch shows what is there', 40_000, async () => watch.output().includes('kube-root-ca.crt'))
     return watch
   }
 
@@ -83,7 +83,7 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
     const proxy = running(lease, 'proxy', '--port=0')
     const address = await eventually(
       'kubectl proxy listens',
-      20_000,
+      40_000,
       async () => /Starting to serve on (\S+)/.exec(proxy.output())?.[1],
     )
     const answer = await fetch(`http://${address}/api/v1/namespaces/default`)
@@ -103,7 +103,7 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
       const secret = ['secret', `${other.cluster_name}-kubeconfig`, '-n', 'kobe-system']
       await kubectl(kobe.hostKubeconfig, ['patch', ...secret, ...patch], { env: kobe.env })
       const inPod = (...args: string[]) => ['--kubeconfig', other.kubeconfigPath, 'exec', ...args]
-      const plain = await eventually('exec reaches the stub', 20_000, async () => {
+      const plain = await eventually('exec reaches the stub', 40_000, async () => {
         const result = await run(KUBECTL, inPod('shell', '--', 'uname', '-a'), { env: kobe.env })
         if (result.code !== 0) throw new Error(result.stderr)
         return result

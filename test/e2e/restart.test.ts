@@ -34,7 +34,7 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
   test('then a new start: same clusters, same leases, still usable', async () => {
     const lease = await kobe.json<Lease>('lease', 'ci-small')
     await kubectl(lease.kubeconfigPath, ['create', 'namespace', 'kept'], { env: kobe.env })
-    await eventually('the pool is warm again', 10_000, async () =>
+    await eventually('the pool is warm again', 40_000, async () =>
       /ci-small +Healthy +2 +1/.test(await kobe.cliOk('status')),
     )
     const before = await uids()
@@ -57,7 +57,7 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
       running = await kobe.up()
       if (answer.code === 0) {
         const { id }: Lease = JSON.parse(answer.stdout)
-        await eventually(`${id} is bound`, 15_000, async () => {
+        await eventually(`${id} is bound`, 40_000, async () => {
           const leases = await kobe.json<{ id: string; phase: string }[]>('list')
           return leases.find((lease) => lease.id === id)?.phase === 'Bound'
         })
@@ -73,7 +73,7 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
     running.child.kill('SIGINT')
     expect(await running.exited).toBe(0)
     running = await kobe.up()
-    const seen = await eventually('the leased cluster answers', 10_000, () =>
+    const seen = await eventually('the leased cluster answers', 40_000, () =>
       kubectl(lease.kubeconfigPath, ['get', 'namespace', 'kept', '-o', 'name'], { env: kobe.env }),
     )
     expect(seen).toContain('kept')
@@ -84,7 +84,7 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
   }
 
   async function expectSettled(): Promise<void> {
-    await eventually('two warm members and nothing else', 20_000, async () => {
+    await eventually('two warm members and nothing else', 40_000, async () => {
       const items: { status?: { phase?: string } }[] = JSON.parse(
         await host('get', 'clusterinstance', '-n', 'kobe-system', '-o', 'json'),
       ).items

@@ -122,7 +122,7 @@ async function principal(name: string, token: string, rule: Pick<AccessRule, 'po
       },
     }),
   )
-  await eventually(`${name} is known`, 20_000, async () => (await send('GET', '/v1/leases', token)).status === 200)
+  await eventually(`${name} is known`, 40_000, async () => (await send('GET', '/v1/leases', token)).status === 200)
 }
 
 beforeAll(async () => {

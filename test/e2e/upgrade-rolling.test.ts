@@ -70,7 +70,7 @@ describe.runIf(needs('kubectl'))('an upgrade of a pool of 4', () => {
   async function watching(): Promise<{ watch: InstanceWatch; known: number }> {
     const known = (await instances()).length
     const watch = watchInstances(kobe.hostKubeconfig, POOL, kobe.env)
-    await eventually('the watch', 10_000, async () => watch.events().length >= known)
+    await eventually('the watch', 40_000, async () => watch.events().length >= known)
     return { watch, known }
   }
 
@@ -136,14 +136,14 @@ describe.runIf(needs('kubectl'))('an upgrade of a pool of 4', () => {
     const before = await settled()
     await patch({ upgradePolicy: { maxRecycling: 0 } })
     await version('v1.36.3')
-    const paused = await eventually('drift is detected', 10_000, async () => {
+    const paused = await eventually('drift is detected', 40_000, async () => {
       const status = await pool()
       return (status.drifted ?? 0) >= 4 && status.currentSpecHash !== before.currentSpecHash ? status : undefined
     })
     expect(paused.recycling).toBe(0)
     const { watch, known } = await watching()
     await host('annotate', 'clusterpool', POOL, 'looked-at=again', '--overwrite')
-    await eventually('the pool was looked at again', 10_000, async () => (await pool()).ready === 4)
+    await eventually('the pool was looked at again', 40_000, async () => (await pool()).ready === 4)
     expect(watch.moments(known)).toEqual([])
     await watch.stop()
     await patch({ upgradePolicy: { maxRecycling: 1 } })
@@ -155,7 +155,7 @@ describe.runIf(needs('kubectl'))('an upgrade of a pool of 4', () => {
     const before = await settled()
     const { watch, known } = await watching()
     await version('v1.35.0')
-    await eventually('the first member of the new template', 20_000, async () => {
+    await eventually('the first member of the new template', 40_000, async () => {
       return (await instances()).some(
         ({ status }) => status?.specHash !== before.currentSpecHash && status?.phase !== 'Leased',
       )

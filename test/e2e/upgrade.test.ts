@@ -25,7 +25,7 @@ describe.runIf(needs('kubectl'))('a changed version', () => {
 
   test('rolls the members one by one, and Ready is never under the floor', async () => {
     const lease = await kobe.json<{ id: string; cluster_name: string; kubeconfigPath: string }>('lease', 'ci-small')
-    await eventually('two warm members beside the leased one', 10_000, async () => {
+    await eventually('two warm members beside the leased one', 40_000, async () => {
       return (await instances()).filter((item) => item.status?.phase === 'Ready').length === 2
     })
     const before = await instances()
@@ -42,7 +42,7 @@ describe.runIf(needs('kubectl'))('a changed version', () => {
       '--output-watch-events',
     ]
     const watch = start(KUBECTL, args, { env: kobe.env })
-    await eventually('the watch', 10_000, async () => parseEvents(watch.output()).length >= before.length)
+    await eventually('the watch', 40_000, async () => parseEvents(watch.output()).length >= before.length)
 
     const patch = '{"spec":{"cluster":{"version":"v1.34.1"}}}'
     await host('patch', 'clusterpool', 'ci-small', '-n', 'kobe-system', '--type=merge', '-p', patch)

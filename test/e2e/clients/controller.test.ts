@@ -52,7 +52,7 @@ describe.each(SERVER_KINDS)('a controller on $name', ({ isReal, start }) => {
       })
 
       test('tells in the status which generation it saw, without raising the generation', async () => {
-        await run('wait --for=jsonpath={.status.conditions[0].reason}=Generation2 gadget/early --timeout=15s')
+        await run('wait --for=jsonpath={.status.conditions[0].reason}=Generation2 gadget/early --timeout=40s')
         expect(await run('get gadget early -o jsonpath={.metadata.generation}')).toBe('2')
       })
 

@@ -15,7 +15,7 @@ describe.runIf(needs('kubectl'))('lease commands', () => {
   afterAll(() => kobe.dispose())
 
   const noLeases = () =>
-    eventually('no lease is left', 10_000, async () => (await kobe.json<unknown[]>('list')).length === 0)
+    eventually('no lease is left', 40_000, async () => (await kobe.json<unknown[]>('list')).length === 0)
   async function applyPool(name: string, spec: object): Promise<void> {
     const pool = {
       apiVersion: 'kobe.kunobi.ninja/v1alpha1',

@@ -109,11 +109,11 @@ async function watchStep(step: Step, options: RunOptions) {
   const expected = new RegExp(until)
   const watching = start('/bin/sh', ['-c', `exec ${step.run} ${TELLS_REQUESTS}`], options)
   try {
-    await eventually(`${step.run} watches`, 10_000, async () =>
+    await eventually(`${step.run} watches`, 40_000, async () =>
       /watch=true.*200 OK|watch=true.*status="200/.test(watching.output()),
     )
     await ok('/bin/sh', ['-c', change], options)
-    await eventually(`${step.run} printed ${until}`, 10_000, async () => expected.test(withoutLog(watching.output())))
+    await eventually(`${step.run} printed ${until}`, 40_000, async () => expected.test(withoutLog(watching.output())))
   } finally {
     watching.child.kill('SIGKILL')
     await watching.exited

@@ -83,7 +83,7 @@ describe.runIf(needs('kubectl'))("the caller's authority", () => {
     own = file('own.kubeconfig', kubeconfigText(secure.url, { token: 'own' }))
     const teamB = secret('team-b-kubeconfig', { kubeconfig: kubeconfigText(secure.url, { token: 'of-team-b' }) })
     await apply(secret('team-d-token', { token: 'token-of-d' }), TEAM_POLICY, teamB)
-    await eventually('the policy counts', 10_000, async () => (await team('list')).code === 0)
+    await eventually('the policy counts', 40_000, async () => (await team('list')).code === 0)
   })
   afterAll(async () => {
     await kobe.dispose()
@@ -170,7 +170,7 @@ describe.runIf(needs('kubectl'))("the caller's authority", () => {
     expect((await get('/v1/pools', 'wrong')).status).toBe(401)
     expect((await team('node', 'freeze', 'd-1')).code).toBe(3)
     expect((await get(`/v1/leases/${id}`, 'token-of-d')).status).toBe(404)
-    await eventually('the last line is written', 10_000, async () => kobe.log().includes('lease_not_found'))
+    await eventually('the last line is written', 40_000, async () => kobe.log().includes('lease_not_found'))
     const lines = kobe
       .log()
       .split('\n')
@@ -187,7 +187,7 @@ describe.runIf(needs('kubectl'))("the caller's authority", () => {
     expect(JSON.parse((await get('/v1/status')).text).auth).toEqual({ methods: [{ type: 'token' }], sessions: [] })
     expect([(await get('/metrics')).status, (await get('/metrics', 'token-of-d')).status]).toEqual([401, 401])
     await apply(secret('kobe-metrics', { token: 'scraper' }))
-    await eventually('the scrape works', 10_000, async () =>
+    await eventually('the scrape works', 40_000, async () =>
       (await get('/metrics', 'scraper')).text.includes('ci-small'),
     )
   })

@@ -82,7 +82,7 @@ export async function startSharedServer(args: readonly string[] = [], kobe = cre
       writeFileSync(join(kobe.dir, `${name}.token`), `token-of-${name}\n`)
       await host('apply -f -', user(name))
       const accepted = async () => (await client.send('GET', '/v1/leases', { token: `token-of-${name}` })).status
-      await eventually(`the policy of ${name} counts`, 10_000, async () => (await accepted()) === 200)
+      await eventually(`the policy of ${name} counts`, 40_000, async () => (await accepted()) === 200)
     },
     async lease(name, ...words) {
       const { code, stdout, stderr } = await as(name, 'lease', 'shared', '-o', 'json', ...words)

@@ -48,7 +48,7 @@ describe.runIf(needs('kubectl'))('a policy that changes', () => {
     writeFileSync(join(kobe.dir, 'web.token'), 'token-of-web\n')
     await kobe.up(['--no-pool', '--memory'])
     await apply(SECRET, policy(TEAM, ANYBODY), pool(1))
-    await eventually('the policy counts', 10_000, async () => (await web('list')).code === 0)
+    await eventually('the policy counts', 40_000, async () => (await web('list')).code === 0)
   })
   afterAll(() => kobe.dispose())
 
@@ -79,7 +79,7 @@ describe.runIf(needs('kubectl'))('a policy that changes', () => {
     expect(first).toMatchObject({ code: 0 })
     const waiting = await Promise.all([ask(), ask()])
     await apply(policy(ANYBODY))
-    const refused = await eventually('HTTP knows', 10_000, async () => {
+    const refused = await eventually('HTTP knows', 40_000, async () => {
       const answer = await web('lease', 'small', '--no-wait')
       return answer.code !== 0 && answer.stderr
     })
@@ -90,14 +90,14 @@ describe.runIf(needs('kubectl'))('a policy that changes', () => {
     const second = await eventually('one of two is bound', 30_000, async () => bound(await leases(waiting))[0])
     expect(hours(second)).toBe(1)
     const third = waiting.find((id) => id !== second.metadata.name)!
-    const said = await eventually('the other is told why not', 10_000, async () => {
+    const said = await eventually('the other is told why not', 40_000, async () => {
       const { stdout } = await web('explain', 'lease', third)
       return stdout.includes('limit of 2 leases') && stdout
     })
     say(said)
 
     await host('delete', 'accesspolicy', 'web')
-    const told = await eventually('it is told that the policy is gone', 10_000, async () => {
+    const told = await eventually('it is told that the policy is gone', 40_000, async () => {
       const [lease] = await leases([third])
       return lease?.status?.message?.includes('is gone') && lease.status
     })

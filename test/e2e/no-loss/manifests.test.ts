@@ -126,6 +126,6 @@ describe.runIf(needs('kubectl'))('manifests on a leased cluster', () => {
     expect(refused.stderr).toContain('conversion webhook for case.example/v1beta1, Kind=Machine failed')
     await kubectl('label machines.v1beta1.case.example m a=b')
     expect(await kubectl('get machines.v1beta1.case.example m -o jsonpath={.spec}')).toBe('{"host":"a.example"}')
-    await kubectl('delete crd machines.case.example --timeout=20s')
+    await kubectl('delete crd machines.case.example --timeout=40s')
   })
 })

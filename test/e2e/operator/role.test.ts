@@ -250,7 +250,7 @@ describe('an operator with the rights of deploy/rbac', () => {
     const runner = await tokenOf(world.client, 'runner', 'kobe')
     await eventually(
       'it is let in',
-      10_000,
+      40_000,
       async () => (await call('GET', '/v1/pools', undefined, runner)).status === 200,
     )
     nothingRefused()

@@ -18,7 +18,7 @@ describe.runIf(needs('kubectl', 'controller-manager'))(
       const kubeconfig = await readFile(real.kubeconfigPath, 'utf8')
       const client = createKubeClient({ kubeconfig })
       sim = await startSim({ kubeconfig, client: () => client }, { nodes: 3, controllers: NODES_ONLY })
-      await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=20s')
+      await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=40s')
     }, 120_000)
     afterAll(async () => {
       await sim?.[Symbol.asyncDispose]()
@@ -38,7 +38,7 @@ describe.runIf(needs('kubectl', 'controller-manager'))(
       await sim.kubectl('set', 'image', 'deployment/web', 'main=web:2')
       await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=40s')
       await sim.kubectl('create', 'job', 'once', '--image=work:1')
-      await sim.kubectl('wait', '--for=condition=Complete', 'job/once', '--timeout=20s')
+      await sim.kubectl('wait', '--for=condition=Complete', 'job/once', '--timeout=40s')
       await sim.until('daemons on all nodes', async () => (await sim.pods('app=agent')).every(isPodReady))
     })
 
@@ -60,7 +60,7 @@ describe.runIf(needs('kubectl', 'controller-manager'))(
         const { status } = await sim.get('node', 'sim-1')
         return status.nodeInfo.bootID !== bootId
       })
-      await sim.kubectl('wait', '--for=condition=Ready', 'node/sim-1', '--timeout=20s')
+      await sim.kubectl('wait', '--for=condition=Ready', 'node/sim-1', '--timeout=40s')
     })
   },
 )

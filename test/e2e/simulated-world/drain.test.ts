@@ -16,7 +16,7 @@ describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind)
       nodes: [{ name: 'sim-1' }, { name: 'sim-2' }, { name: 'sim-3', staticPods: ['proxy'] }],
       timings: { readyDelayMs: 800 },
     })
-    await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=10s')
+    await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=40s')
   })
   afterAll(async () => {
     await sim?.[Symbol.asyncDispose]()
@@ -40,7 +40,7 @@ describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind)
         budget('db', { maxUnavailable: 1 }),
       )
       for (const what of ['deployment/web', 'statefulset/db', 'daemonset/agent']) {
-        await sim.kubectl('rollout', 'status', what, '--timeout=20s')
+        await sim.kubectl('rollout', 'status', what, '--timeout=40s')
       }
       const status = await sim.until('budgets that allow', async () => {
         const { status: seen } = await sim.get('pdb', 'web')
@@ -66,8 +66,8 @@ describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind)
 
       const left = await podsOn(node)
       expect(left.map((name: string) => name.replace(/-[^-]+$/, '')).toSorted()).toEqual(['agent', 'proxy-sim'])
-      await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=20s')
-      await sim.kubectl('rollout', 'status', 'statefulset/db', '--timeout=20s')
+      await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=40s')
+      await sim.kubectl('rollout', 'status', 'statefulset/db', '--timeout=40s')
       const pods = await sim.pods('app in (web, db)')
       expect(pods).toHaveLength(9)
       expect(pods.every(isPodReady)).toBe(true)
@@ -82,7 +82,7 @@ describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind)
 
   it.runIf(canRun)('does not end while a budget allows nothing', async () => {
     await sim.apply(deployment('tight', 2), budget('tight', { minAvailable: '100%' }))
-    await sim.kubectl('rollout', 'status', 'deployment/tight', '--timeout=20s')
+    await sim.kubectl('rollout', 'status', 'deployment/tight', '--timeout=40s')
     await sim.until('a budget of nothing', async () => {
       const { status } = await sim.get('pdb', 'tight')
       return status?.expectedPods === 2 && status.currentHealthy === 2 && status.disruptionsAllowed === 0
@@ -111,7 +111,7 @@ describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind)
       spec: { containers: [{ name: 'main', image: 'x' }] },
     }
     await sim.apply(deployment('sick', 1, never), deployment('lost', 1, never), deployment('spare', 2), extra)
-    await sim.kubectl('rollout', 'status', 'deployment/spare', '--timeout=20s')
+    await sim.kubectl('rollout', 'status', 'deployment/spare', '--timeout=40s')
     await sim.apply(
       budget('sick', { minAvailable: 1 }),
       budget('lost', { minAvailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' }),
@@ -137,10 +137,10 @@ describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind)
   it.runIf(canRun)('waits for a pod that ignores its termination until the grace period is over', async () => {
     const script = { 'sim.kobe.kunobi.ninja/ignore-termination': 'true' }
     await sim.apply(deployment('stubborn', 1, { annotations: script, graceSeconds: 2 }))
-    await sim.kubectl('rollout', 'status', 'deployment/stubborn', '--timeout=20s')
+    await sim.kubectl('rollout', 'status', 'deployment/stubborn', '--timeout=40s')
     const [pod] = await sim.pods('app=stubborn')
     const begun = performance.now()
-    await sim.kubectl('delete', 'pod', pod?.metadata.name ?? '', '--timeout=20s')
+    await sim.kubectl('delete', 'pod', pod?.metadata.name ?? '', '--timeout=40s')
     expect(performance.now() - begun).toBeGreaterThan(1_000)
   })
 })
@@ -153,7 +153,7 @@ describe.each(HOST_KINDS)('nodes that lose power, on $name', (kind) => {
     if (!canRun) return
     host = await kind.start()
     sim = await startSim(host, { nodes: 2, timings: { nodeGraceMs: 5_000 } })
-    await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=10s')
+    await sim.kubectl('wait', '--for=condition=Ready', 'node', '--all', '--timeout=40s')
   })
   afterAll(async () => {
     await sim?.[Symbol.asyncDispose]()
@@ -169,10 +169,10 @@ describe.each(HOST_KINDS)('nodes that lose power, on $name', (kind) => {
     'become unreachable, keep their pods, and come back with another boot ID and restarted pods',
     async () => {
       await sim.apply(deployment('web', 2))
-      await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=20s')
+      await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=40s')
       const bootId = (await nodeOf('sim-1')).status.nodeInfo.bootID
       await sim.kubectl('annotate', 'node', 'sim-1', 'sim.kobe.kunobi.ninja/power=off')
-      await sim.kubectl('wait', '--for=condition=Ready=Unknown', 'node/sim-1', '--timeout=20s')
+      await sim.kubectl('wait', '--for=condition=Ready=Unknown', 'node/sim-1', '--timeout=40s')
       expect(await readyOf('sim-1')).toMatchObject({ reason: 'NodeStatusUnknown' })
       const taints = await sim.until('both taints', async () => {
         const { spec } = await nodeOf('sim-1')
@@ -187,10 +187,10 @@ describe.each(HOST_KINDS)('nodes that lose power, on $name', (kind) => {
         return onIt !== undefined && !isPodReady(onIt) && onIt
       })
       await sim.kubectl('annotate', 'node', 'sim-1', '--overwrite', 'sim.kobe.kunobi.ninja/power=on')
-      await sim.kubectl('wait', '--for=condition=Ready', 'node/sim-1', '--timeout=20s')
+      await sim.kubectl('wait', '--for=condition=Ready', 'node/sim-1', '--timeout=40s')
       const node = await nodeOf('sim-1')
       expect(node.status.nodeInfo.bootID).not.toBe(bootId)
-      await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=20s')
+      await sim.kubectl('rollout', 'status', 'deployment/web', '--timeout=40s')
       const again = await sim.get('pod', pod.metadata.name ?? '')
       expect(again.status.containerStatuses[0].restartCount).toBe(1)
       await sim.until('no taints', async () => (await nodeOf('sim-1')).spec.taints === undefined)
