@@ -89,7 +89,7 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
     create: createSimulatedProvider,
   },
   cloudstack: {
-    summary: 'Virtual machines of [Apache CloudStack](../guides/cloudstack.md).',
+    summary: 'Virtual machines of [Apache CloudStack](cloudstack.md).',
     create: createCloudStackProvider,
   },
   awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.', create: createAwsProvider },

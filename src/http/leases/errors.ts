@@ -9,7 +9,7 @@ export const LEASE_ERRORS = {
   invalid_ttl: define(
     400,
     'Invalid TTL format',
-    'A duration is not of the form `30m`, `1h`, `2h30m` (units h, m, s; at most 365 days).',
+    'A duration is not of the form `30m`, `1.5h`, `2h30m` or `7d` (at most 365 days).',
   ),
   ttl_too_short: define(400, 'TTL too short', "The TTL is zero after applying the policy's limit."),
   lease_not_bound: define(400, 'The lease is not in Bound phase', 'Only a Bound lease can be extended.'),
