@@ -1,0 +1,85 @@
+/** The manual has no broken link, and no command that no test runs. */
+import { existsSync, globSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { KOBE_VERSION } from '../../src/version.ts'
+import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/manual.ts'
+import { ROOT } from '../support/run.ts'
+
+const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
+
+/** These tests read a guide and run all its blocks. */
+const RUN_WHOLE: Readonly<Record<string, string>> = {
+  'own-cluster.md': 'test/e2e/first-hour/own-cluster.test.ts',
+  'k3s-pools.md': 'test/cluster/k3s-lease.test.ts',
+  'aws.md': 'test/e2e/aws/rotation.test.ts',
+}
+const REAL_NODES = ['test/release/real-nodes.test.ts', 'test/support/real-nodes/world.ts']
+const HELM = ['test/release/install/guide.test.ts', 'test/e2e/no-harm/upgrades.test.ts']
+/** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
+const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
+  'getting-started.md': ['test/release/first-hour/install.test.ts'],
+  'helm.md': HELM,
+  'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts', 'test/e2e/no-loss/previous-release.test.ts'],
+  'restart-nodes.md': REAL_NODES,
+  'webhook-provider.md': REAL_NODES,
+}
+/** The image step needs Docker and a registry. The release tests build the same Dockerfile with buildah. */
+const NOT_RUN = ['docs/guides/helm.md: 1. Build the image', 'docs/guides/libraries.md: Test your operator']
+
+function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
+  const name = page.replace('docs/guides/', '')
+  if (block.language === '' && RUN_IN_ORDER.includes(page)) return true
+  if (name in RUN_WHOLE) return readFromRoot(RUN_WHOLE[name]!).includes(page)
+  const source = (RUN_BY_SECTION[name] ?? []).map(readFromRoot).join('\n')
+  if (commandsIn(block).every((command) => source.includes(command))) return true
+  const quoted = [...source.matchAll(/'([A-Z\d][^'\n]+)'/g)].map(([, text]) => text!)
+  return isFirstOfSection && source.includes(name) && quoted.some((text) => block.heading.startsWith(text))
+}
+
+test('a test runs every block of commands in the README and the guides', () => {
+  const notRun = pages('README.md', 'docs/guides/*.md').flatMap((page) =>
+    blocksOf(page)
+      .filter(({ language }) => ['', 'sh', 'bash', 'shell', 'console'].includes(language))
+      .filter((block, index, all) => !isRun(page, block, all[index - 1]?.heading !== block.heading))
+      .map(({ heading }) => `${page}: ${heading}`),
+  )
+  expect(notRun.sort()).toEqual(NOT_RUN)
+})
+
+const proseOf = (page: string) => readFromRoot(page).replace(/^```.*?^```/gms, '')
+
+/** As GitHub derives them from the headings. */
+const anchorsOf = (page: string) =>
+  [...proseOf(page).matchAll(/^#+ (.*)/gm)].map(([, heading]) =>
+    heading!
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+
+function resolves(page: string, link: string): boolean {
+  const [path = '', anchor] = link.split('#')
+  const target = path === '' ? page : join(dirname(page), path)
+  return existsSync(join(ROOT, target)) && (anchor === undefined || anchorsOf(target).includes(anchor))
+}
+
+test('every link leads to a file and a heading that exist', () => {
+  const broken = pages('*.md', 'docs/**/*.md').flatMap((page) =>
+    [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
+      .filter(([, link]) => !resolves(page, link!))
+      .map(([, link]) => `${page}: ${link}`),
+  )
+  expect(broken).toEqual([])
+})
+
+test('the index lists every page', () => {
+  const index = readFromRoot('docs/README.md')
+  const unlisted = pages('docs/{guides,reference}/*.md').filter((page) => !index.includes(`(${page.slice(5)})`))
+  expect(unlisted).toEqual([])
+})
+
+test('the Helm guide builds and runs the image of this version', () => {
+  const tags = readFromRoot('docs/guides/helm.md').match(/(?<=\$KOBE_IMAGE:)[\d.]+/g)
+  expect(new Set(tags)).toEqual(new Set([KOBE_VERSION]))
+})
