@@ -105,8 +105,8 @@ test('a deleted CA is restored, unless it has expired', async () => {
 
 test('keeps and warns about an invalid rotation request, and executes a valid one once', async () => {
   const first = await ensure()
-  write('rotate', '30d\n')
-  expect([await ensure(0, first), read('rotate')]).toEqual([first, '30d\n'])
+  write('rotate', '30 days\n')
+  expect([await ensure(0, first), read('rotate')]).toEqual([first, '30 days\n'])
   expect(said).toEqual([expect.stringContaining('such as 720h')])
   write('rotate', '1h\n')
   const announced = await ensure(0, first)
