@@ -15,6 +15,9 @@ interface Recipe {
   run(out: string, source: string): Command
 }
 
+/** Optimisation and debug information would only make the build longer. */
+const GO_FLAGS = ['-p=1', '-buildvcs=false', '-gcflags=all=-N -l -dwarf=false']
+
 const COPY_JARS = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
 
 /** A program that runs with the packages of its requirements.txt. */
@@ -29,8 +32,10 @@ const python = (args: (source: string) => readonly string[]): Recipe => ({
 const RECIPES = {
   'controller-runtime': {
     requires: [['go', 'version']],
-    // Optimisation and debug information would only make the build longer.
-    build: (out) => [['go', 'build', '-p=1', '-buildvcs=false', '-gcflags=all=-N -l -dwarf=false', '-o', out, '.']],
+    build: (out) => [
+      ['go', 'build', ...GO_FLAGS, '-o', out, '.'],
+      ['go', 'test', '-c', '-vet=off', ...GO_FLAGS, '-o', join(out, 'judge.test'), '.'],
+    ],
     run: (out) => [join(out, 'judge')],
   },
   fabric8: {

@@ -1,0 +1,31 @@
+/** A test suite written for envtest passes unchanged in a leased cluster, with the command that the guide prints. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { judgeCommand } from '../../../scripts/assets/judges.ts'
+import { commandsUnder } from '../../e2e/install/support.ts'
+import { needs } from '../../support/needs.ts'
+import { NODE, ok, ROOT } from '../../support/run.ts'
+
+test.runIf(needs('controller-runtime'))('an envtest suite with USE_EXISTING_CLUSTER', async ({ onTestFinished }) => {
+  const home = mkdtempSync(join(tmpdir(), 'kobe-envtest-'))
+  onTestFinished(() => rmSync(home, { recursive: true, force: true }))
+  const program = (name: string, script: string) =>
+    writeFileSync(join(home, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  program('kobe', `exec "${NODE}" "${join(ROOT, 'bin', 'kobe.js')}" "$@"`)
+  // Compiling the suite takes minutes, so `go test` stands for the binary that `go test -c` left beside the judge.
+  program('go', `[ "$*" = "test ./..." ] && exec "${judgeCommand('controller-runtime')![0]}.test" -test.v`)
+  const printed = await ok('sh', ['-ec', commandsUnder('libraries.md', 'Test your operator')], {
+    cwd: join(ROOT, 'test', 'judges', 'controller-runtime'),
+    env: { HOME: home, XDG_CONFIG_HOME: join(home, '.config'), PATH: `${home}${delimiter}${process.env['PATH']}` },
+    timeoutMs: 170_000,
+  })
+  expect([...printed.matchAll(/--- PASS: TestWidget\/(\S+)/g)].map(([, name]) => name)).toEqual([
+    'owns_a_Deployment',
+    'reports_ready_replicas',
+    'recreates_the_Deployment',
+    'is_finalized_and_collected',
+    'leaves_a_namespace_that_can_be_deleted',
+  ])
+})
