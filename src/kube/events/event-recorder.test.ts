@@ -3,6 +3,7 @@ import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { createMemoryKube, type MemoryKube } from '../../../test/support/memory-kube.ts'
 import { EVENTS } from '../../api/builtin/core.ts'
 import { KubeError, type KubeErrorCode } from '../errors.ts'
+import { type Log, silentLog } from '../log.ts'
 import { createEventRecorder, type EventRecorder, type EventRecorderOptions } from './event-recorder.ts'
 
 const POOL = {
@@ -195,6 +196,22 @@ describe('an event recorder', () => {
     await recorder.flush()
     expect(dropped).toEqual(['refused'])
     expect((await events()).map(({ reason }) => reason)).toEqual(['Next'])
+  })
+
+  it.each([
+    ['a namespace that is gone', new KubeError('NotFound', 'no'), 0],
+    ['a terminating namespace', new KubeError('Forbidden', 'no', { causes: [{ reason: 'NamespaceTerminating' }] }), 0],
+    ['a missing permission', new KubeError('Forbidden', 'no'), 1],
+  ])('warns only about a refusal that needs attention: %s', async (_, error, count) => {
+    const warnings: string[] = []
+    const log: Log = { ...silentLog, warn: (_fields, message) => warnings.push(message), child: () => log }
+    const { kube, recorder } = make({ log })
+    kube.beforeCall = () => {
+      throw error
+    }
+    recorder.record(POOL, CREATED)
+    await recorder.flush()
+    expect(warnings).toHaveLength(count)
   })
 
   it('cuts a long message and a long name to what the API takes', async () => {

@@ -27,6 +27,11 @@ interface EventContent {
   readonly action?: string
 }
 
+/** An Event would be deleted with its namespace anyway, so nothing is lost. */
+const isNamespaceGone = (error: unknown): boolean =>
+  isKubeError(error) &&
+  (error.code === 'NotFound' || (error.details.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating'))
+
 /** The part of an object that an event names. `kind` and `apiVersion` are needed for `kubectl describe` to find it. */
 export type EventSubject = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'>
 
@@ -192,7 +197,8 @@ class Recorder implements EventRecorder {
 
   #refused(error: unknown, { content }: QueuedEvent): void {
     const code = isKubeError(error) ? error.code : undefined
-    this.#log.warn({ err: error, code, reason: content.reason }, 'an event could not be written')
+    const level = isNamespaceGone(error) ? 'debug' : 'warn'
+    this.#log[level]({ err: error, code, reason: content.reason }, 'an event could not be written')
     this.#dropped('refused')
   }
 
