@@ -8,7 +8,7 @@ import { quoted } from '../cli/show-lease.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
-import { openStateDir, type StateDir } from '../operator/start/state-dir.ts'
+import { markStateDir, openStateDir, type StateDir } from '../operator/start/state-dir.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
 import { NEXT_STEPS, shellSetup } from './screen.ts'
 
@@ -48,7 +48,7 @@ async function start(dir: StateDir, flags: readonly string[], context: CommandCo
   const running = await untilReady(dir, context.signal, child).catch(async (error: unknown) => {
     child.kill('SIGTERM')
     await exited
-    renameSync(log, dir.detachedLog)
+    keepLog(log, dir)
     throw error
   })
   context.output.progressDone()
@@ -59,7 +59,7 @@ async function start(dir: StateDir, flags: readonly string[], context: CommandCo
     return reportRunning(running, dir, context)
   }
   const [printed = ''] = readFileSync(log, 'utf8').split(NEXT_STEPS)
-  renameSync(log, dir.detachedLog)
+  keepLog(log, dir)
   if (running !== undefined) return reportStarted(running, printed, dir, context)
   const end = child.signalCode === null ? '' : ` (it was ended by ${child.signalCode})`
   context.output.note([
@@ -67,6 +67,12 @@ async function start(dir: StateDir, flags: readonly string[], context: CommandCo
     `Kobe did not start${end}; its log is ${dir.detachedLog}`,
   ])
   return child.exitCode || EXIT.failure
+}
+
+function keepLog(log: string, dir: StateDir): void {
+  // A failed start with --memory has removed its marker, and the log alone would look like a file of the user's.
+  markStateDir(dir)
+  renameSync(log, dir.detachedLog)
 }
 
 /** Returns the Kobe that holds the state directory once it is ready, or undefined if there is none and `child` has exited. */

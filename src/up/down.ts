@@ -6,7 +6,8 @@ import { plural } from '../base/plural.ts'
 import type { Output } from '../cli/output.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'
-import { openStateDir, removeStateDir } from '../operator/start/state-dir.ts'
+import { refuseForeignEntries, removeStateDir, stateDirAt } from '../operator/start/state-dir.ts'
+import { isKobeState } from '../operator/start/state-owner.ts'
 import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
 
@@ -18,11 +19,12 @@ interface DownOptions {
 }
 
 export async function runDown({ stateDir, purge }: DownOptions, output: Output): Promise<void> {
-  if (!existsSync(stateDir)) {
-    output.line(`Nothing is running here: ${stateDir} does not exist`)
+  const dir = stateDirAt(stateDir)
+  if (purge) refuseForeignEntries(dir)
+  if (!isKobeState(dir.path)) {
+    output.line(`Nothing is running here: ${stateDir} ${absence(stateDir)}`)
     return
   }
-  const dir = openStateDir(stateDir)
   const running = await runningProcess(dir.lockFile)
   if (running !== undefined) {
     output.progress(`stopping process ${running.pid}`)
@@ -43,6 +45,8 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   output.progressDone()
   output.line(describe(running !== undefined, left, purge))
 }
+
+const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
 
 function describe(stopped: boolean, left: number, purge: boolean): string {
   const what = stopped

@@ -13,7 +13,7 @@ import { openBackends } from '../operator/start/backends.ts'
 import { listenError } from '../operator/start/listen-error.ts'
 import { createOperatorLog } from '../operator/start/operator-log.ts'
 import { readServing } from '../operator/start/serving-config.ts'
-import { openStateDir, removeStateDir } from '../operator/start/state-dir.ts'
+import { gitWarning, openStateDir, removeStateDir } from '../operator/start/state-dir.ts'
 import { openFileTls } from '../operator/tls/listener-tls.ts'
 import { createTlsContext } from '../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../version.ts'
@@ -31,6 +31,8 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
   const dir = openStateDir(options.stateDir)
   const tooFull = diskFullError(dir.path, BYTES_TO_START)
   if (tooFull !== undefined) throw tooFull
+  const notIgnored = gitWarning(dir)
+  if (notIgnored !== undefined) context.output.note(`kobe: ${notIgnored}`)
   // Each step is checked at once, because stopping the host frees its write-ahead log.
   const blamingDisk = (step: () => unknown) => async () => {
     try {

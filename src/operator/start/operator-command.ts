@@ -20,7 +20,7 @@ import { type OpenBackends, openBackends } from './backends.ts'
 import { listenError } from './listen-error.ts'
 import { createOperatorLog } from './operator-log.ts'
 import { readServing } from './serving-config.ts'
-import { openStateDir } from './state-dir.ts'
+import { gitWarning, openStateDir } from './state-dir.ts'
 
 interface OperatorCommandOptions extends ListenerOptions {
   readonly kubeconfig?: readonly string[]
@@ -47,7 +47,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   let backends: OpenBackends | undefined
   try {
     const tls = await (stateless === undefined
-      ? openFileTls(options, openStateDir(stateDir).tls, context)
+      ? openFileTls(options, openTlsFolder(stateDir, log), context)
       : openStatelessTls({ ...options, ...stateless, ...context, client }, log, signal))
     backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, log })
     const operator = await startOperator(
@@ -80,6 +80,13 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
     client.close()
     flush()
   }
+}
+
+function openTlsFolder(stateDir: string, log: Log): string {
+  const dir = openStateDir(stateDir)
+  const notIgnored = gitWarning(dir)
+  if (notIgnored !== undefined) log.warn({}, notIgnored)
+  return dir.tls
 }
 
 async function serve(

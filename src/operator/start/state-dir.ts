@@ -1,12 +1,15 @@
 /** The layout of the state directory. */
 
-import { existsSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
 import { LOCK_FILE } from '../../client/config-files.ts'
+import { codeOf } from '../../client/errors.ts'
 import { makeFolder } from '../../client/make-folder.ts'
 import { CLIENT_FILE } from '../../client/target.ts'
 import { ConfigError } from '../../config.ts'
+import { ENTRY_NAMES } from '../tls/authority/authority.ts'
+import { hasContent, IGNORE_ALL, isKobeState, MARKER } from './state-owner.ts'
 
 export interface StateDir {
   readonly path: string
@@ -28,36 +31,101 @@ export interface StateDir {
   readonly settingsFile: string
 }
 
-const IGNORE_ALL = '# Created by Kobe\n*\n'
 /** Created by the embedded backend and the diagnostics store. */
 const OTHER_ENTRIES = ['shared', 'compile-cache', 'diagnostics']
+const TLS_FILES: readonly string[] = [...ENTRY_NAMES, 'serving.crt', 'serving.key', 'lock']
+
+const entriesOf = ({ path, ...entries }: StateDir): string[] => [
+  ...Object.values(entries),
+  ...OTHER_ENTRIES.map((name) => join(path, name)),
+]
+
+const ignoreLines = (dir: StateDir): string[] => [...entriesOf(dir), MARKER].map((entry) => `/${basename(entry)}`)
+const ignoreOwn = (dir: StateDir): string => ['# Created by Kobe', ...ignoreLines(dir), ''].join('\n')
+
+function readIgnoreFile({ path }: StateDir): string {
+  const file = join(path, '.gitignore')
+  return existsSync(file) ? readFileSync(file, 'utf8') : ''
+}
+
+/** Returns a warning if the directory has a `.gitignore` of the user's that does not list Kobe's entries. */
+export function gitWarning(dir: StateDir): string | undefined {
+  const lines = readIgnoreFile(dir).split(/\r?\n/)
+  const missing = ignoreLines(dir).filter((line) => !lines.includes(line) && !lines.includes(line.slice(1)))
+  if (missing.length === 0 || lines.includes('*') || lines.includes('/*')) return undefined
+  return `git may not ignore the private keys in ${dir.path}; add these lines to its .gitignore: ${missing.join(' ')}`
+}
+
+/** Throws a `ConfigError` if the directory is not Kobe's, and Kobe would overwrite or delete something in it. */
+export function refuseForeignEntries(dir: StateDir): void {
+  // Listed first: a Kobe that starts at the same time writes its marker before its entries.
+  const taken = entriesOf(dir).filter(hasContent)
+  if (taken.length === 0 || isKobeState(dir.path)) return
+  const names = taken.map((entry) => basename(entry)).join(', ')
+  throw new ConfigError(
+    `${dir.path} is not a state directory of Kobe, and Kobe would overwrite or delete ${names} in it; nothing was changed. ` +
+      `Choose another --state-dir. If Kobe did create them, create the empty file ${join(dir.path, MARKER)} and try again`,
+  )
+}
 
 /** Removes only Kobe's own entries: `--state-dir` may name a directory with other files, or a mount point. */
-export function removeStateDir({ path, ...entries }: StateDir): void {
-  for (const entry of [...Object.values(entries), ...OTHER_ENTRIES.map((name) => join(path, name))]) {
-    rmSync(entry, { recursive: true, force: true })
+export function removeStateDir(dir: StateDir): void {
+  for (const entry of entriesOf(dir)) if (entry !== dir.tls) remove(entry)
+  removeTlsFiles(dir.tls)
+  if ([IGNORE_ALL, ignoreOwn(dir)].includes(readIgnoreFile(dir))) remove(join(dir.path, '.gitignore'))
+  remove(join(dir.path, MARKER))
+  if (existsSync(dir.path) && realpathSync(dir.path) !== process.cwd()) removeIfEmpty(dir.path)
+}
+
+const remove = (path: string): void => rmSync(path, { recursive: true, force: true })
+
+/** Users may keep their own certificates beside Kobe's. */
+function removeTlsFiles(folder: string): void {
+  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
+    if (TLS_FILES.includes(name.replace(/\.\w+\.tmp$/, ''))) remove(join(folder, name))
   }
-  const ignoreFile = join(path, '.gitignore')
-  if (existsSync(ignoreFile) && readFileSync(ignoreFile, 'utf8') === IGNORE_ALL) rmSync(ignoreFile)
+  removeIfEmpty(folder)
+}
+
+function removeIfEmpty(path: string): void {
   try {
     rmdirSync(path)
   } catch (error) {
-    if (!['ENOENT', 'ENOTEMPTY', 'EBUSY', 'ENOTDIR'].includes(String((error as NodeJS.ErrnoException).code)))
-      throw error
+    if (!['ENOENT', 'ENOTEMPTY', 'EBUSY', 'ENOTDIR'].includes(codeOf(error))) throw error
   }
 }
 
+/** Creates the directory, or claims an existing one. */
 export function openStateDir(path: string): StateDir {
-  const root = resolve(path)
+  const dir = stateDirAt(path)
+  refuseForeignEntries(dir)
   try {
-    const isNew = !existsSync(root)
-    makeFolder(root)
+    const isNew = !existsSync(dir.path)
+    makeFolder(dir.path)
+    markStateDir(dir)
     // The directory holds keys and tokens, and by default it is inside the user's project.
-    if (isNew) writeFileSync(join(root, '.gitignore'), IGNORE_ALL)
+    createIfPossible(join(dir.path, '.gitignore'), isNew ? IGNORE_ALL : ignoreOwn(dir))
   } catch (error) {
     const why = errorMessage(error)
-    throw new ConfigError(`cannot create the state directory ${root} (${why}); choose another with --state-dir`)
+    throw new ConfigError(`cannot create the state directory ${dir.path} (${why}); choose another with --state-dir`)
   }
+  return dir
+}
+
+export const markStateDir = (dir: StateDir): void => createIfPossible(join(dir.path, MARKER), '')
+
+function createIfPossible(path: string, text: string): void {
+  try {
+    writeFileSync(path, text, { flag: 'wx' })
+  } catch (error) {
+    // `kobe up` reports a full disk itself, and an operator with a provided certificate may never write here.
+    if (!['EEXIST', 'ENOSPC', 'EROFS', 'EACCES'].includes(codeOf(error))) throw error
+  }
+}
+
+/** The paths alone; nothing is read or written. */
+export function stateDirAt(path: string): StateDir {
+  const root = resolve(path)
   return {
     path: root,
     lockFile: join(root, LOCK_FILE),

@@ -14,10 +14,21 @@ beforeEach(() => {
 })
 afterEach(() => kobe.dispose())
 
-test("--purge leaves the user's own files in the state directory", async () => {
-  await shellOk(kobe, 'mkdir -p mine/tls; touch mine/notes.txt; kobe down --purge --state-dir mine')
+test("--purge leaves the user's own files in the state directory, and the working directory", async () => {
+  await shellOk(kobe, 'mkdir -p mine/tls; touch mine/.kobe-state mine/notes.txt; kobe down --purge --state-dir mine')
   expect(readdirSync(join(kobe.dir, 'mine'))).toEqual(['notes.txt'])
+  await shellOk(kobe, 'cd mine; mv notes.txt .kobe-state; kobe down --purge --state-dir .')
+  expect(readdirSync(join(kobe.dir, 'mine'))).toEqual([])
 })
+
+test.each(['down --purge', 'up --http-port 0 --https-port 0'])(
+  "kobe %s refuses the user's own tls folder",
+  async (args) => {
+    const result = await shell(kobe, `mkdir -p mine/tls; echo k > mine/tls/prod.key; kobe ${args} --state-dir mine`)
+    expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('overwrite or delete tls in it') })
+    expect(readdirSync(join(kobe.dir, 'mine'), { recursive: true })).toEqual(['tls', 'tls/prod.key'])
+  },
+)
 
 describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
   const mount = (size: string) => shellOk(kobe, `mkdir .kobe; mount -t tmpfs -o size=${size} tmpfs .kobe`)
@@ -34,7 +45,7 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     const { code, stderr } = await shell(kobe, 'kobe up --http-port 0 --https-port 0')
     expect(code).toBe(6)
     expect(stderr).toMatch(/^kobe: not enough disk space.*\n.*1\.0 MiB is free/)
-    expect(readdirSync(kobe.stateDir)).toEqual([])
+    expect(readdirSync(kobe.stateDir).sort()).toEqual(['.gitignore', '.kobe-state'])
     await shellOk(kobe, 'kobe down --purge')
     await expectNoProcess()
   })

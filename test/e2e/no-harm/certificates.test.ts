@@ -24,6 +24,7 @@ function newKobe(): TestKobe {
   const kobe = createTestKobe()
   onTestFinished(() => kobe.dispose())
   mkdirSync(join(kobe.stateDir, 'tls'), { recursive: true })
+  write(kobe, '.kobe-state', '')
   return kobe
 }
 
