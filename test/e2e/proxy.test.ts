@@ -79,8 +79,8 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
     await kobe.cliOk('release', other.id)
   })
 
-  test('serves a `kubectl proxy`', async () => {
-    const proxy = running(lease, 'proxy', '--port=0')
+  test.each([[[]], [['--append-server-path']]])('serves a `kubectl proxy` with the flags %j', async (flags) => {
+    const proxy = running(lease, 'proxy', '--port=0', ...flags)
     const address = await eventually(
       'kubectl proxy listens',
       40_000,
@@ -91,6 +91,7 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
     expect(await answer.json()).toMatchObject({ kind: 'Namespace' })
     proxy.child.kill()
     await proxy.exited
+    expect(proxy.output().includes('server path')).toBe(flags.length === 0)
   })
 
   test('an upgrade: `kubectl exec` runs, with stdin, and ends with the exit code of the command', async () => {

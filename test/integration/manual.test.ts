@@ -19,13 +19,14 @@ const HELM = ['test/release/install/guide.test.ts', 'test/e2e/no-harm/upgrades.t
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'getting-started.md': ['test/release/first-hour/install.test.ts'],
+  'libraries.md': ['test/release/first-minutes/controller-runtime.test.ts'],
   'helm.md': HELM,
   'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts', 'test/e2e/no-loss/previous-release.test.ts'],
   'restart-nodes.md': REAL_NODES,
   'webhook-provider.md': REAL_NODES,
 }
 /** The image step needs Docker and a registry. The release tests build the same Dockerfile with buildah. */
-const NOT_RUN = ['docs/guides/helm.md: 1. Build the image', 'docs/guides/libraries.md: Test your operator']
+const NOT_RUN = ['docs/guides/helm.md: 1. Build the image']
 
 function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
   const name = page.replace('docs/guides/', '')
