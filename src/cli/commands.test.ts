@@ -130,6 +130,18 @@ describe('lease', () => {
     expect(statSync(join(dir, '.env')).mode & 0o777).toBe(0o640)
   })
 
+  test.each([
+    ['export KUBECONFIG=~/work.yaml', 'warning: replaced `export KUBECONFIG=~/work.yaml` in .env'],
+    ['KUBECONFIG="users:\n  secret"', 'warning: replaced KUBECONFIG in .env'],
+    ['KUBECONFIG=/home/ann/.kube/kobe-ci-01234567.yaml', undefined],
+    ['KUBECONFIG=', undefined],
+  ])("--dotenv warns of replacing %j only if it is the user's own", async (line, warning) => {
+    writeFileSync(join(dir, '.env'), `${line}\n`)
+    const warningOf = async (file: string) =>
+      /warning: [^;]*/.exec((await kobe('lease', 'ci', '--kubeconfig', file, '--dotenv', '.env')).stderr)?.[0]
+    expect([await warningOf('a b'), await warningOf('c')]).toEqual([warning, undefined])
+  })
+
   test("--dotenv quotes for a shell, but not in GitHub's file, to which it only appends", async () => {
     const heredoc = 'NOTE<<END\nKUBECONFIG=text\nEND\n'
     writeFileSync(join(dir, 'github'), heredoc)

@@ -5,6 +5,7 @@ import { decodeText } from '../base/text-encoding.ts'
 import type { LeaseDetail } from '../client/api.ts'
 import { contentOf, saveFile, writing } from '../client/save-file.ts'
 import type { CommandContext } from './define-command.ts'
+import { readRecords } from './file-records.ts'
 import { quoted } from './show-lease.ts'
 import { UserError, usageError } from './user-error.ts'
 
@@ -33,10 +34,11 @@ const KUBECONFIG_START =
  * that would take the quotes for a part of the value. Throws `KobeError` `file`.
  */
 export function writeDotenv(
-  { cwd, env }: Pick<CommandContext, 'cwd' | 'env'>,
+  context: Pick<CommandContext, 'cwd' | 'env' | 'output'>,
   { file, format }: { readonly file: string; readonly format: string | undefined },
   variables: Readonly<Record<string, string>>,
 ): void {
+  const { cwd, env } = context
   const path = resolve(cwd, file)
   const isGithub = env.githubEnv !== undefined && resolve(cwd, env.githubEnv) === path
   const isPlain = format === undefined ? isGithub : format === 'plain'
@@ -55,6 +57,27 @@ export function writeDotenv(
   // In GitHub's file the last assignment wins, and a line that looks like one may be part of a multi-line value.
   const add = isGithub ? append : replaceOrAppend
   saveFile(path, encode(assignments.reduce((before, line) => add(before, line, eol), text)))
+  if (!isGithub) warnOfReplacing(context, file, text)
+}
+
+function warnOfReplacing({ env, output }: Pick<CommandContext, 'env' | 'output'>, file: string, text: string): void {
+  const lost = usersKubeconfigLine(text, env)
+  if (lost === undefined) return
+  // Some people keep a whole kubeconfig in the variable, and that is a secret.
+  const shown = lost.length > 200 || lost.includes('\n') ? 'KUBECONFIG' : `\`${lost}\``
+  output.note(`warning: replaced ${shown} in ${file}; \`kobe release\` does not restore it`)
+}
+
+/** The assignment of KUBECONFIG, unless it is empty or names a file that Kobe put a lease into. */
+function usersKubeconfigLine(text: string, env: CommandContext['env']): string | undefined {
+  const kobes = readRecords(env).flatMap(({ path }) => [path, quoted(path)])
+  return [...text.matchAll(ASSIGNMENT)]
+    .filter(([, , name]) => name === 'KUBECONFIG')
+    .map(([line]) => line.trim())
+    .find((line) => {
+      const value = line.slice(line.indexOf('=') + 1)
+      return !['', '""', "''", ...kobes].includes(value) && !/\/kobe-[^/]+-[0-9a-f]{8}\.yaml'?$/.test(value)
+    })
 }
 
 function append(text: string, assignment: string, eol: string): string {
