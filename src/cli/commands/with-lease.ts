@@ -38,7 +38,8 @@ export const withLeaseCommand = defineCommand({
     'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
     '',
     'When the command exits, the cluster is released and the kubeconfig removed. If kobe itself is killed, the lease expires after',
-    '--idle-timeout.',
+    '--idle-timeout. After SIGKILL the command keeps running, and a private folder $TMPDIR/kobe-* keeps the kubeconfig. With --local,',
+    "a second one keeps the dead cluster's keys, and the files of leases that the command took stay too. No later run removes them.",
     '',
     'If the lease ends or its cluster is lost, kobe says why, stops the command as for SIGTERM, and exits with 125. It also exits',
     'with 125 if the cluster is down when the command ends and is not back within 15 seconds.',
@@ -121,8 +122,8 @@ async function runLocally(context: CommandContext, flags: Flags): Promise<number
   return await withLocalKobe(context, ({ endpoint, token, pool }) => {
     if (flags.pool !== '' && flags.pool !== pool) {
       throw usageError(
-        `--local has no pool ${flags.pool}`,
-        'leave out the pool: `kobe with-lease --local -- <command>`',
+        `\`--\` must come before the command: ${flags.pool} was read as a pool, and --local has no such pool`,
+        'run `kobe with-lease --local -- <command>`',
       )
     }
     const api = createApi({ endpoint, token, source: '--local' })
