@@ -1,6 +1,7 @@
 /** The kubeconfig files that the CLI put leases into, so that `release` and `purge` can take them out again. */
 import { existsSync, readdirSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
+import { errorMessage } from '../base/error-message.ts'
 import type { KobeApi, LeaseSummary } from '../client/api.ts'
 import { ignoreError, KobeError } from '../client/errors.ts'
 import { shortId } from '../client/kubeconfig-entries.ts'
@@ -124,6 +125,34 @@ export async function cleanUp({ env, output }: CommandContext, files: readonly F
     }
   }
   return { removed: [...paths.file], updated: [...paths.entries].filter((path) => !paths.file.has(path)), failed }
+}
+
+/**
+ * Takes the leases of a Kobe that is gone for good out of their files, and only warns if it cannot. They are recognized by
+ * its self-issued CA, because another Kobe may have had the same address, and a stopped one cannot list its leases.
+ */
+export async function cleanUpAfterKobe(context: CommandContext, caPem: string): Promise<void> {
+  const { env, output } = context
+  const warn = (error: unknown): undefined => {
+    output.note(`warning: a kubeconfig may keep an ended lease: ${errorMessage(error)}`)
+  }
+  // The first certificate of a bundle is the one that signs.
+  const signerOf = (pem: string) => /-----BEGIN CERTIFICATE-----[^-]+/.exec(pem)?.[0]
+  const signer = signerOf(caPem)
+  if (signer === undefined) return
+  try {
+    const files: FileRecord[] = []
+    for (const file of readRecords(env)) {
+      const access = await (await writer()).accessIn(file.path, file).catch(warn)
+      if (signerOf(Buffer.from(access?.caData ?? '', 'base64').toString()) === signer) files.push(file)
+    }
+    const { removed, updated } = await cleanUp(context, files)
+    for (const path of removed) output.hint(`removed ${path}`)
+    for (const path of updated) output.hint(`removed the ended leases from ${path}`)
+    warnOfStaleKubeconfig(context, removed)
+  } catch (error) {
+    warn(error)
+  }
 }
 
 /** When KUBECONFIG names a missing file, kubectl tries localhost:8080 and fails with an error that does not mention the file. */

@@ -7,6 +7,7 @@ import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { errorMessage } from '../base/error-message.ts'
 import type { CommandContext } from '../cli/define-command.ts'
+import { cleanUpAfterKobe } from '../cli/lease-files.ts'
 import type { Output } from '../cli/output.ts'
 import { makeTemporaryFolder } from '../client/temporary-kubeconfig.ts'
 import { createPki, renderKubeconfig, startControlPlane } from '../control-plane/index.ts'
@@ -35,7 +36,8 @@ export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe)
   return withStops(async (onStop) => await use(await startLocalKobe(context, onStop)))
 }
 
-async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop): Promise<LocalKobe> {
+async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<LocalKobe> {
+  const { output, signal } = context
   const stateDir = makeTemporaryFolder()
   const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
   // Repeated signals and a closed stdout end the process without running the stops.
@@ -44,6 +46,7 @@ async function startLocalKobe({ output, signal }: CommandContext, onStop: OnStop
   const log = errorsTo(output)
 
   const pki = await createPki({ hosts: [LOOPBACK] })
+  onStop(() => cleanUpAfterKobe(context, pki.caCert))
   const tls = { cert: pki.servingCert, key: pki.servingKey, ca: pki.caCert }
   const host = await startControlPlane({
     storage: { type: 'memory' },

@@ -1,7 +1,8 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { findUpwards, LOCK_FILE } from '../../client/config-files.ts'
 import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
+import { cleanUpAfterKobe } from '../lease-files.ts'
 import { requireServerRuntime } from '../listener-options.ts'
 import { quoted } from '../show-lease.ts'
 import { usageError } from '../user-error.ts'
@@ -10,7 +11,8 @@ export const downCommand = defineCommand({
   offline: true,
   details: [
     'Finds the Kobe that runs in this folder or in a parent folder, and also stops processes left over from a crash. Keeps the',
-    'state unless you pass --purge, which never applies to a parent folder.',
+    'state unless you pass --purge, which never applies to a parent folder. When the state is deleted, also that of',
+    '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs.',
   ].join('\n'),
   examples: [
     ['kobe down', 'stop and keep the state'],
@@ -25,9 +27,22 @@ export const downCommand = defineCommand({
     const { runDown } = await import('../../up/down.ts')
     const [given, purge] = [stringOption(input, 'stateDir'), input.options['purge'] === true]
     const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
+    const caFile = join(stateDir, 'tls', 'ca.crt')
+    const ca = readIfPossible(caFile)
     await runDown({ stateDir, purge }, context.output)
+    // A Kobe that runs in memory deletes its own state when it stops.
+    if (ca !== undefined && !existsSync(caFile)) await cleanUpAfterKobe(context, ca)
   },
 })
+
+/** A damaged state directory must not keep Kobe from stopping. */
+function readIfPossible(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return undefined
+  }
+}
 
 function findStateDir({ cwd, env }: CommandContext, purge: boolean): string {
   const own = resolve(cwd, env.stateDir)

@@ -74,6 +74,18 @@ test('keeps two jobs apart, ignores any other Kobe, and returns the exit code', 
   }),
 )
 
+test('takes back the leases of its command, and names a missing `--`', { timeout: 240_000 }, () =>
+  inEmptyFolder(async (job) => {
+    const [leased, mistyped] = await Promise.all([
+      shell(job, 'kobe with-lease --local -- kobe lease ci-small --kubeconfig second'),
+      shell(job, 'kobe with-lease --local kubectl get nodes'),
+    ])
+    expect(leased, leased.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('second') })
+    expect(readdirSync(job.dir)).not.toContain('second')
+    expect(mistyped).toMatchObject({ code: 125, stderr: expect.stringContaining('`--` must come before the command') })
+  }),
+)
+
 test('has no process beside the command, and cleans up after a signal', { timeout: 240_000 }, () =>
   inEmptyFolder(async (job) => {
     const { running, pid } = await startWaitingJob(job)

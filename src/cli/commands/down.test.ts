@@ -1,0 +1,54 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { type CliBench, json, startCliBench } from '../../../test/support/cli-bench.ts'
+import { renderLeaseKubeconfig } from '../../http/leases/lease-kubeconfig.ts'
+import { openStateDir } from '../../operator/start/state-dir.ts'
+
+const caOf = (name: string) => `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`
+const OWN = 'kind: Config\ncontexts:\n  - name: prod\n    context: {cluster: prod}\ncurrent-context: prod\n'
+
+let bench: CliBench
+const read = (name: string) => readFileSync(join(bench.dir, name), 'utf8')
+
+beforeEach(async () => {
+  bench = await startCliBench({ 'GET /v1/status': json(200, { auth: { sessions: [{ identity: 'ann' }] } }) })
+  const { tls } = openStateDir(join(bench.dir, '.kobe'))
+  mkdirSync(tls)
+  writeFileSync(join(tls, 'ca.crt'), caOf('this'))
+})
+afterEach(() => bench[Symbol.asyncDispose]())
+
+/** Every lease comes from the same address. */
+async function lease(digit: string, ca: string, ...flags: string[]): Promise<void> {
+  const id = `lease-${digit.repeat(12)}`
+  const access = { leaseName: id, clusterName: 'c', publicUrl: bench.server.url, caPem: caOf(ca), token: digit }
+  const bound = { id, phase: 'Bound', profile: 'ci', kubeconfig: renderLeaseKubeconfig(access) }
+  bench.answers['POST /v1/leases'] = json(202, bound)
+  bench.answers[`GET /v1/leases/${id}`] = json(200, bound)
+  expect(await bench.kobe('lease', 'ci', ...flags)).toMatchObject({ code: 0 })
+}
+
+test('only --purge takes back leases, and only those of this Kobe', { timeout: 60_000 }, async () => {
+  writeFileSync(join(bench.dir, 'cfg'), OWN)
+  await lease('1', 'this', '--kubeconfig', 'cfg')
+  await lease('2', 'this')
+  await lease('3', 'earlier')
+  const kept = () => ['2', '3'].map((digit) => existsSync(join(bench.dir, '.kube', `kobe-ci-${digit.repeat(8)}.yaml`)))
+
+  expect(await bench.kobe('down')).toMatchObject({ code: 0 })
+  expect(kept()).toEqual([true, true])
+
+  expect(await bench.kobe('down', '--purge')).toMatchObject({ code: 0 })
+  expect(kept()).toEqual([false, true])
+  expect(read('cfg')).toContain('current-context: prod')
+  expect(read('cfg')).not.toContain('kobe')
+  expect(JSON.parse(read('.config/kobe/state.json')).kubeconfigs).toMatchObject([{ id: 'lease-333333333333' }])
+})
+
+test.each(['cfg', '.config/kobe/state.json'])('a damaged %s is only a warning', async (name) => {
+  await lease('1', 'this', '--kubeconfig', 'cfg')
+  writeFileSync(join(bench.dir, name), '{ lease-111111111111: [')
+  expect(await bench.kobe('down', '--purge')).toMatchObject({ code: 0, stderr: expect.stringContaining('warning: ') })
+  expect(existsSync(join(bench.dir, '.kobe'))).toBe(false)
+})
