@@ -203,7 +203,7 @@ export const NodeReason = {
   WaveWaiting: 'WaveWaiting',
   /** A cluster of an earlier wave is frozen. */
   WaveFrozen: 'WaveFrozen',
-  /** Automatic mode pauses after an operation that left drift behind. */
+  /** Automatic mode pauses after an operation that left nodes outdated. */
   RetryBackoff: 'RetryBackoff',
 
   // The cluster

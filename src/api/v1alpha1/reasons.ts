@@ -7,7 +7,7 @@ export const Reason = {
   ScalingDown: 'ScalingDown',
   /** The pool is at its warm target. */
   AtTarget: 'AtTarget',
-  /** The pool has reached its maximum size. */
+  /** The pool has reached its limit. */
   AtCeiling: 'AtCeiling',
   /** The limit of concurrent creations is reached. */
   CreatesLimited: 'CreatesLimited',
@@ -175,7 +175,7 @@ export const Reason = {
   ReceiptUnacknowledged: 'ReceiptUnacknowledged',
 
   // Lease: why it waits
-  /** Every member is leased and the pool is at its ceiling. */
+  /** Every member is leased and the pool is at its limit. */
   AllLeased: 'AllLeased',
   /** The requester's AccessPolicy does not allow this pool. */
   NotAllowed: 'NotAllowed',

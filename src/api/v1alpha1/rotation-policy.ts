@@ -74,7 +74,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   mode: optional(
     choice(
       POLICY_MODES,
-      '`Manual` (default): operations start on request only. `Automatic`: also when nodes drift from their settings, image, `version` or `maxNodeAge`.',
+      '`Manual` (default): operations start on request only. `Automatic`: also when nodes are outdated by their settings, image, `version` or `maxNodeAge`.',
     ),
   ),
   version: optional(
@@ -119,7 +119,7 @@ export const PolicyStatusSchema = object(
   {
     observedGeneration: longCount('The `metadata.generation` this was computed from.'),
     reason: name('Stable reason code.', { maxLength: 64 }),
-    message: text('What has drifted, and what the next operation waits for.', { maxLength: 2048 }),
+    message: text('What is outdated, and what the next operation waits for.', { maxLength: 2048 }),
     target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
     targetSince: timestamp('When that target was first seen.'),
     settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),

@@ -2122,7 +2122,7 @@ export interface Operations {
            */
           reason?: string
           /**
-           * What has drifted, and what the next operation waits for.
+           * What is outdated, and what the next operation waits for.
            */
           message?: string
           /**
@@ -2601,7 +2601,7 @@ export interface Operations {
          */
         reason?: string
         /**
-         * What has drifted, and what the next operation waits for.
+         * What is outdated, and what the next operation waits for.
          */
         message?: string
         /**
@@ -2899,7 +2899,7 @@ export interface Operations {
          */
         reason?: string
         /**
-         * What has drifted, and what the next operation waits for.
+         * What is outdated, and what the next operation waits for.
          */
         message?: string
         /**
@@ -3275,7 +3275,7 @@ export interface Operations {
          */
         reason?: string
         /**
-         * What has drifted, and what the next operation waits for.
+         * What is outdated, and what the next operation waits for.
          */
         message?: string
         /**
@@ -4276,7 +4276,7 @@ export interface Operations {
          */
         reason?: string
         /**
-         * What has drifted, and what the next operation waits for.
+         * What is outdated, and what the next operation waits for.
          */
         message?: string
         /**
@@ -5341,7 +5341,7 @@ export interface Operations {
          */
         reason?: string
         /**
-         * What has drifted, and what the next operation waits for.
+         * What is outdated, and what the next operation waits for.
          */
         message?: string
         /**
@@ -5645,7 +5645,7 @@ export interface Operations {
          */
         reason?: string
         /**
-         * What has drifted, and what the next operation waits for.
+         * What is outdated, and what the next operation waits for.
          */
         message?: string
         /**

@@ -17,7 +17,7 @@ const PolicyView = object('Present in automatic mode, with `policy.restarts` and
   fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
   wave: Type.Integer({ description: 'Its wave in the fleet.' }),
   reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
-  message: optional(text('What has drifted, and what the next operation waits for.')),
+  message: optional(text('What is outdated, and what the next operation waits for.')),
   settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
   nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
   nextWindowText: optional(text('The same for display, also in the time zone of the window.')),

@@ -953,7 +953,7 @@ spec:
                       enum:
                         - Manual
                         - Automatic
-                      description: "`Manual` (default): operations start on request only. `Automatic`: also when nodes drift from their settings, image, `version` or `maxNodeAge`."
+                      description: "`Manual` (default): operations start on request only. `Automatic`: also when nodes are outdated by their settings, image, `version` or `maxNodeAge`."
                     version:
                       description: Automatic mode upgrades nodes that run an older Kubernetes version.
                       minLength: 1
@@ -2054,7 +2054,7 @@ spec:
                       maxLength: 64
                       type: string
                     message:
-                      description: What has drifted, and what the next operation waits for.
+                      description: What is outdated, and what the next operation waits for.
                       maxLength: 2048
                       type: string
                     target:
