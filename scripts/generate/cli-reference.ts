@@ -15,7 +15,7 @@ export const cliReference: Generator = {
   async run() {
     const text = await readFile(join(import.meta.dirname, '..', '..', FILE), 'utf8')
     const parts: Readonly<Record<string, string>> = {
-      commands: commandTable(),
+      commands: commandIndex(),
       'options of every command': optionTable([...TARGET_OPTIONS, ...OUTPUT_OPTIONS]),
       'exit codes': exitCodeTable(),
       'each command': sections(await loadCommands(COMMANDS, 'kobe')),
@@ -33,11 +33,9 @@ function replacePart(text: string, [name, content]: readonly [string, string]): 
   return `${text.slice(0, from + start.length)}\n${content}\n${text.slice(to)}`
 }
 
-function commandTable(): string {
-  const rows = COMMANDS.filter(({ hidden }) => hidden !== true).map(
-    ({ name, summary }) => `| [\`kobe ${name}\`](#kobe-${name}) | ${summary} |`,
-  )
-  return ['| command | what it does |', '|---|---|', ...rows].join('\n')
+function commandIndex(): string {
+  const links = COMMANDS.filter(({ hidden }) => hidden !== true).map(({ name }) => `[\`${name}\`](#kobe-${name})`)
+  return `${links.join(',\n')}.`
 }
 
 function exitCodeTable(): string {
@@ -82,7 +80,8 @@ function sections(commands: readonly Command[]): string {
 /** An option that several commands share is described under the first of them, its home. The others link there. */
 function section(command: Command, homeOf: (option: OptionDefinition) => string | undefined): readonly string[] {
   const { path, summary, definition } = command
-  const { details, args = [], options = [], examples = [] } = definition
+  const { details, args = [], options = [] } = definition
+  const examples = examplesOf(command)
   const byHome = Map.groupBy(options, (option) => homeOf(option) ?? path)
   const own = byHome.get(path)
   const shared = [...byHome]
@@ -91,18 +90,32 @@ function section(command: Command, homeOf: (option: OptionDefinition) => string 
       const names = same.map(({ flags }) => `\`${/--[\w-]+/.exec(flags)?.[0] ?? flags}\``)
       return `As for [\`${home}\`](#${home.replaceAll(' ', '-')}): ${names.join(', ')}.`
     })
-  const argumentItems = args.map(({ name, description, choices }) => {
-    return `- \`${name}\`: ${prose(description)}${choices === undefined ? '' : ` (one of ${choices.join(', ')})`}`
-  })
+  const argumentItems = args
+    .filter(({ name, description }) => description !== `name of the ${name}`)
+    .map(({ name, description, choices }) => {
+      return `- \`${name}\`: ${prose(description)}${choices === undefined ? '' : ` (one of ${choices.join(', ')})`}`
+    })
   return [
     `${path.split(' ').length === 2 ? '###' : '####'} ${path}`,
     `${summary}.`,
-    ...(args.length === 0 ? [] : [`\`${[path, ...args.map(usageOf)].join(' ')}\``, argumentItems.join('\n')]),
+    ...(args.length === 0 ? [] : [`\`${[path, ...args.map(usageOf)].join(' ')}\``]),
+    ...(argumentItems.length === 0 ? [] : [argumentItems.join('\n')]),
     ...(details === undefined ? [] : [prose(details)]),
     ...(own === undefined ? [] : [optionTable(own)]),
     ...shared,
     ...(examples.length === 0 ? [] : [exampleBlock(examples)]),
   ]
+}
+
+/** Leaves out the examples that repeat a subcommand or the usage line, or only add an option that is explained above. */
+function examplesOf({ path, definition }: Command): NonNullable<CommandDefinition['examples']> {
+  const { args = [], examples = [], subcommands } = definition
+  if (subcommands !== undefined) return []
+  const usageWords = path.split(' ').length + args.length
+  return examples.filter(([line]) => {
+    const words = line.replace(/ (--no-wait|-o json)$/, '').split(' ')
+    return words.length > usageWords || words.some((word) => word.startsWith('-'))
+  })
 }
 
 /** Outside of code, `<` would begin a tag. */

@@ -53,10 +53,16 @@ describe('generated files', () => {
     expect(page.split('\n').filter((line) => line.startsWith('| ') && line.endsWith('|  |'))).toEqual([])
   })
 
+  it('state a rule of several fields once, and a key of a Secret as one row', async () => {
+    const page = (await kindsReference.run()).get('docs/reference/kinds.md') ?? ''
+    expect(page).toContain('- each of `group`, `size`, `nodes` is only for an operation of type Scale\n')
+    expect(page).toContain('| `provider.webhook.caSecretRef` | Secret key | `key: ca.crt` |')
+  })
+
   it('list a repeated structure once, and a structure that is not implemented as one row', async () => {
     const page = (await kindsReference.run()).get('docs/reference/kinds.md') ?? ''
     expect(page.match(/backend\.k3s\.serviceCidr/g)).toHaveLength(1)
-    expect(page).toMatch(/`createdWith.backend` .* Fields: \[ClusterPool `backend`\]\(#clusterpool-spec\)/)
+    expect(page).toMatch(/`createdWith.backend` .* As \[ClusterPool `backend`\]\(#clusterpool-spec\)/)
     expect(page).toContain('### ClusterPool spec')
     for (const field of ['snapshot', 'auth.oidc', 'auth.ssh', 'rules[].sandbox', 'createdWith.teardownPlan']) {
       expect(page.split('\n').filter((line) => line.includes(`\`${field}\` |`))[0]).toContain('| Not implemented: ')

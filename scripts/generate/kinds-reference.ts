@@ -10,8 +10,8 @@ export const kindsReference: Generator = {
   run: () => new Map([['docs/reference/kinds.md', document()]]),
 }
 
-/** The link to each structure that is on the page already, by its fields as JSON. */
-type Listed = Map<string, string>
+/** Each structure that is on the page already, by its fields as JSON, and each key of a Secret by its name. */
+type Listed = Map<string, { readonly link: string; readonly description: string | undefined }>
 
 interface Table {
   readonly kind: Kind
@@ -28,17 +28,19 @@ function document(): string {
     '',
     `Every kind has \`apiVersion: ${API_VERSION}\` and lives in a namespace. \`kubectl get kobe -A\` lists them all; \`kubectl explain <kind>.spec\` shows the same descriptions.`,
     '',
-    '| kind | short | what it is |',
-    '|---|---|---|',
+    '| kind | short | plural | what it is |',
+    '|---|---|---|---|',
     ...kinds.map(
       (kind) =>
-        `| [${kind.resource.kind}](#${anchor(kind)}) | \`${kind.shortName}\` | ${cell(kind.schema.description)} |`,
+        `| [${kind.resource.kind}](#${anchor(kind)}) | \`${kind.shortName}\` | \`${kind.resource.plural}\` | ${cell(kind.schema.description)} |`,
     ),
     '',
     '- A field in **bold** is required. The defaults inside an optional block apply once the block is present.',
     '- Durations use the units d, h, m and s (`30s`, `1h30m`, `1.5h`, `7d`), up to 365 days. Timestamps are RFC 3339 in UTC.',
     '- A structure that occurs more than once is listed once, and linked from the other places.',
-    `- A field marked "${NOT_IMPLEMENTED}" is accepted for compatibility and has no effect. \`kubectl explain\` lists the fields below it.`,
+    '- Every status has `observedGeneration` and `conditions`, which are listed under [ClusterPool](#clusterpool-status).',
+    '- A Secret key is an object with the `name` of a Secret in the namespace of the ManagedCluster, and optionally a `key` in it.',
+    `- A field marked "${NOT_IMPLEMENTED}" is accepted for compatibility and has no effect. \`kubectl explain\` describes it and the fields below it.`,
     '',
     ...kinds.flatMap((kind) => section(kind, listed)),
   ].join('\n')
@@ -50,8 +52,6 @@ function section(kind: Kind, listed: Listed): string[] {
   const { spec, status } = kind.schema.properties ?? {}
   return [
     `## ${kind.resource.kind}`,
-    '',
-    `${kind.schema.description ?? ''} Short name \`${kind.shortName}\`, plural \`${kind.resource.plural}\`.`,
     '',
     ...(spec ? table({ kind, part: 'spec', listed }, spec) : []),
     ...(status ? table({ kind, part: 'status', listed }, status) : []),
@@ -66,24 +66,50 @@ function table(place: Table, schema: StructuralSchema): string[] {
   return [`### ${titleOf(place)}`, '', ...head, ...rowsOf(place, schema, ''), '']
 }
 
+const IN_EVERY_STATUS = ['observedGeneration', 'conditions']
+
 function rowsOf(place: Table, schema: StructuralSchema, prefix: string): string[] {
   return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const path = `${prefix}${name}`
+    if (IN_EVERY_STATUS.includes(path) && place.kind.resource.kind !== 'ClusterPool') return []
     const shown = schema.required?.includes(name) ? `**\`${path}\`**` : `\`${path}\``
-    const { rows = [], link = '' } = below(place, field, path)
-    return [`| ${shown} | ${cell(typeOf(field))} | ${defaultOf(field)} | ${cell(field.description)}${link} |`, ...rows]
+    if (isSecretKey(field)) {
+      return [
+        `| ${shown} | Secret key | \`key: ${field.properties?.key?.default}\` | ${once(place, name, path, field)} |`,
+      ]
+    }
+    const { rows = [], meaning = cell(field.description) } = below(place, field, path)
+    return [`| ${shown} | ${cell(typeOf(field))} | ${defaultOf(field)} | ${meaning} |`, ...rows]
   })
 }
 
+/** Keys of Secrets that have the same name have the same purpose, so only the first is described. */
+function once({ listed }: Table, name: string, path: string, { description }: StructuralSchema): string {
+  const first = listed.get(name)
+  if (first !== undefined) return `As ${first.link}.`
+  listed.set(name, { link: `\`${path}\``, description })
+  return cell(description)
+}
+
+function isSecretKey({ properties = {} }: StructuralSchema): boolean {
+  return Object.keys(properties).join() === 'name,key' && properties.key?.default !== undefined
+}
+
 /** Returns the rows of a structure the first time, and a link to them afterwards. */
-function below(place: Table, field: StructuralSchema, path: string): { rows?: string[]; link?: string } {
+function below(place: Table, field: StructuralSchema, path: string): { rows?: string[]; meaning?: string } {
   const structure = field.items ?? field
-  if (structure.properties === undefined || field.description?.startsWith(NOT_IMPLEMENTED)) return {}
+  // The first sentence says what happens instead; the others describe a feature that does not exist.
+  if (field.description?.startsWith(NOT_IMPLEMENTED)) return { meaning: cell(field.description.split(/(?<=\.) /)[0]) }
+  if (structure.properties === undefined) return {}
   const key = JSON.stringify([structure.properties, structure.required])
-  const link = place.listed.get(key)
-  if (link !== undefined) return { link: ` Fields: ${link}.` }
+  const first = place.listed.get(key)
+  if (first !== undefined) {
+    const same = first.description === field.description
+    return { meaning: same ? `As ${first.link}.` : `${cell(field.description)} Fields: ${first.link}.` }
+  }
   const own = field.items === undefined ? path : `${path}[]`
-  place.listed.set(key, `[${place.kind.resource.kind} \`${own}\`](#${anchor(place.kind)}-${place.part})`)
+  const link = `[${place.kind.resource.kind} \`${own}\`](#${anchor(place.kind)}-${place.part})`
+  place.listed.set(key, { link, description: field.description })
   return { rows: rowsOf(place, structure, `${own}.`) }
 }
 
@@ -118,8 +144,17 @@ const cell = (text = ''): string => text.replaceAll('|', '\\|').replaceAll('\n',
 
 /** Returns the messages of the validation rules that go beyond types and ranges. */
 function rules(schema: StructuralSchema): string[] {
-  const messages = messagesOf(schema)
+  const messages = merged(messagesOf(schema))
   return messages.length === 0 ? [] : ['### Rules', '', ...messages.map((message) => `- ${message}`), '']
+}
+
+/** Turns the messages that say the same of several fields into one. */
+function merged(messages: readonly string[]): string[] {
+  const general = messages.map((message) => message.replace(/\.(\w+)( is only for type) \1$/, '.X$2 X'))
+  const byRule = Map.groupBy(new Set(general), (message) => /^\S+ (is .*)/.exec(message)?.[1] ?? message)
+  return [...byRule].flatMap(([rule, same]) =>
+    same.length === 1 ? same : `each of ${same.map((message) => `\`${message.split(' ')[0]}\``).join(', ')} ${rule}`,
+  )
 }
 
 function messagesOf(schema: StructuralSchema): string[] {
