@@ -43,16 +43,16 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
-  output.line(describe(running !== undefined, left, purge))
+  output.line(describe(running !== undefined, left, purge || !isKobeState(dir.path)))
 }
 
 const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
 
-function describe(stopped: boolean, left: number, purge: boolean): string {
+function describe(stopped: boolean, left: number, isRemoved: boolean): string {
   const what = stopped
     ? 'Stopped'
     : left > 0
       ? `Stopped ${plural(left, 'process', 'processes')} left by a crash`
       : 'Nothing was running'
-  return purge ? `${what}; the state is removed.` : `${what}; the state is kept.`
+  return isRemoved ? `${what}; the state is removed.` : `${what}; the state is kept.`
 }

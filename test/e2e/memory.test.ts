@@ -59,5 +59,8 @@ describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
     expect(await kubectl(lease.kubeconfigPath, ['version'], { env: kobe.env })).toContain('v1.35.0')
     await kobe.cliOk('release', lease.id)
     await warm()
+    const kept = await kobe.json<{ kubeconfigPath: string }>('lease', 'many')
+    expect(await kobe.cliOk('down')).toContain('Stopped; the state is removed.')
+    expect(existsSync(kept.kubeconfigPath)).toBe(false)
   })
 })
