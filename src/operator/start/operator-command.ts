@@ -47,7 +47,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   let backends: OpenBackends | undefined
   try {
     const tls = await (stateless === undefined
-      ? openFileTls(options, openTlsFolder(stateDir, log), context)
+      ? openFileTls(options, openTlsFolder(stateDir, options, log), context)
       : openStatelessTls({ ...options, ...stateless, ...context, client }, log, signal))
     backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, log })
     const operator = await startOperator(
@@ -82,8 +82,9 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   }
 }
 
-function openTlsFolder(stateDir: string, log: Log): string {
-  const dir = openStateDir(stateDir)
+function openTlsFolder(stateDir: string, { tlsCert }: ListenerOptions, log: Log): string {
+  // A provided certificate may well lie in the directory's `tls` folder, which Kobe then leaves alone.
+  const dir = openStateDir(stateDir, { onlyAdds: tlsCert !== undefined })
   const notIgnored = gitWarning(dir)
   if (notIgnored !== undefined) log.warn({}, notIgnored)
   return dir.tls

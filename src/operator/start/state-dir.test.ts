@@ -24,6 +24,12 @@ const MEMBER = '{"schema":1,"uid":"u","isolation":"process","everReady":false}'
 const caOf = async (commonName: string) => (await createPki({ commonName, hosts: [] })).caCert
 
 describe("a directory that is not Kobe's", () => {
+  test('serves an operator with a provided certificate, and is not claimed by it', () => {
+    const root = folderWith({ 'tls/tls.key': 'key' })
+    expect(openStateDir(root, { onlyAdds: true }).path).toBe(root)
+    expect(() => openStateDir(root)).toThrow('is not a state directory of Kobe')
+  })
+
   test.each(['tls/prod.key', 'host/a', 'members/a/member.json', 'diagnostics/a', 'settings.json', 'up.json'])(
     'is refused and left unchanged if it holds %s',
     (file) => {

@@ -56,11 +56,16 @@ export function gitWarning(dir: StateDir): string | undefined {
   return `git may not ignore the private keys in ${dir.path}; add these lines to its .gitignore: ${missing.join(' ')}`
 }
 
-/** Throws a `ConfigError` if the directory is not Kobe's, and Kobe would overwrite or delete something in it. */
-export function refuseForeignEntries(dir: StateDir): void {
+function foreignEntries(dir: StateDir): string[] {
   // Listed first: a Kobe that starts at the same time writes its marker before its entries.
   const taken = entriesOf(dir).filter(hasContent)
-  if (taken.length === 0 || isKobeState(dir.path)) return
+  return taken.length === 0 || isKobeState(dir.path) ? [] : taken
+}
+
+/** Throws a `ConfigError` if the directory is not Kobe's, and Kobe would overwrite or delete something in it. */
+export function refuseForeignEntries(dir: StateDir): void {
+  const taken = foreignEntries(dir)
+  if (taken.length === 0) return
   const names = taken.map((entry) => basename(entry)).join(', ')
   throw new ConfigError(
     `${dir.path} is not a state directory of Kobe, and Kobe would overwrite or delete ${names} in it; nothing was changed. ` +
@@ -95,14 +100,14 @@ function removeIfEmpty(path: string): void {
   }
 }
 
-/** Creates the directory, or claims an existing one. */
-export function openStateDir(path: string): StateDir {
+/** Creates the directory, or claims an existing one. A caller that `onlyAdds` files may share one with the user's entries. */
+export function openStateDir(path: string, { onlyAdds = false } = {}): StateDir {
   const dir = stateDirAt(path)
-  refuseForeignEntries(dir)
+  if (!onlyAdds) refuseForeignEntries(dir)
   try {
     const isNew = !existsSync(dir.path)
     makeFolder(dir.path)
-    markStateDir(dir)
+    if (foreignEntries(dir).length === 0) markStateDir(dir)
     // The directory holds keys and tokens, and by default it is inside the user's project.
     createIfPossible(join(dir.path, '.gitignore'), isNew ? IGNORE_ALL : ignoreOwn(dir))
   } catch (error) {
