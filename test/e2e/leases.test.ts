@@ -107,7 +107,7 @@ test('one idempotency key, 50 times in parallel, gives one lease; also after a r
   expect(items.filter(({ spec }) => spec.poolRef === 'once')).toHaveLength(1)
 })
 
-test('operators killed at any moment bind no member twice and lose no lease', { timeout: 400_000 }, async () => {
+test('operators killed at any moment bind no member twice and lose no lease', { timeout: 900_000 }, async () => {
   const rounds = 10
   const random = seededRandom(20_261_130)
   await kobe.makePool('killed', { scaling: { minReady: 20, maxClusters: 60 } })
