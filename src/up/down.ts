@@ -43,7 +43,7 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
-  output.line(describe(running !== undefined, left, purge || !isKobeState(dir.path)))
+  output.line(describe(running !== undefined, left, !isKobeState(dir.path)))
 }
 
 const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
