@@ -36,7 +36,9 @@ async function runPackage() {
       'install it again with scripts enabled, or install the tarball that `npm pack` writes in a clone',
     )
   enableCompileCache()
-  await run(entry)
+  await run(
+    process.argv[2] === 'with-lease' && process.argv.includes('--local') ? join(root, 'dist', 'local.js') : entry,
+  )
 }
 
 function enableCompileCache() {

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { bundleLocal } from './bundle/bundle-local.ts'
 import { vendorPackages } from './bundle/vendor-packages.ts'
 
 const ROOT = join(import.meta.dirname, '..')
@@ -13,3 +14,4 @@ execFileSync(process.execPath, [TSC, '-p', 'tsconfig.build.json', '--outDir', DI
 // The tables of built-in kinds are read at run time.
 cpSync(join(ROOT, 'src', 'control-plane', 'generated'), join(DIST, 'control-plane', 'generated'), { recursive: true })
 await vendorPackages(ROOT, DIST)
+await bundleLocal(ROOT, DIST)

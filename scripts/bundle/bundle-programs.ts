@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
-import { dirname, isAbsolute, join, relative } from 'node:path'
+import { dirname, extname, isAbsolute, join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { OutputChunk, Plugin } from 'rolldown'
 import {
@@ -22,7 +22,7 @@ const KEPT_FILES = 5
 /** The packages inside the bundles of members. */
 const INSIDE: readonly string[] = ['@marcbachmann/cel-js']
 /** The packages outside the bundle of the CLI. They are large or native, and a start does not need them. */
-const OUTSIDE_MAIN = /^(@aws-sdk\/|(@kubernetes\/client-node|postgres|ssh2)$)/
+export const OUTSIDE_MAIN = /^(@aws-sdk\/|(@kubernetes\/client-node|postgres|ssh2)$)/
 
 interface Bundle {
   readonly file: string
@@ -53,7 +53,7 @@ async function bundle(root: string, folder: string, program: Program): Promise<B
     platform: 'node',
     cwd: root,
     external: isMain ? OUTSIDE_MAIN : (id) => !id.startsWith('.') && !isAbsolute(id) && !INSIDE.includes(id),
-    plugins: [placedAtItsSource()],
+    plugins: [placedAtItsSource(absolutePlace)],
   })
   const { output } = await build.generate({
     dir: folder,
@@ -91,21 +91,29 @@ function toAscii(code: string): string {
 
 /** Matches a `require` of a sibling source file that reuses the requiring file's extension. */
 const REQUIRE_SOURCE = /\brequire\(`\.\/([\w-]+)\$\{extname\(import\.meta\.url\)\}`\)/
-const MAKE_REQUIRE = /^const require = createRequire\(import\.meta\.url\)$/m
+const MAKE_REQUIRE = /^const require = createRequire\(import\.meta\.url\);?$/m
+
+/** Returns the code that stands for `import.meta.url` and `import.meta.dirname` in the module at `path`. */
+export type Place = (path: string) => { readonly url: string; readonly dirname: string }
+
+const absolutePlace: Place = (path) => ({
+  url: JSON.stringify(pathToFileURL(path).href),
+  dirname: JSON.stringify(dirname(path)),
+})
 
 /** Resolves paths that a source derives from its own location against that location, and bundles the Kobe sources it requires. */
-function placedAtItsSource(): Plugin {
+export function placedAtItsSource(place: Place): Plugin {
   return {
     name: 'placed-at-its-source',
     transform(code, id) {
       if (!code.includes('import.meta')) return undefined
       const requiresSource = REQUIRE_SOURCE.test(code)
       const visible = requiresSource
-        ? code.replace(MAKE_REQUIRE, '').replace(REQUIRE_SOURCE, (_, name: string) => `require('./${name}.ts')`)
+        ? code
+            .replace(MAKE_REQUIRE, '')
+            .replace(REQUIRE_SOURCE, (_, name: string) => `require('./${name}${extname(id)}')`)
         : code
-      const placed = visible
-        .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(id).href))
-        .replaceAll('import.meta.dirname', JSON.stringify(dirname(id)))
+      const placed = visible.replace(/import\.meta\.(url|dirname)/g, (_, key: 'url' | 'dirname') => place(id)[key])
       return { code: placed, map: null }
     },
   }

@@ -4,7 +4,7 @@
  */
 import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { rolldown } from 'rolldown'
+import { type RolldownOutput, rolldown } from 'rolldown'
 
 /** Package names by the name of their file in `dist/vendor/`. The sources import them dynamically. */
 const VENDORED: Readonly<Record<string, string>> = {
@@ -27,10 +27,15 @@ export async function vendorPackages(root: string, dist: string): Promise<void> 
     external: ['bufferutil', 'utf-8-validate'],
   })
   const { output } = await build.write({ dir: folder, format: 'esm', comments: { legal: true, jsdoc: false } })
+  writeLicenses(join(folder, 'LICENSES.txt'), output)
+}
+
+/** Lists the packages inside a bundle. */
+export function writeLicenses(file: string, output: RolldownOutput['output']): void {
   const modules = output.flatMap((part) => (part.type === 'chunk' ? part.moduleIds : []))
   const packages = new Set(modules.flatMap((id) => /^.*node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0] ?? []))
   writeFileSync(
-    join(folder, 'LICENSES.txt'),
+    file,
     [...packages]
       .sort()
       .map(licenseOf)

@@ -7,7 +7,7 @@ import { parse } from 'yaml'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { createTestKobe } from '../support/kobe.ts'
 import { needs } from '../support/needs.ts'
-import { kubectl, NODE, ok, ROOT, type Running } from '../support/run.ts'
+import { KUBECTL, kubectl, NODE, ok, ROOT, type Running } from '../support/run.ts'
 
 const PATIENTLY = { timeout: 150_000, interval: 1_000 }
 
@@ -18,7 +18,7 @@ beforeAll(async () => {
   const { files, dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   for (const name of ['package.json', ...files].filter((name) => name !== 'dist'))
     cpSync(join(ROOT, name), join(installed, name), { recursive: true })
-  await ok(NODE, [join(ROOT, 'scripts', 'build.ts'), installed], { timeoutMs: 110_000 })
+  await ok(NODE, [join(ROOT, 'scripts', 'build.ts'), installed], { timeoutMs: 170_000 })
   for (const name of Object.keys(dependencies)) {
     const link = join(project.dir, 'node_modules', name)
     mkdirSync(dirname(link), { recursive: true })
@@ -46,6 +46,12 @@ describe('the built package', () => {
     expect(globSync('**/*.js', { cwd: join(installed, 'dist'), exclude: ['vendor'] }).filter(importsPackage)).toEqual(
       [],
     )
+  })
+
+  test.runIf(needs('kubectl'))('runs a workload under with-lease --local, from its bundle', async () => {
+    const script = '"$0" create deployment web --image=web && "$0" rollout status deployment/web'
+    const args = [join(installed, 'bin', 'kobe.js'), 'with-lease', '--local', '--', 'sh', '-c', script, KUBECTL]
+    expect(await ok(NODE, args, { cwd: project.dir, env: project.env, timeoutMs: 150_000 })).toContain('rolled out')
   })
 })
 
