@@ -15,8 +15,7 @@ export type SimulatedGuest = Awaited<ReturnType<typeof startSimulatedGuest>>
 export async function startSimulatedGuest(cleanup: AsyncDisposableStack) {
   const server = cleanup.adopt(await EMBEDDED_HOST.start(), (it) => it.stop())
   const client = server.client()
-  const timings = { ...FAST, nodeGraceMs: 120_000 }
-  const world = cleanup.adopt(await startSimulatedWorld({ client, nodes: 0, timings }), (it) => it.stop())
+  const world = cleanup.adopt(await startSimulatedWorld({ client, nodes: 0, timings: FAST }), (it) => it.stop())
   const kobe = cleanup.adopt(createTestKobe(), (it) => it.dispose())
   let operator = await kobe.up(['--no-pool'])
   writeFileSync(join(kobe.dir, 'prod.yaml'), server.kubeconfig)
