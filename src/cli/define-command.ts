@@ -132,11 +132,15 @@ export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&
 
 const UNIT_WORD = / ?(days?|hours?|hrs?|minutes?|mins?|seconds?|secs?) ?/g
 
+/** Like `parseDuration`, but also accepts units written as words. */
+export const parseTypedDuration = (text = ''): number | undefined =>
+  parseDuration(text.replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)))
+
 /** Parses a duration such as `1h30m`, `1.5h` or `30min` into milliseconds; undefined if the option was not given. */
 export function durationOption(input: CommandInput, name: string): number | undefined {
   const text = stringOption(input, name)
   if (text === undefined) return undefined
-  const ms = parseDuration(text.replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)))
+  const ms = parseTypedDuration(text)
   if (ms !== undefined) return ms
   throw usageError(
     `${flagOf(name)} ${text} is not a duration`,

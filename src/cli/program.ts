@@ -1,7 +1,6 @@
 /** Builds the parser from the command table, runs one command and returns the exit code. Never exits the process. */
 
 import { Command, CommanderError } from 'commander'
-import { parseDuration } from '../api/duration.ts'
 import { once } from '../base/once.ts'
 import type { KobeApi } from '../client/api.ts'
 import { type Environment, readEnvironment } from '../config.ts'
@@ -9,7 +8,7 @@ import { KOBE_VERSION } from '../version.ts'
 import { fillCommand, type Invoke, toOption } from './build-command.ts'
 import type { CliIo } from './cli-io.ts'
 import { COMMANDS } from './command-table.ts'
-import type { CommandContext, CommandEntry } from './define-command.ts'
+import { type CommandContext, type CommandEntry, parseTypedDuration } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { handleError } from './handle-error.ts'
 import { createOutput, OUTPUT_FORMATS, type Output, type OutputFormat, type Sink } from './output.ts'
@@ -95,8 +94,8 @@ function createContext(command: Command, io: CliIo): CommandContext {
 /** How long the user is willing to wait, or undefined if the command was not asked to wait. */
 function patienceOf(command: Command): number | undefined {
   const { waitTimeout, timeout }: { waitTimeout?: string; timeout?: string } = command.opts()
-  if (command.name() === 'wait') return parseDuration(timeout ?? '') ?? Number.POSITIVE_INFINITY
-  return parseDuration(waitTimeout ?? '')
+  if (command.name() === 'wait') return parseTypedDuration(timeout) ?? Number.POSITIVE_INFINITY
+  return parseTypedDuration(waitTimeout)
 }
 
 const isDrawable = ({ isTTY }: Sink, { plainTerminal }: Environment, format: OutputFormat): boolean =>

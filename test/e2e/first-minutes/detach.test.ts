@@ -24,7 +24,17 @@ describe('kobe up --detach', { timeout: 240_000 }, () => {
   })
 
   test('two starts at once give one Kobe, and a client that came first waits for it', async () => {
-    const args = [join(ROOT, 'bin', 'kobe.js'), 'with-lease', '--wait-timeout', '3m', '--', 'echo', 'ran', '-o', 'json']
+    const args = [
+      join(ROOT, 'bin', 'kobe.js'),
+      'with-lease',
+      '--wait-timeout',
+      '3min',
+      '--',
+      'echo',
+      'ran',
+      '-o',
+      'json',
+    ]
     const early = start(NODE, args, { cwd: kobe.dir, env: kobe.env })
     await eventually('the client waits', 120_000, async () => early.output().includes('waiting for `kobe up`'))
     const [first, second] = (await Promise.all([shellOk(kobe, UP), shellOk(kobe, UP)])).sort()
