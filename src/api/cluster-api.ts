@@ -1,0 +1,135 @@
+/** The kinds of Cluster API, with the fields that Kobe uses. One type covers both API versions. */
+import type { CoreCondition, IntOrPercent, OtherFields } from './builtin/common.ts'
+import { type KubeObject, kindsOf, type ResourceType } from './resource.ts'
+
+export const CLUSTER_API_GROUP = 'cluster.x-k8s.io'
+/** In order of preference. Cluster API serves v1beta2 from release 1.11. */
+const VERSIONS = ['v1beta2', 'v1beta1'] as const
+export type ClusterApiVersion = (typeof VERSIONS)[number]
+
+/** On every object that belongs to a Cluster. */
+export const CLUSTER_NAME_LABEL = 'cluster.x-k8s.io/cluster-name'
+const PAUSED_ANNOTATION = 'cluster.x-k8s.io/paused'
+
+/** v1beta2 has `apiGroup`, and v1beta1 has `apiVersion`. */
+export interface ProviderReference {
+  apiGroup?: string
+  apiVersion?: string
+  kind: string
+  name: string
+}
+
+interface Conditions {
+  observedGeneration?: number
+  phase?: string
+  conditions?: CoreCondition[]
+  /** Where v1beta1 shows the conditions of v1beta2. */
+  v1beta2?: { conditions?: CoreCondition[] }
+}
+
+interface Failure {
+  failureReason?: string
+  failureMessage?: string
+}
+
+interface Topology {
+  /** v1beta1 */
+  class?: string
+  classNamespace?: string
+  /** v1beta2 */
+  classRef?: { name: string; namespace?: string }
+  version: string
+  controlPlane?: { replicas?: number }
+  workers?: { machineDeployments?: ({ class: string; name: string; replicas?: number } & OtherFields)[] }
+  variables?: { name: string; value: unknown }[]
+}
+
+export interface CapiCluster extends KubeObject {
+  spec: {
+    paused?: boolean
+    infrastructureRef?: ProviderReference
+    controlPlaneRef?: ProviderReference
+    controlPlaneEndpoint?: { host?: string; port?: number }
+    clusterNetwork?: OtherFields
+    topology?: Topology
+  }
+  status?: Conditions & Failure & { deprecated?: { v1beta1?: Failure } }
+}
+
+export interface ClusterClass extends KubeObject {
+  spec: { workers?: { machineDeployments?: { class: string }[] } }
+  status?: Conditions
+}
+
+interface MachineSpec {
+  clusterName: string
+  version?: string
+  providerID?: string
+  failureDomain?: string
+  infrastructureRef: ProviderReference
+  bootstrap: { configRef?: ProviderReference; dataSecretName?: string }
+}
+
+export interface CapiMachine extends KubeObject {
+  spec: MachineSpec
+  status?: Conditions & Failure & { nodeRef?: { name: string }; addresses?: { type: string; address: string }[] }
+}
+
+interface MachineGroupSpec {
+  clusterName: string
+  replicas?: number
+  selector?: { matchLabels?: Record<string, string> }
+  template: { metadata?: { labels?: Record<string, string>; annotations?: Record<string, string> }; spec: MachineSpec }
+}
+
+interface RolloutStrategy {
+  type?: string
+  rollingUpdate?: { maxSurge?: IntOrPercent; maxUnavailable?: IntOrPercent }
+}
+
+export interface MachineSet extends KubeObject {
+  spec: MachineGroupSpec
+  status?: Conditions & { replicas?: number }
+}
+
+export interface MachineDeployment extends KubeObject {
+  /** v1beta2 has `rollout.strategy`, and v1beta1 has `strategy`. */
+  spec: MachineGroupSpec & { paused?: boolean; rollout?: { strategy?: RolloutStrategy }; strategy?: RolloutStrategy }
+  status?: Conditions & { replicas?: number }
+}
+
+export interface ClusterApiKinds {
+  readonly version: ClusterApiVersion
+  readonly clusters: ResourceType<CapiCluster>
+  readonly clusterClasses: ResourceType<ClusterClass>
+  readonly machineDeployments: ResourceType<MachineDeployment>
+  readonly machineSets: ResourceType<MachineSet>
+  readonly machines: ResourceType<CapiMachine>
+}
+
+export function clusterApiKinds(version: ClusterApiVersion): ClusterApiKinds {
+  const declare = kindsOf(CLUSTER_API_GROUP, version)
+  return {
+    version,
+    clusters: declare('Cluster', 'clusters'),
+    clusterClasses: declare('ClusterClass', 'clusterclasses'),
+    machineDeployments: declare('MachineDeployment', 'machinedeployments'),
+    machineSets: declare('MachineSet', 'machinesets'),
+    machines: declare('Machine', 'machines'),
+  }
+}
+
+/** Returns the kinds in the best of the served versions, or undefined if Kobe knows none of them. */
+export function chooseClusterApiKinds(served: readonly string[]): ClusterApiKinds | undefined {
+  const version = VERSIONS.find((known) => served.includes(known))
+  return version && clusterApiKinds(version)
+}
+
+/** Prefers the v1beta2 condition, in whichever API version the object was read. */
+export function capiCondition({ status }: { status?: Conditions }, type: string): CoreCondition | undefined {
+  return [...(status?.v1beta2?.conditions ?? []), ...(status?.conditions ?? [])].find((found) => found.type === type)
+}
+
+/** Cluster API does not reconcile a paused object, and does not finish its deletion. */
+export const isPaused = ({ metadata, spec }: KubeObject & { spec: { paused?: boolean } }): boolean =>
+  spec.paused === true || metadata.annotations?.[PAUSED_ANNOTATION] !== undefined
