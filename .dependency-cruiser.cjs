@@ -26,7 +26,8 @@ module.exports = {
       name: 'core-no-node',
       comment: 'core/ has no I/O: no node built-ins and no packages that do I/O.',
       severity: 'error',
-      from: { path: '^src/(core|base)/', pathNot: '\\.test\\.ts$' },
+      // A hash is a pure function, although it comes from a built-in.
+      from: { path: '^src/(core|base)/', pathNot: ['\\.test\\.ts$', '^src/base/sha256\\.ts$'] },
       to: { dependencyTypes: ['core', 'npm'] },
     },
     only('kube-sees-api', 'kube/ is the only code that talks to a Kubernetes API; it decides nothing.', '^src/kube/', [
@@ -57,6 +58,12 @@ module.exports = {
       'the simulated world is a client like any other: api, kube and the scheduling filters, nothing else of Kobe.',
       '^src/simulated-world/',
       ['^src/api/', '^src/kube/', '^src/core/placement/'],
+    ),
+    only(
+      'syncer',
+      'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
+      '^src/syncer/',
+      ['^src/api/(?!v1alpha1/|field\\.ts$|kind\\.ts$|parse\\.ts$)', '^src/core/sync/', '^src/kube/', '^src/net/'],
     ),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',
@@ -112,6 +119,7 @@ module.exports = {
         '^src/api/v1alpha1/(labels|resources)\\.ts$',
         '^src/client/',
         '^src/up/',
+        '^src/syncer/main\\.ts$',
         '^src/operator/(operator\\.ts$|start/|tls/)',
         '^src/config\\.ts$',
         '^src/main\\.ts$',

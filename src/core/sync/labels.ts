@@ -1,0 +1,41 @@
+/** Guest labels get other keys on the host, so that no controller, policy or webhook there selects a guest's pod by chance. */
+import type { LabelSelector } from '../../api/label-selector.ts'
+import { hashedName, NAMESPACE_LABEL } from './names.ts'
+
+type Labels = Readonly<Record<string, string>>
+
+export const GUEST_LABEL_PREFIX = 'guest.kobe.kunobi.ninja/'
+
+export const hostLabelKey = (key: string): string =>
+  `${GUEST_LABEL_PREFIX}${hashedName(key.slice(key.indexOf('/') + 1), key)}`
+
+/** Translates the labels of a pod, or the selector of a Service, in a guest namespace. */
+export function hostLabels(namespace: string, labels: Labels = {}): Record<string, string> {
+  const translated = Object.entries(labels).map(([key, value]) => [hostLabelKey(key), value])
+  return { ...Object.fromEntries(translated), [NAMESPACE_LABEL]: namespace }
+}
+
+/** Selects the host pods of the guest pods that `selector` selects in these guest namespaces. */
+export function hostSelector(namespaces: readonly string[] | 'all', selector: LabelSelector): LabelSelector {
+  const { matchLabels = {}, matchExpressions = [] } = selector
+  // `In` needs a value, and no namespace has the empty name.
+  const inNamespaces =
+    namespaces === 'all'
+      ? { key: NAMESPACE_LABEL, operator: 'Exists' }
+      : { key: NAMESPACE_LABEL, operator: 'In', values: namespaces.length === 0 ? [''] : namespaces }
+  return {
+    matchExpressions: [
+      inNamespaces,
+      ...Object.entries(matchLabels).map(([key, value]) => ({
+        key: hostLabelKey(key),
+        operator: 'In',
+        values: [value],
+      })),
+      ...matchExpressions.map(({ key, operator, values }) => ({
+        key: hostLabelKey(key),
+        operator,
+        ...(values === undefined ? {} : { values }),
+      })),
+    ],
+  }
+}

@@ -1,0 +1,45 @@
+/** What the pod of a vkobe member hands to `kobe sync`, as one JSON file. */
+import type { Toleration } from '../../api/builtin/pod.ts'
+
+/** What the pool lets its guests do on the host. */
+export interface SyncPolicy {
+  /** The host nodes that guests see and run on. Default: all. */
+  readonly nodeSelector?: Readonly<Record<string, string>>
+  /** Added to every host pod. A guest's own tolerations do not open tainted nodes. */
+  readonly tolerations?: readonly Toleration[]
+  readonly priorityClassName?: string
+  readonly runtimeClassName?: string
+  /** The host's StorageClasses that claims may use; the first is the default. Default: only the host's default class. */
+  readonly storageClasses?: readonly string[]
+  /** Makes every pod prove that it may pull its images, even if a node has them already. */
+  readonly alwaysPullImages?: boolean
+  /** Service types that keep their type on the host. The others become ClusterIP there. Default: none. */
+  readonly serviceTypes?: readonly ('NodePort' | 'LoadBalancer')[]
+}
+
+export interface SyncerSettings {
+  /** Path of a kubeconfig with all rights in the guest. */
+  readonly guestKubeconfig: string
+  /** Path of a kubeconfig for the host. Default: the pod's ServiceAccount. */
+  readonly hostKubeconfig?: string
+  /** The host namespace that holds the guest's pods, and nothing of the member itself. */
+  readonly hostNamespace: string
+  /** Name of the ConfigMap in that namespace that owns all that the syncer creates. The syncer creates it. */
+  readonly owner: string
+  /** The cluster IP of the host Service at which pods reach the guest's API, on port 443. */
+  readonly apiIp: string
+  /** The cluster IP of the host Service at which pods reach the guest's DNS, on port 53. */
+  readonly dnsIp: string
+  /** Default `cluster.local`. */
+  readonly clusterDomain?: string
+  /** The name at which the guest's API server reaches the syncer, such as `localhost`. The certificate must carry it. */
+  readonly syncerHost: string
+  /** Where the syncer listens. `health` serves `/readyz` and `/healthz` over plain HTTP. */
+  readonly ports: { readonly health: number; readonly kubelet: number; readonly webhook: number; readonly dns: number }
+  /** Paths of PEM files. The CA has signed this serving certificate and the API server's kubelet client certificate. */
+  readonly tls: { readonly certFile: string; readonly keyFile: string; readonly caFile: string }
+  readonly policy: SyncPolicy
+}
+
+export const clusterDomainOf = ({ clusterDomain = 'cluster.local' }: Pick<SyncerSettings, 'clusterDomain'>): string =>
+  clusterDomain
