@@ -3,6 +3,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { whyNoCluster, whyNoClusterNow } from '../cluster/clusters.ts'
+import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
+import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
@@ -63,6 +65,11 @@ export const TOOLS = {
   'previous-kubelet': {
     whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-upgrade` fetches it'),
     fetch: installPreviousKubelet,
+  },
+  /** The managers of Cluster API. The test commands run such a file in a network namespace. */
+  'cluster-api': {
+    whyMissing: () => whyNoNetworkNamespace() ?? unless(clusterApiDir(), '`npm run e2e -- capi` builds it'),
+    fetch: () => whyNoNetworkNamespace() ?? ensureClusterApi(),
   },
   kobectl: { whyMissing: () => unless(kobectlPath(), '`npm run assets -- kobectl` builds it'), fetch: buildKobectl },
   shells: { whyMissing: () => unless(findShells(), 'install zsh and fish'), fetch: ensureShells },

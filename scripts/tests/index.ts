@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../../src/base/error-message.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
+import { LOOPBACK_ONLY } from './loopback-only.ts'
 import type { Result } from './reporter.ts'
 import { acceptedSkips, explainSkip, type ToolReasons, toolsOf } from './skips.ts'
 import { DECLARATIONS_CHECK, failure, runStaticChecks, runVitest } from './steps.ts'
@@ -76,18 +77,30 @@ function parseRequest(args: string[]) {
 
 type Request = ReturnType<typeof parseRequest>
 
+/** Files that need Cluster API get a run of their own, in a network namespace. */
+async function runFiles(tiers: readonly TierName[], files: readonly string[], request: Request): Promise<Result[]> {
+  const { hasNames, testNamePattern, update } = request
+  const args = [hasNames ? '--reporter=verbose' : '--reporter=default']
+  if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
+  if (update) args.push('--update')
+  const apart = files.filter((file) => toolsOf(file).includes('cluster-api') && !missingTools['cluster-api'])
+  const others = files.filter((file) => !apart.includes(file))
+  const isAll = !hasNames && apart.length === 0
+  return [
+    ...(others.length === 0 ? [] : await runVitest(tiers, isAll ? args : [...args, ...others])),
+    ...(apart.length === 0 ? [] : await runVitest(tiers, [...args, ...apart], LOOPBACK_ONLY)),
+  ]
+}
+
 async function runStage(tiers: readonly TierName[], request: Request): Promise<Result[]> {
-  const { command, isChosen, hasNames, testNamePattern, update } = request
+  const { command, isChosen, hasNames, testNamePattern } = request
   const files = tiers.flatMap(filesOf).filter(isChosen)
   if (files.length === 0) return []
   const began = performance.now()
   console.log(`\n== ${tiers.join(', ')} (test files: ${files.length})`)
   provide(files.flatMap(toolsOf))
-  const args = hasNames ? ['--reporter=verbose', ...files] : ['--reporter=default']
-  if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
-  if (update) args.push('--update')
   const hasChecks = tiers === command.stages[0] && !hasNames && testNamePattern === undefined
-  const [tests, checks = []] = await Promise.all([runVitest(tiers, args), hasChecks ? command.checks?.() : []])
+  const [tests, checks = []] = await Promise.all([runFiles(tiers, files, request), hasChecks ? command.checks?.() : []])
   console.log(`== ${tiers.join(', ')} took ${((performance.now() - began) / 1000).toFixed(0)} s`)
   return [...tests, ...checks]
 }

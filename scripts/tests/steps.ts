@@ -56,14 +56,19 @@ export async function runStaticChecks(more: typeof STATIC_CHECKS = {}): Promise<
   return results
 }
 
-export async function runVitest(tiers: readonly TierName[], args: readonly string[]): Promise<Result[]> {
+/** `prefix` is a command that runs vitest. */
+export async function runVitest(
+  tiers: readonly TierName[],
+  args: readonly string[],
+  prefix: readonly string[] = [],
+): Promise<Result[]> {
   const name = tiers.join('-')
   const report = join(ROOT, '.cache', `results-${name}.json`)
   mkdirSync(join(ROOT, '.cache'), { recursive: true })
   rmSync(report, { force: true })
   const reporter = [`--reporter=${join(import.meta.dirname, 'reporter.ts')}`, `--outputFile=${report}`]
   const projects = tiers.map((tier) => `--project=${tier}`)
-  const { ok } = await execute(['vitest', 'run', ...projects, ...reporter, ...args], 'inherit')
+  const { ok } = await execute([...prefix, 'vitest', 'run', ...projects, ...reporter, ...args], 'inherit')
   if (!existsSync(report)) return [failure(name, 'vitest ended without results; see its output above')]
   const results: Result[] = JSON.parse(readFileSync(report, 'utf8'))
   // For example an unhandled rejection, or a worker that died.
