@@ -7,12 +7,15 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { Log } from '../../kube/log.ts'
-import { MEMBER_KINDS } from './kinds.ts'
 
 export interface HostDeps {
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
+}
+
+interface HostNamespaceOptions extends HostDeps {
+  readonly kinds: readonly ResourceType[]
 }
 
 export const instanceUidOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[Label.instanceUid]
@@ -22,16 +25,18 @@ const BY_INSTANCE = 'instance'
 export class HostNamespace {
   readonly client: KubeClient
   readonly name: string
+  readonly #kinds: readonly ResourceType[]
   readonly #informers: ReadonlyMap<ResourceType, Informer<KubeObject>>
   readonly #stop = new AbortController()
   #starting: Promise<void> | undefined
 
-  constructor({ client, clock, log }: HostDeps, name: string, onChange: (instance: string) => void) {
+  constructor({ client, clock, log, kinds }: HostNamespaceOptions, name: string, onChange: (instance: string) => void) {
     this.client = client
     this.name = name
+    this.#kinds = kinds
     const indexes = { [BY_INSTANCE]: (object: KubeObject) => [instanceUidOf(object) ?? []].flat() }
     const options = { namespace: name, labelSelector: Label.instanceUid, indexes, clock, log }
-    this.#informers = new Map(MEMBER_KINDS.map((type) => [type, createInformer(client, type, options)]))
+    this.#informers = new Map(this.#kinds.map((type) => [type, createInformer(client, type, options)]))
     for (const informer of this.#informers.values()) {
       informer.on(({ object }) => {
         const instance = object.metadata.labels?.[Label.cluster]
@@ -51,7 +56,7 @@ export class HostNamespace {
 
   async #start(): Promise<void> {
     // Informers retry for ever, so a missing permission has to be found before they start.
-    for (const type of MEMBER_KINDS) await this.client.list(type, { namespace: this.name, limit: 1 })
+    for (const type of this.#kinds) await this.client.list(type, { namespace: this.name, limit: 1 })
     await Promise.all([...this.#informers.values()].map((informer) => informer.start(this.#stop.signal)))
   }
 
@@ -75,7 +80,7 @@ export class HostNamespace {
   /** Every object of the member, read from the API server. */
   async listAll(instanceUid: string): Promise<KubeObject[]> {
     const options = { namespace: this.name, labelSelector: `${Label.instanceUid}=${instanceUid}` }
-    const lists = await Promise.all(MEMBER_KINDS.map((type) => this.client.list(type, options)))
+    const lists = await Promise.all(this.#kinds.map((type) => this.client.list(type, options)))
     return lists.flatMap(({ items }) => items)
   }
 

@@ -1,9 +1,7 @@
 /** The operator creates a member's certificate authorities, so nothing in the pod has to hand out a kubeconfig. */
 
 import { randomBytes } from 'node:crypto'
-import type { Secret } from '../../api/builtin/core.ts'
-import { secretText } from '../../kube/secret-data.ts'
-import { createPki, renderKubeconfig } from '../../pki/index.ts'
+import { createPki } from '../../pki/index.ts'
 
 export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('hex')
 
@@ -22,23 +20,3 @@ export async function newAuthorities(): Promise<Record<string, string>> {
     'admin.key': client.adminKey,
   }
 }
-
-export function secretValue(secret: Secret, key: string): string {
-  const value = secretText(secret, key)
-  if (value === undefined) throw new Error(`Secret ${secret.metadata.name} has no key ${key}`)
-  return value
-}
-
-interface Endpoint {
-  readonly name: string
-  readonly server: string
-  readonly tlsServerName: string
-}
-
-export const adminKubeconfig = (authorities: Secret, endpoint: Endpoint): string =>
-  renderKubeconfig({
-    ...endpoint,
-    caCert: secretValue(authorities, 'server-ca.crt'),
-    clientCert: secretValue(authorities, 'admin.crt'),
-    clientKey: secretValue(authorities, 'admin.key'),
-  })

@@ -3,12 +3,13 @@
 import { hash } from 'node:crypto'
 import type { Sql } from 'postgres'
 import { SECRETS } from '../../api/builtin/core.ts'
+import type { KubeObject } from '../../api/resource.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { MemberTarget } from '../backend.ts'
 import { held } from '../host/causes.ts'
-import { newPassword, secretValue } from './credentials.ts'
-import { type K3sMember, MemberProblemError } from './member.ts'
+import { type HostMember, MemberProblemError, secretValue } from '../host/member.ts'
+import { newPassword } from './credentials.ts'
 
 const TIMEOUT_SECONDS = 10
 
@@ -19,7 +20,7 @@ export function databaseName({ name, uid }: Pick<MemberTarget, 'name' | 'uid'>):
 }
 
 /** A connection URL with a new password. It connects first, so that a wrong address is never stored with a member. */
-export function newEndpoint(member: K3sMember): Promise<string> {
+export function newEndpoint(member: HostMember): Promise<string> {
   return asAdmin(member, async (sql, admin) => {
     await sql`select 1`
     const name = databaseName(member.target)
@@ -30,7 +31,7 @@ export function newEndpoint(member: K3sMember): Promise<string> {
 }
 
 /** Each statement can be repeated after a crash. */
-export function createDatabase(member: K3sMember, endpoint: string): Promise<void> {
+export function createDatabase(member: HostMember, endpoint: string): Promise<void> {
   const name = databaseName(member.target)
   return asAdmin(member, async (sql) => {
     if ((await sql`select from pg_roles where rolname = ${name}`).length === 0) {
@@ -49,7 +50,19 @@ export function createDatabase(member: K3sMember, endpoint: string): Promise<voi
   })
 }
 
-export function dropDatabase(member: K3sMember): Promise<void> {
+export async function removeDatabase(member: HostMember, objects: readonly KubeObject[]): Promise<void> {
+  const { name, creationManifest } = member.target
+  try {
+    await dropDatabase(member)
+  } catch (error) {
+    // A member that never reached its datastore must not be stuck on it.
+    const reached =
+      creationManifest !== undefined || objects.some(({ metadata }) => metadata.name === `${name}-datastore`)
+    if (reached) throw error
+  }
+}
+
+function dropDatabase(member: HostMember): Promise<void> {
   const name = databaseName(member.target)
   return asAdmin(member, async (sql) => {
     await sql`drop database if exists ${sql(name)} with (force)`
@@ -57,7 +70,7 @@ export function dropDatabase(member: K3sMember): Promise<void> {
   })
 }
 
-async function asAdmin<T>({ host, target }: K3sMember, work: (sql: Sql, admin: URL) => Promise<T>): Promise<T> {
+async function asAdmin<T>({ host, target }: HostMember, work: (sql: Sql, admin: URL) => Promise<T>): Promise<T> {
   const { datastore } = target.backend
   if (datastore === undefined) throw new TypeError(`${target.name} has no datastore`)
   try {

@@ -1,5 +1,6 @@
 /** The manifests that a backend applies to the host cluster, as plain values: rendering reads nothing and decides nothing. */
 import type { DraftObject, ObjectMeta, OwnerReference } from '../../api/resource.ts'
+import type { ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 
@@ -25,6 +26,13 @@ export interface RenderTarget {
   /** Lets the garbage collector delete the objects if the operator never does. */
   readonly owner?: OwnerReference
 }
+
+export interface PodInput extends RenderTarget {
+  readonly cluster: ClusterTemplate
+}
+
+/** The role of the pods that run a member's API server. */
+export const SERVER_ROLE = 'server'
 
 /** Replaces every name in a fingerprint, so that a template gives the same text for every member. */
 export const FINGERPRINT_NAME = 'kobe-render-fingerprint'
@@ -64,3 +72,10 @@ export function secretOf(target: RenderTarget, suffix: string, values: Readonly<
     data: Object.fromEntries(encoded),
   }
 }
+
+export const disruptionBudget = (input: RenderTarget, role: string, minAvailable: number): Manifest => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: metadataOf(input, role, role),
+  spec: { minAvailable, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: { matchLabels: selectorOf(input, role) } },
+})

@@ -1,8 +1,8 @@
 /** The agents of a k3s member, if it has any. */
-import type { Manifest } from '../../render/manifest.ts'
+import { disruptionBudget, type Manifest } from '../../render/manifest.ts'
+import { agentPlacement } from '../../render/placement.ts'
 import { API_PORT, K3S_ROLES, type K3sInput, serverFqdn } from './input.ts'
-import { disruptionBudget, nodeStatefulSet } from './node.ts'
-import { agentPlacement } from './placement.ts'
+import { nodeStatefulSet } from './node.ts'
 
 const KUBELET_PORT = 10_250
 

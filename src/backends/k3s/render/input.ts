@@ -1,6 +1,7 @@
 /** What a k3s member is rendered from. */
 import { K3S_DEFAULTS } from '../../../api/v1alpha1/backend-k3s.ts'
 import type { Backend, ClusterTemplate, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
+import { usesClaim } from '../../render/claim.ts'
 import type { RenderTarget } from '../../render/manifest.ts'
 
 export interface K3sInput extends RenderTarget {
@@ -30,9 +31,6 @@ export const serverFqdn = (input: K3sInput): string =>
   `${serverHost(input)}.${input.cluster.clusterDomain ?? 'cluster.local'}`
 
 export const usesDatastore = ({ backend }: K3sInput): boolean => backend.datastore !== undefined
-
-export const usesClaim = ({ cluster: { persistence } }: K3sInput): boolean =>
-  persistence !== undefined && persistence.storageType !== 'emptyDir'
 
 /** The cluster's data lives only as long as its server pod. */
 export const isEphemeral = (input: K3sInput): boolean => !usesDatastore(input) && !usesClaim(input)

@@ -48,13 +48,6 @@ export function nodeStatefulSet(input: K3sInput, role: K3sRole, parts: NodeParts
   }
 }
 
-export const disruptionBudget = (input: K3sInput, role: K3sRole, minAvailable: number): Manifest => ({
-  apiVersion: 'policy/v1',
-  kind: 'PodDisruptionBudget',
-  metadata: metadataOf(input, role, role),
-  spec: { minAvailable, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: { matchLabels: selectorOf(input, role) } },
-})
-
 function container(input: K3sInput, role: K3sRole, parts: NodeParts): Block {
   const { image, imagePullPolicy } = settingsOf(input)
   const { version, taints = [] } = input.cluster

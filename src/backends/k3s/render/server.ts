@@ -1,5 +1,8 @@
 /** The servers of a k3s member: StatefulSet, Service, disruption budget. */
-import { type Block, type Manifest, metadataOf, selectorOf } from '../../render/manifest.ts'
+
+import { dataClaim, usesClaim } from '../../render/claim.ts'
+import { type Block, disruptionBudget, type Manifest, metadataOf, selectorOf } from '../../render/manifest.ts'
+import { serverPlacement } from '../../render/placement.ts'
 import {
   API_PORT,
   isEphemeral,
@@ -8,12 +11,9 @@ import {
   networkOf,
   serverFqdn,
   serverHost,
-  usesClaim,
   usesDatastore,
 } from './input.ts'
-import { disruptionBudget, nodeStatefulSet } from './node.ts'
-import { serverPlacement } from './placement.ts'
-import { dataClaim } from './volumes.ts'
+import { nodeStatefulSet } from './node.ts'
 
 /** `/readyz` needs a credential in k3s, so the operator asks it itself. */
 const PING = { httpGet: { scheme: 'HTTPS', path: '/ping', port: API_PORT }, timeoutSeconds: 5 }

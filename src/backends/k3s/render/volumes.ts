@@ -1,6 +1,7 @@
 /** Volumes of the pods of a k3s member, each with where it is mounted. */
-import { type Block, labelsOf } from '../../render/manifest.ts'
-import { hasMirrors, type K3sInput, type K3sRole, usesClaim } from './input.ts'
+import { usesClaim } from '../../render/claim.ts'
+import type { Block } from '../../render/manifest.ts'
+import { hasMirrors, type K3sInput, type K3sRole } from './input.ts'
 
 interface Mounted {
   readonly mount: Block
@@ -12,7 +13,6 @@ export const DATA_DIR = '/var/lib/rancher/k3s'
 export const TOKEN_DIR = '/var/lib/kobe/token'
 export const AUTHORITIES_DIR = '/etc/kobe/authorities'
 const AUTHORITY_FILES = ['server-ca.crt', 'server-ca.key', 'client-ca.crt', 'client-ca.key']
-const DEFAULT_CLAIM_SIZE = '10Gi'
 
 export function podVolumes(input: K3sInput, role: K3sRole): { volumeMounts: Block[]; volumes: Block[] } {
   const all = [token(input), nodePassword(input), data(input, role), KUBELET]
@@ -20,22 +20,6 @@ export function podVolumes(input: K3sInput, role: K3sRole): { volumeMounts: Bloc
   if (hasMirrors(input)) all.push(registries(input))
   return { volumeMounts: all.map(({ mount }) => mount), volumes: all.flatMap(({ volume }) => (volume ? [volume] : [])) }
 }
-
-export function dataClaim(input: K3sInput): Block {
-  const { storageClassName, storageRequestSize = DEFAULT_CLAIM_SIZE } = input.cluster.persistence ?? {}
-  return {
-    metadata: { name: 'data', labels: labelsOf(input) },
-    spec: {
-      accessModes: ['ReadWriteOnce'],
-      storageClassName,
-      resources: { requests: { storage: storageRequestSize } },
-    },
-  }
-}
-
-/** The claims that the StatefulSet controller makes from `dataClaim`. */
-export const claimNames = (input: K3sInput): string[] =>
-  Array.from({ length: usesClaim(input) ? input.cluster.servers : 0 }, (_, n) => `data-${input.name}-server-${n}`)
 
 const token = ({ name }: K3sInput): Mounted => ({
   mount: { name: 'token', mountPath: TOKEN_DIR, readOnly: true },

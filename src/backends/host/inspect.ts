@@ -1,4 +1,4 @@
-/** Finds what is left of a k3s member on the host: recorded objects by UID, others by their label or through a claim. */
+/** Finds what is left of a member on the host: recorded objects by UID, others by their label or through a claim. */
 
 import { PERSISTENT_VOLUMES, type PersistentVolumeClaim, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -7,10 +7,10 @@ import { Label } from '../../api/v1alpha1/labels.ts'
 import { type Inspection, isRecorded, lookupFailed, type SubjectState } from '../../core/cleanup/inspection.ts'
 import { entryOf, objectState } from '../../core/cleanup/object-state.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { typeOf } from '../host/kinds.ts'
-import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
+import { typeOf } from './kinds.ts'
+import { GUEST_KIND, type HostMember, recorded } from './member.ts'
 
-export async function inspect(member: K3sMember): Promise<Inspection> {
+export async function inspect(member: HostMember): Promise<Inspection> {
   const { host, target } = member
   const manifest = target.creationManifest ?? []
   const [database] = recorded(member, 'Database')
@@ -21,16 +21,17 @@ export async function inspect(member: K3sMember): Promise<Inspection> {
   )
   // After the lookups, so that a pod which was replaced meanwhile is seen by one of the two.
   const labelled = await host.listAll(target.uid)
-  const unrecorded = [...labelled, ...(await volumesOf(member, labelled))].filter(
-    ({ metadata }) => !isRecorded(manifest, metadata.uid),
+  const found = [...labelled, ...(await volumesOf(member, labelled))].map(entryOf)
+  const unrecorded = [...found, ...(await member.driver.findOutside(member))].filter(
+    ({ uid }) => !isRecorded(manifest, uid),
   )
-  const parts = [...known, ...(await Promise.all(unrecorded.map((object) => lookUp(member, entryOf(object)))))]
+  const parts = [...known, ...(await Promise.all(unrecorded.map((entry) => lookUp(member, entry))))]
   const how = `no other object in namespace ${host.name} has the label ${Label.instanceUid}=${target.uid}`
   const search: Inspection = unrecorded.length === 0 ? [{ subject: 'survivors', state: 'absent', how }] : []
   return [...parts, ...recorded(member, GUEST_KIND).map((entry) => guestState(entry, parts)), ...search]
 }
 
-async function lookUp({ host, target }: K3sMember, entry: ManifestEntry): Promise<SubjectState> {
+async function lookUp({ host, target }: HostMember, entry: ManifestEntry): Promise<SubjectState> {
   const { name } = entry
   const subject = subjectOf(entry, target.name)
   try {
@@ -45,7 +46,7 @@ async function lookUp({ host, target }: K3sMember, entry: ManifestEntry): Promis
   }
 }
 
-async function volumesOf(member: K3sMember, objects: readonly KubeObject[]): Promise<KubeObject[]> {
+async function volumesOf(member: HostMember, objects: readonly KubeObject[]): Promise<KubeObject[]> {
   const claims = objects.filter((object): object is PersistentVolumeClaim => object.kind === VOLUME_CLAIMS.kind)
   const names = claims.flatMap(({ spec }) => spec.volumeName || [])
   const volumes = await Promise.all(names.map((name) => getIfPresent(member.host.client, PERSISTENT_VOLUMES, { name })))

@@ -7,22 +7,21 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
 import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { isBackendError, type MemberProblem, type MemberState } from '../backend.ts'
-import { failed, isReady, removalCause, retrying } from '../host/causes.ts'
-import { diagnosePods } from '../host/diagnose.ts'
-import { typeOf } from '../host/kinds.ts'
-import { databaseName } from './datastore.ts'
+import { SERVER_ROLE } from '../render/manifest.ts'
+import { failed, isReady, removalCause, retrying } from './causes.ts'
+import { diagnosePods } from './diagnose.ts'
 import { guestAccess, guestIdentity } from './guest.ts'
-import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
-import { isEphemeral, K3S_ROLES, usesDatastore } from './render/input.ts'
+import { typeOf } from './kinds.ts'
+import { GUEST_KIND, type HostMember, recorded } from './member.ts'
 
 /** On a busy node, a server answers its ping long before it serves requests, and kube-proxy is slow to route to it. */
 const STARTING_GRACE_MS = 120_000
 
 /** Whether something is gone that cannot be created again without making it another cluster. */
-export async function findLoss(member: K3sMember): Promise<MemberProblem | undefined> {
+export async function findLoss(member: HostMember): Promise<MemberProblem | undefined> {
   const { host, target } = member
   const pod = recorded(member, PODS.kind).find(({ name }) => name === `${target.name}-server-0`)
-  const loss = pod !== undefined && isEphemeral(target) ? await podLoss(member, pod) : undefined
+  const loss = pod !== undefined && member.driver.isEphemeral(target) ? await podLoss(member, pod) : undefined
   if (loss !== undefined) return loss
   for (const entry of [...recorded(member, 'Secret'), ...recorded(member, 'Service')]) {
     if ((await host.find(typeOf(entry), entry.name)) !== undefined) continue
@@ -30,11 +29,11 @@ export async function findLoss(member: K3sMember): Promise<MemberProblem | undef
     const message = `${entry.kind} ${entry.name} was deleted from the host. Restore it, or lease another cluster`
     return failed(Reason.UnhealthyMember, message)
   }
-  return undefined
+  return await member.driver.checkOutside?.(member)
 }
 
 /** Undefined while the recorded pod runs. On a lost node, a deleted pod stays until somebody removes the Node. */
-async function podLoss({ host }: K3sMember, { name, uid }: ManifestEntry): Promise<MemberProblem | undefined> {
+async function podLoss({ host }: HostMember, { name, uid }: ManifestEntry): Promise<MemberProblem | undefined> {
   const found = await host.find(PODS, name)
   const pod = found?.metadata.uid === uid ? found : undefined
   if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && pod.status?.phase !== 'Failed')
@@ -53,13 +52,13 @@ async function podLoss({ host }: K3sMember, { name, uid }: ManifestEntry): Promi
   return failed(Reason.DataLost, `server pod ${name} ${what}, and the cluster's data went with it. ${fix}`)
 }
 
-export async function observe(member: K3sMember): Promise<MemberState> {
+export async function observe(member: HostMember): Promise<MemberState> {
   const { host, target, clock } = member
   const problem = await diagnosePods(host, target.uid, clock.now())
   const [known] = recorded(member, GUEST_KIND)
   const serving = host
     .cached(PODS, target.uid)
-    .some((pod) => pod.metadata.labels?.[Label.role] === K3S_ROLES.server && isReady(pod))
+    .some((pod) => pod.metadata.labels?.[Label.role] === SERVER_ROLE && isReady(pod))
   if (!serving) return problem ?? { state: 'Provisioning', message: 'waiting for the server pod' }
   const guest = await reachGuest(member)
   if ('state' in guest) return problem ?? guest
@@ -71,7 +70,7 @@ export async function observe(member: K3sMember): Promise<MemberState> {
   return { state: 'Running', message: `the API server answers at ${guest.name}`, creationManifest }
 }
 
-async function reachGuest(member: K3sMember): Promise<ManifestEntry | MemberProblem> {
+async function reachGuest(member: HostMember): Promise<ManifestEntry | MemberProblem> {
   const access = await guestAccess(member).catch((error: unknown) => {
     if (!isBackendError(error)) throw error
     return retrying(Reason.MemberUnreachable, `${error.message}. Check spec.cluster.expose`)
@@ -85,7 +84,7 @@ async function reachGuest(member: K3sMember): Promise<ManifestEntry | MemberProb
   }
 }
 
-function notAnswering({ host, target, clock, inCluster }: K3sMember, server: string, error: KubeError): MemberProblem {
+function notAnswering({ host, target, clock, inCluster }: HostMember, server: string, error: KubeError): MemberProblem {
   const { status } = error.details
   if (status !== undefined) return { state: 'Provisioning', message: `the API server is not ready (HTTP ${status})` }
   const justChanged = host
@@ -99,10 +98,9 @@ function notAnswering({ host, target, clock, inCluster }: K3sMember, server: str
   return retrying(Reason.MemberUnreachable, `no answer from the API server at ${server}: ${error.message}. ${fix}`)
 }
 
-async function inventory({ host, target }: K3sMember): Promise<ManifestEntry[]> {
+async function inventory(member: HostMember): Promise<ManifestEntry[]> {
+  const { host, target, driver } = member
   const names = host.cached(VOLUME_CLAIMS, target.uid).flatMap(({ spec }) => spec.volumeName ?? [])
   const volumes = await Promise.all(names.map((name) => host.client.get(PERSISTENT_VOLUMES, { name })))
-  const name = databaseName(target)
-  const databases = usesDatastore(target) ? [{ kind: 'Database', name, uid: name }] : []
-  return [...(await host.listAll(target.uid)), ...volumes].map(entryOf).concat(databases)
+  return [...(await host.listAll(target.uid)), ...volumes].map(entryOf).concat(await driver.findOutside(member))
 }

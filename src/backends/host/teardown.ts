@@ -1,6 +1,6 @@
 /**
- * Deletes a member in stages, each object by its UID: StatefulSets, stray pods, the database, everything else. The network
- * policy therefore outlives the pods, and the datastore Secret outlives the database that it stands for.
+ * Deletes a member in stages, each object by its UID: StatefulSets, stray pods, what lies outside their namespace, everything
+ * else. The network policy therefore outlives the pods, and the Secret of a datastore outlives the data that it stands for.
  */
 
 import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
@@ -11,18 +11,17 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { DestroyState } from '../backend.ts'
-import { MEMBER_KINDS, typeOf } from '../host/kinds.ts'
-import { dropDatabase } from './datastore.ts'
-import { type K3sMember, recorded } from './member.ts'
-import { usesDatastore } from './render/input.ts'
+import { typeOf } from './kinds.ts'
+import { type HostMember, recorded } from './member.ts'
 
-export async function teardown(member: K3sMember): Promise<DestroyState> {
-  const { host, target } = member
-  const cached = MEMBER_KINDS.flatMap((type) => host.cached(type, target.uid))
+export async function teardown(member: HostMember): Promise<DestroyState> {
+  const { host, target, driver } = member
+  const cached = driver.kinds.flatMap((type) => host.cached(type, target.uid))
   // The cache is good enough to go on waiting, but not to delete from or to call the member gone.
   if (cached.length > 0 && nextStage(cached).every(isTerminating)) return remains(cached)
   const objects = await host.listAll(target.uid)
-  if (usesDatastore(target) && !objects.some(isWorkload)) await removeDatabase(member, objects)
+  const outside = objects.some(isWorkload) ? [] : await driver.removeOutside(member, objects)
+  if (outside.length > 0) return { gone: false, remaining: outside }
   const due = nextStage(objects).filter((object) => !isTerminating(object))
   await Promise.all(due.map((object) => deleteExact(host.client, typeOf(object), refOf(object), object.metadata.uid)))
   if (objects.length > 0) return remains(objects)
@@ -38,20 +37,8 @@ function nextStage(objects: readonly KubeObject[]): readonly KubeObject[] {
   return stages.find((stage) => stage.length > 0) ?? objects
 }
 
-async function removeDatabase(member: K3sMember, objects: readonly KubeObject[]): Promise<void> {
-  const { name, creationManifest } = member.target
-  try {
-    await dropDatabase(member)
-  } catch (error) {
-    // A member that never reached its datastore must not be stuck on it.
-    const reached =
-      creationManifest !== undefined || objects.some(({ metadata }) => metadata.name === `${name}-datastore`)
-    if (reached) throw error
-  }
-}
-
 /** A volume with reclaim policy Retain is meant to stay. */
-async function remainingVolumes(member: K3sMember): Promise<string[]> {
+async function remainingVolumes(member: HostMember): Promise<string[]> {
   const remaining: string[] = []
   for (const { name, uid } of recorded(member, PERSISTENT_VOLUMES.kind)) {
     const volume = await getIfPresent(member.host.client, PERSISTENT_VOLUMES, { name })

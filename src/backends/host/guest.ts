@@ -3,18 +3,17 @@ import { isIPv6 } from 'node:net'
 import { NAMESPACES, SECRETS, SERVICES, type Service } from '../../api/builtin/core.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { renderKubeconfig } from '../../pki/index.ts'
 import { BackendError } from '../backend.ts'
-import { adminKubeconfig } from './credentials.ts'
-import { findOwn, GUEST_KIND, type K3sMember, recorded } from './member.ts'
-import { API_PORT, serverHost } from './render/input.ts'
+import { findOwn, GUEST_KIND, type HostMember, recorded, secretValue } from './member.ts'
 
 const REQUEST_TIMEOUT_MS = 5000
 
 /** @throws BackendError NotFound, or NotReady while the Service has no address */
-export async function guestAccess(member: K3sMember): Promise<{ server: string; kubeconfig: string }> {
+export async function guestAccess(member: HostMember): Promise<{ server: string; kubeconfig: string }> {
   const { name } = member.target
   const authorities = await findOwn(member, SECRETS, 'authorities')
-  const service = await findOwn(member, SERVICES, 'server')
+  const service = await findOwn(member, SERVICES, member.driver.apiService)
   if (authorities === undefined || service === undefined) throw new BackendError('NotFound', `${name} does not exist`)
   // Once recorded the URL stays, so that probes test the address that leases use.
   const server = recorded(member, GUEST_KIND)[0]?.name ?? serverUrl(member, service)
@@ -22,23 +21,31 @@ export async function guestAccess(member: K3sMember): Promise<{ server: string; 
     const message = `the host has not given ${service.spec?.type} Service ${service.metadata.name} an address yet`
     throw new BackendError('NotReady', message)
   }
-  // The address is assigned after the certificate's names are chosen.
-  const tlsServerName = serverHost({ name, namespace: member.host.name })
-  return { server, kubeconfig: adminKubeconfig(authorities, { name, server, tlsServerName }) }
+  const kubeconfig = renderKubeconfig({
+    name,
+    server,
+    // The address is assigned after the certificate's names are chosen.
+    tlsServerName: `${service.metadata.name}.${member.host.name}.svc`,
+    caCert: secretValue(authorities, 'server-ca.crt'),
+    clientCert: secretValue(authorities, 'admin.crt'),
+    clientKey: secretValue(authorities, 'admin.key'),
+  })
+  return { server, kubeconfig }
 }
 
-function serverUrl({ host, target, inCluster }: K3sMember, { spec, status }: Service): string | undefined {
+function serverUrl({ host, target, inCluster }: HostMember, { spec, status }: Service): string | undefined {
   const type = inCluster ? 'ClusterIP' : spec?.type
+  const [port] = spec?.ports ?? []
   if (type === 'NodePort') {
     // Servers are sorted last by name.
-    return urlOf(host.cached(PODS, target.uid).at(-1)?.status?.hostIP, spec?.ports?.[0]?.nodePort)
+    return urlOf(host.cached(PODS, target.uid).at(-1)?.status?.hostIP, port?.nodePort)
   }
   const [ingress] = status?.loadBalancer?.ingress ?? []
-  return urlOf(type === 'LoadBalancer' ? (ingress?.ip ?? ingress?.hostname) : spec?.clusterIP)
+  return urlOf(type === 'LoadBalancer' ? (ingress?.ip ?? ingress?.hostname) : spec?.clusterIP, port?.port)
 }
 
-function urlOf(host: string | undefined, port = API_PORT): string | undefined {
-  return host && `https://${isIPv6(host) ? `[${host}]` : host}:${port}`
+function urlOf(host: string | undefined, port: number | undefined): string | undefined {
+  return host && port ? `https://${isIPv6(host) ? `[${host}]` : host}:${port}` : undefined
 }
 
 /**
