@@ -87,6 +87,8 @@ export const Annotation = {
   idempotency: `${GROUP}/idempotency`,
   /** Nodes: left out of every run, and reported. */
   doNotDisrupt: `${GROUP}/do-not-disrupt`,
+  /** Machines of Cluster API: a rollout has deleted it, and the hook holds it until a rotation replaces it. */
+  heldForRotation: `${GROUP}/held-for-rotation`,
   /** Node operations: pods that crashed or were Pending when the run began, counted by workload; JSON. */
   troubledBefore: `${GROUP}/troubled-before`,
   /** Embedded pools and instances from before `workloads` existed: `pending` until they are set to `none`, then `done`. */
