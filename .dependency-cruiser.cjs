@@ -63,7 +63,13 @@ module.exports = {
       'syncer',
       'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
       '^src/syncer/',
-      ['^src/api/(?!v1alpha1/|field\\.ts$|kind\\.ts$|parse\\.ts$)', '^src/core/sync/', '^src/kube/', '^src/net/'],
+      [
+        '^src/api/(?!v1alpha1/|field\\.ts$|kind\\.ts$|parse\\.ts$)',
+        '^src/core/sync/',
+        '^src/kube/',
+        '^src/net/',
+        '^src/http/connect/(forward|upgrade|guest|status-body)\\.ts$',
+      ],
     ),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',

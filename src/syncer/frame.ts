@@ -5,6 +5,7 @@ import type { HostPlace } from '../core/sync/names.ts'
 import type { SyncerSettings } from '../core/sync/settings.ts'
 import { createInformer, type Informer } from '../kube/cache/informer.ts'
 import type { KubeClient, ObjectRef } from '../kube/client/client.ts'
+import type { Connection } from '../kube/client/connection.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Controller } from '../kube/controller/controller.ts'
 import type { EventRecorder } from '../kube/events/event-recorder.ts'
@@ -24,6 +25,8 @@ export interface Frame {
   readonly settings: SyncerSettings
   readonly guest: Side
   readonly host: Side
+  /** For requests that a client cannot make, such as tunnels. */
+  readonly hostConnection: Connection
   readonly place: HostPlace
   /** The UID of the guest's `kube-system`, which tells its store from an empty or a foreign one. */
   readonly storeUid: string

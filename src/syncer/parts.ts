@@ -1,4 +1,7 @@
 /** Everything that the syncer runs. */
+import { createDnsPart } from './dns/dns.ts'
 import type { CreatePart } from './frame.ts'
+import { createKubeletPart } from './kubelet/kubelet.ts'
+import { createServicesPart } from './services/services.ts'
 
-export const PARTS: readonly CreatePart[] = []
+export const PARTS: readonly CreatePart[] = [createServicesPart, createDnsPart, createKubeletPart]

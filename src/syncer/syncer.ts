@@ -4,6 +4,7 @@ import { CONFIG_MAPS, type ConfigMap, NAMESPACES } from '../api/builtin/core.ts'
 import { ownerReference } from '../api/resource.ts'
 import type { SyncerSettings } from '../core/sync/settings.ts'
 import type { KubeClient } from '../kube/client/client.ts'
+import type { Connection } from '../kube/client/connection.ts'
 import type { Clock } from '../kube/clock.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { createEventRecorder } from '../kube/events/event-recorder.ts'
@@ -15,6 +16,7 @@ export interface SyncerOptions {
   readonly settings: SyncerSettings
   readonly guest: KubeClient
   readonly host: KubeClient
+  readonly hostConnection: Connection
   readonly parts: readonly CreatePart[]
   readonly clock: Clock
   readonly log: Log
@@ -26,7 +28,7 @@ const RETRY_MS = 250
 
 /** Resolves after the signal has aborted. Stopping deletes nothing. @throws SyncerError if it must not go on */
 export async function runSyncer(options: SyncerOptions, signal: AbortSignal): Promise<void> {
-  const { settings, clock, log, onWaiting } = options
+  const { settings, hostConnection, clock, log, onWaiting } = options
   const claimed = await claim(options, signal)
   if (claimed === undefined) return
   const failed = new AbortController()
@@ -36,7 +38,8 @@ export async function runSyncer(options: SyncerOptions, signal: AbortSignal): Pr
   const events = createEventRecorder({ client: guest.client, component: 'kobe-syncer', instance: 'syncer', clock, log })
   const owner = { ...ownerReference(CONFIG_MAPS, claimed.metadata), controller: true }
   const place = { namespace: settings.hostNamespace, owner }
-  const frame = { settings, guest, host, place, storeUid: claimed.data?.['storeUid'] ?? '', events, clock, log }
+  const storeUid = claimed.data?.['storeUid'] ?? ''
+  const frame = { settings, guest, host, hostConnection, place, storeUid, events, clock, log }
   stopWhenUnsafe(frame, claimed, failed)
   const parts = options.parts.map((create) => create(frame))
   const caches = [...guest.caches(), ...host.caches()]

@@ -14,7 +14,7 @@ export const K3S_DEFAULTS = {
 const NAMESPACE = { pattern: DNS_LABEL, maxLength: 63 }
 const IPV4_CIDR = { pattern: '^([0-9]{1,3}\\.){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])$' }
 
-const EgressRuleSchema = object(
+export const EgressRuleSchema = object(
   'One destination. Without `cidr` and `namespace` it is every address.',
   {
     cidr: optional(name('Address range, such as `10.20.0.0/24`.')),

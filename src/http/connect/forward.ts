@@ -22,6 +22,8 @@ interface ForwardRequest {
   readonly signal: AbortSignal
   /** Called when the response headers arrive, before they are forwarded. */
   readonly onAnswered: () => void
+  /** If given, an answer of 400 or more is not passed on: the returned error is thrown instead. */
+  readonly refusalOf?: (answer: IncomingMessage) => Promise<Error>
 }
 
 /** Resolves when the response is complete. Rejects with `ConnectError` if nothing has been sent yet. */
@@ -34,6 +36,7 @@ export async function forward(request: ForwardRequest): Promise<void> {
   const answer = await answered
   request.onAnswered()
   try {
+    if (request.refusalOf && (answer.statusCode ?? 502) >= 400) throw await request.refusalOf(answer)
     await passOn(answer, request)
   } finally {
     if (!incoming.complete) incoming.resume()

@@ -25,6 +25,8 @@ interface UpgradeRequest {
   readonly signal: AbortSignal
   /** Called when the cluster responds, with any status. */
   readonly onAnswered: () => void
+  /** If given, an answer of 400 or more is not passed on: the returned error is thrown instead. */
+  readonly refusalOf?: (answer: IncomingMessage) => Promise<Error>
 }
 
 /** Resolves with the cluster's status code when the tunnel closes or is refused. */
@@ -71,7 +73,9 @@ function shakeHands({ incoming, guest, target, timeoutMs, signal }: UpgradeReque
 }
 
 /** The cluster did not switch protocols. Its answer is streamed: it may be a refusal, or a watch that never ends. */
-async function passPlainAnswer({ client, requestId }: UpgradeRequest, answer: IncomingMessage): Promise<number> {
+async function passPlainAnswer(request: UpgradeRequest, answer: IncomingMessage): Promise<number> {
+  const { client, requestId, refusalOf } = request
+  if (refusalOf && (answer.statusCode ?? 502) >= 400) throw await refusalOf(answer)
   client.write(
     headOf(answer, [...responseHeaders(answer.rawHeaders), 'connection', 'close', 'x-request-id', requestId]),
   )

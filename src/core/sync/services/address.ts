@@ -1,0 +1,31 @@
+/**
+ * Changes the cluster IP of a guest's Service. Only an ExternalName Service can get a new one, so the Service is parked as
+ * one for a moment, with its spec in an annotation. Unlike deleting it, this keeps its UID and loses nothing in a crash.
+ */
+import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/service.ts'
+import { isRecord } from '../../../base/is-record.ts'
+import { parseJson } from '../../../base/parse-json.ts'
+import { syncerKey } from '../names.ts'
+import { withAllocations } from './twin.ts'
+import type { Write } from './writes.ts'
+
+const PARKED_SPEC = syncerKey('parked-spec')
+const PARKED_NAME = 'changing-address.invalid'
+
+/** The Service as its user wrote it, also while it is parked. */
+export function unparked(service: Service): Service {
+  const { [PARKED_SPEC]: saved = '', ...annotations } = service.metadata.annotations ?? {}
+  const spec = service.spec?.externalName === PARKED_NAME ? parseJson(saved) : undefined
+  return isRecord(spec) ? { ...service, metadata: { ...service.metadata, annotations }, spec } : service
+}
+
+/** Returns the next write, or none if the Service has the address. */
+export function planAddress(stored: Service, allocated: ServiceSpec): Write[] {
+  const replace = (object: Service): Write[] => [{ kind: 'Replace', side: 'guest', type: SERVICES, object }]
+  const service = unparked(stored)
+  if (service !== stored) return replace({ ...service, spec: withAllocations(service.spec ?? {}, allocated) })
+  if (stored.spec?.clusterIP === allocated.clusterIP) return []
+  const annotations = { ...stored.metadata.annotations, [PARKED_SPEC]: JSON.stringify(stored.spec) }
+  const spec = { type: 'ExternalName', externalName: PARKED_NAME }
+  return replace({ ...stored, metadata: { ...stored.metadata, annotations }, spec })
+}

@@ -1,0 +1,59 @@
+/** The admission webhook that gives a guest's Service the host's cluster IP before anybody can read another. */
+import type { Service, ServiceSpec, WebhookConfiguration } from '../../../api/builtin/service.ts'
+import type { Draft } from '../../../api/resource.ts'
+import { guestOf } from '../names.ts'
+import { builtInOf } from './built-in.ts'
+import { isInAdmission, type ServicePair } from './plan-service.ts'
+import { newTwin, type ServiceContext } from './twin.ts'
+
+export const WEBHOOK_NAME = 'services.vkobe.kobe.kunobi.ninja'
+
+/** Every default is spelt out, so that the stored object equals this one. */
+export function webhookConfiguration(url: string, caBundle: string): Draft<WebhookConfiguration> {
+  const rule = { apiGroups: [''], apiVersions: ['v1'], resources: ['services'], scope: 'Namespaced' }
+  // Other updates keep their cluster IP, and so work while the syncer restarts.
+  const expression = "oldObject == null || oldObject.spec.type == 'ExternalName'"
+  const webhook = {
+    name: WEBHOOK_NAME,
+    clientConfig: { url, caBundle },
+    rules: [{ ...rule, operations: ['CREATE', 'UPDATE'] }],
+    matchConditions: [{ name: 'has-no-address', expression }],
+    namespaceSelector: {},
+    objectSelector: {},
+    matchPolicy: 'Equivalent',
+    failurePolicy: 'Fail',
+    reinvocationPolicy: 'Never',
+    sideEffects: 'NoneOnDryRun',
+    timeoutSeconds: 20,
+    admissionReviewVersions: ['v1'],
+  }
+  return { metadata: { name: WEBHOOK_NAME }, webhooks: [webhook] }
+}
+
+export type Admission =
+  | { readonly kind: 'Unchanged' }
+  | { readonly kind: 'Allocated'; readonly allocated: ServiceSpec }
+  | { readonly kind: 'CreateTwin'; readonly twin: Draft<Service>; readonly leftover: Service | undefined }
+
+/** Decides for a Service that has a name and needs an address. It never changes the twin of a Service that has one. */
+export function planAdmission(
+  operation: 'CREATE' | 'UPDATE',
+  service: Draft<Service>,
+  { guest, twin }: ServicePair,
+  context: ServiceContext,
+): Admission {
+  // With the address of the stored Service, a second create would fail as Invalid, but clients expect AlreadyExists.
+  if (guest !== undefined && (operation === 'CREATE' || guest.spec?.type !== 'ExternalName'))
+    return { kind: 'Unchanged' }
+  const builtIn = builtInOf(service.metadata)
+  if (builtIn !== undefined) return { kind: 'Allocated', allocated: { clusterIP: context.settings[builtIn.address] } }
+  const wanted = newTwin({ ...service, metadata: { ...service.metadata, uid: '' } }, context)
+  if (twin !== undefined && isUsable(twin, wanted, guest)) return { kind: 'Allocated', allocated: twin.spec ?? {} }
+  return { kind: 'CreateTwin', twin: wanted, leftover: twin && guestOf(twin) && twin }
+}
+
+function isUsable(twin: Service, wanted: Draft<Service>, guest: Service | undefined): boolean {
+  const isOwn = isInAdmission(twin) || (guest !== undefined && guestOf(twin)?.uid === guest.metadata.uid)
+  const address = wanted.spec?.clusterIP ?? twin.spec?.clusterIP
+  return isOwn && twin.metadata.deletionTimestamp === undefined && address === twin.spec?.clusterIP
+}

@@ -1,0 +1,81 @@
+/** `default/kubernetes` and `kube-system/kube-dns` have no twins. They show the addresses of the member's own Services. */
+import { ENDPOINTS, type Endpoints } from '../../../api/builtin/core.ts'
+import {
+  SERVICE_NAME_LABEL,
+  SERVICE_SLICES,
+  SERVICES,
+  type Service,
+  type ServiceSlice,
+} from '../../../api/builtin/service.ts'
+import type { ObjectMeta } from '../../../api/resource.ts'
+import { planAddress, unparked } from './address.ts'
+import type { ServiceContext } from './twin.ts'
+import { ensure, type Write, type Writes } from './writes.ts'
+
+export const BUILT_IN = [
+  {
+    namespace: 'default',
+    name: 'kubernetes',
+    address: 'apiIp',
+    labels: { component: 'apiserver', provider: 'kubernetes' },
+    ports: [{ name: 'https', port: 443, protocol: 'TCP' }],
+  },
+  {
+    namespace: 'kube-system',
+    name: 'kube-dns',
+    address: 'dnsIp',
+    labels: { 'k8s-app': 'kube-dns' },
+    ports: [
+      { name: 'dns', port: 53, protocol: 'UDP' },
+      { name: 'dns-tcp', port: 53, protocol: 'TCP' },
+    ],
+  },
+] as const
+
+type BuiltIn = (typeof BUILT_IN)[number]
+
+export const builtInOf = ({ namespace, name }: ObjectMeta): BuiltIn | undefined =>
+  BUILT_IN.find((one) => one.namespace === namespace && one.name === name)
+
+export const isBuiltIn = (metadata: ObjectMeta): boolean => builtInOf(metadata) !== undefined
+
+/** All three have the name of the Service. */
+export interface BuiltInObjects {
+  readonly service: Service | undefined
+  readonly endpoints: Endpoints | undefined
+  readonly slice: ServiceSlice | undefined
+}
+
+export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings }: ServiceContext): Writes {
+  const { namespace, name, ports } = builtIn
+  const ip = settings[builtIn.address]
+  const endpoints = {
+    metadata: { namespace, name, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    subsets: [{ addresses: [{ ip }], ports }],
+  }
+  const slice = {
+    metadata: { namespace, name, labels: { [SERVICE_NAME_LABEL]: name } },
+    addressType: ip.includes(':') ? 'IPv6' : 'IPv4',
+    endpoints: [{ addresses: [ip], conditions: { ready: true } }],
+    ports,
+  }
+  return {
+    actions: [
+      ...planOwnService(builtIn, ip, stored.service),
+      ...ensure({ side: 'guest', type: ENDPOINTS }, endpoints, stored.endpoints),
+      ...ensure({ side: 'guest', type: SERVICE_SLICES }, slice, stored.slice),
+    ],
+  }
+}
+
+/** The API server gives `default/kubernetes` the first address of the range, which is that of the host's API. */
+function planOwnService({ namespace, name, labels, ports }: BuiltIn, clusterIP: string, stored?: Service): Write[] {
+  const spec = { type: 'ClusterIP', clusterIP, ports }
+  if (stored !== undefined) {
+    const { type, selector } = unparked(stored).spec ?? {}
+    const moves = type === 'ExternalName' ? [] : planAddress(stored, { clusterIP })
+    // With a selector, the guest's controllers would fight over the endpoints.
+    if (moves.length > 0 || (type === 'ClusterIP' && selector === undefined)) return moves
+  }
+  return ensure({ side: 'guest', type: SERVICES }, { metadata: { namespace, name, labels }, spec }, stored)
+}

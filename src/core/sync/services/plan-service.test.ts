@@ -1,0 +1,113 @@
+import { describe, expect, it } from 'vitest'
+import type { Service, ServiceSpec } from '../../../api/builtin/service.ts'
+import type { SyncPolicy } from '../settings.ts'
+import { planAdmission } from './admission.ts'
+import { BUILT_IN, planBuiltIn } from './built-in.ts'
+import { planService } from './plan-service.ts'
+import { newTwin, type ServiceContext } from './twin.ts'
+
+const contextOf = (policy: SyncPolicy = {}): ServiceContext => ({
+  place: { namespace: 'guests', owner: { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'owner' } },
+  settings: { apiIp: '10.0.0.2', dnsIp: '10.0.0.3', policy },
+})
+const context = contextOf()
+const guestOf = (spec: ServiceSpec = {}, uid = 'guest'): Service => ({
+  metadata: { namespace: 'default', name: 'web', uid },
+  spec: { type: 'ClusterIP', clusterIP: '10.0.0.9', selector: { app: 'web' }, ports: [{ port: 80 }], ...spec },
+})
+function twinOf(guest: Service, from = context): Service {
+  const draft = newTwin(guest, from)
+  return {
+    ...draft,
+    metadata: { ...draft.metadata, name: 'twin', uid: 'twin', creationTimestamp: '1970-01-01T00:00:00Z' },
+  }
+}
+const kinds = (guest: Service | undefined, twin: Service, now = 0) =>
+  planService({ guest, twin }, context, now).actions.map(({ kind, side }) => `${kind} ${side}`)
+
+describe('planService', () => {
+  it('waits two minutes for the Service of a twin that the webhook has made', () => {
+    const twin = twinOf(guestOf({}, ''))
+    expect(planService({ guest: undefined, twin }, context, 20_000)).toEqual({ actions: [], requeueAfterMs: 100_000 })
+    expect(kinds(undefined, twin, 120_000)).toEqual(['Delete host'])
+  })
+
+  it.each([{ type: 'ExternalName' }, { clusterIP: 'None' }])('deletes the twin of a Service with %j', (spec) => {
+    expect(kinds(guestOf(spec), twinOf(guestOf()))).toEqual(['Delete host'])
+  })
+
+  it('leaves a host Service alone that the syncer did not create', () => {
+    expect(kinds(undefined, { metadata: { name: 'twin', uid: 'twin' } })).toEqual([])
+  })
+
+  it('finishes a change of address from the stored objects alone', () => {
+    const twin = twinOf(guestOf({ clusterIP: '10.0.0.7' }))
+    const step = (guest: Service) => planService({ guest, twin }, context, 0).actions[0]?.object as Service
+    const parked = step(guestOf())
+    expect(parked.spec?.type).toBe('ExternalName')
+    expect(step(parked).spec).toEqual(guestOf({ clusterIP: '10.0.0.7', clusterIPs: ['10.0.0.7'] }).spec)
+    expect(step(step(parked))).toBeUndefined()
+  })
+
+  it.each([
+    [[], 'NodePort', 'ClusterIP', undefined, undefined],
+    [['NodePort'], 'NodePort', 'NodePort', 30_080, undefined],
+    [['NodePort'], 'LoadBalancer', 'ClusterIP', undefined, undefined],
+    [['LoadBalancer'], 'LoadBalancer', 'LoadBalancer', undefined, false],
+    [['LoadBalancer', 'NodePort'], 'LoadBalancer', 'LoadBalancer', 30_080, true],
+  ] as const)('makes, if the pool allows %j, of a %s a %s', (serviceTypes, type, ...expected) => {
+    const { spec } = twinOf(guestOf({ type, ports: [{ port: 80, nodePort: 30_080 }] }), contextOf({ serviceTypes }))
+    expect([spec?.type, spec?.ports?.[0]?.nodePort, spec?.allocateLoadBalancerNodePorts]).toEqual(expected)
+  })
+
+  it('never exposes a Service without a selector', () => {
+    const twin = twinOf(guestOf({ type: 'NodePort', selector: {} }), contextOf({ serviceTypes: ['NodePort'] }))
+    expect(twin.spec?.type).toBe('ClusterIP')
+  })
+
+  it("copies the address of the host's load balancer", () => {
+    const open = contextOf({ serviceTypes: ['LoadBalancer'] })
+    const guest = guestOf({ type: 'LoadBalancer' })
+    const status = { loadBalancer: { ingress: [{ hostname: 'lb.test' }] } }
+    const twin = { ...twinOf(guest, open), status }
+    expect(planService({ guest, twin }, open, 0).actions).toMatchObject([{ kind: 'ReplaceStatus', object: { status } }])
+    expect(planService({ guest: { ...guest, status }, twin }, open, 0).actions).toEqual([])
+  })
+})
+
+describe('planAdmission', () => {
+  const draft = guestOf({ clusterIP: '' }, '')
+  const alias = guestOf({ type: 'ExternalName' })
+
+  it.each([
+    ['a Service that exists', 'CREATE', guestOf(), twinOf(guestOf()), 'Unchanged'],
+    ['a repeated request', 'CREATE', undefined, twinOf(guestOf({}, '')), 'Allocated'],
+    ["a predecessor's twin", 'CREATE', undefined, twinOf(guestOf({}, 'earlier')), 'CreateTwin'],
+    ['an ordinary update', 'UPDATE', guestOf(), undefined, 'Unchanged'],
+    ['an update from ExternalName', 'UPDATE', alias, undefined, 'CreateTwin'],
+    ['the end of a change of address', 'UPDATE', alias, twinOf(guestOf()), 'Allocated'],
+  ] as const)('decides on %s', (...row) => {
+    const [, operation, guest, twin, kind] = row
+    expect(planAdmission(operation, draft, { guest, twin }, context).kind).toBe(kind)
+  })
+})
+
+describe('planBuiltIn', () => {
+  it.each([{ type: 'ExternalName' }, { clusterIP: 'None' }, { type: 'NodePort' }])(
+    'restores default/kubernetes from %j',
+    (spec) => {
+      let service = guestOf(spec)
+      const next = () =>
+        planBuiltIn(BUILT_IN[0], { service, endpoints: undefined, slice: undefined }, context).actions.find(
+          ({ type }) => type.kind === 'Service',
+        )?.object as Service | undefined
+      for (let step = 0; step < 3; step += 1) service = next() ?? service
+      expect([service.spec?.type, service.spec?.clusterIP, service.spec?.selector, next()]).toEqual([
+        'ClusterIP',
+        '10.0.0.2',
+        undefined,
+        undefined,
+      ])
+    },
+  )
+})

@@ -1,0 +1,70 @@
+/**
+ * Keeps a guest's Service and its twin in step. The first row that applies decides:
+ *
+ *   the guest's Service is gone or needs no address    delete the twin, unless its Service may still be in admission
+ *   no twin                                            create it, with the guest's cluster IP
+ *   the selector came or went                          delete the twin, so that the host drops its old endpoints
+ *   the cluster IPs differ                             the guest's Service gets the twin's
+ *   otherwise                                          spec down, load balancer status up
+ */
+import { SERVICES, type Service } from '../../../api/builtin/service.ts'
+import { canonicalJson } from '../../../base/canonical-json.ts'
+import { guestOf, hostMetadata } from '../names.ts'
+import { planAddress, unparked } from './address.ts'
+import { hasSelector, needsAddress, newTwin, type ServiceContext, twinNotes, twinSpec } from './twin.ts'
+import { ensure, type Note, type Write, type Writes } from './writes.ts'
+
+export interface ServicePair {
+  readonly guest: Service | undefined
+  readonly twin: Service | undefined
+}
+
+/** Longer than any request to an API server lasts. */
+const ADMISSION_MS = 120_000
+const HOST = { side: 'host', type: SERVICES } as const
+
+/** The webhook creates a twin before its Service is stored and has a UID. */
+export const isInAdmission = (twin: Service): boolean => guestOf(twin)?.uid === ''
+
+export function planService({ guest: stored, twin }: ServicePair, context: ServiceContext, now: number): Writes {
+  if (twin !== undefined && (guestOf(twin) === undefined || twin.metadata.deletionTimestamp)) return { actions: [] }
+  const guest = stored && unparked(stored)
+  if (stored === undefined || guest?.spec === undefined || !needsAddress(guest.spec)) return planOrphan(twin, now)
+  if (twin === undefined) return { actions: [{ ...HOST, kind: 'Create', object: newTwin(guest, context) }] }
+  return planBoth(stored, twin, context)
+}
+
+function planBoth(stored: Service, twin: Service, context: ServiceContext): Writes {
+  const guest = unparked(stored)
+  if (hasSelector(guest.spec) !== hasSelector(twin.spec))
+    return { actions: [{ ...HOST, kind: 'Delete', object: twin }] }
+  const moves = planAddress(stored, twin.spec ?? {})
+  if (moves.length > 0) return { actions: moves, notes: guest === stored ? [moved(guest, twin)] : [] }
+  const wanted = { metadata: hostMetadata(guest, context.place), spec: { ...twin.spec, ...twinSpec(guest, context) } }
+  return {
+    actions: [...ensure(HOST, wanted, twin), ...planStatus(guest, twin)],
+    notes: twinNotes(guest.spec ?? {}, context),
+  }
+}
+
+function planOrphan(twin: Service | undefined, now: number): Writes {
+  if (twin === undefined) return { actions: [] }
+  const left = isInAdmission(twin) ? Date.parse(twin.metadata.creationTimestamp ?? '') + ADMISSION_MS - now : 0
+  return left > 0 ? { actions: [], requeueAfterMs: left } : { actions: [{ ...HOST, kind: 'Delete', object: twin }] }
+}
+
+const moved = (guest: Service, twin: Service): Note => ({
+  reason: 'ClusterIPChanged',
+  message: `The host cannot route ${guest.spec?.clusterIP} to this Service, so its cluster IP changes to ${twin.spec?.clusterIP}. Restart the pods that have remembered the old one.`,
+})
+
+/** Without a load balancer the cluster IP stands in, because `helm install --wait` waits for an address. */
+function planStatus(guest: Service, twin: Service): Write[] {
+  if (guest.spec?.type !== 'LoadBalancer') return []
+  const { type, clusterIP = '' } = twin.spec ?? {}
+  const ingress = type === 'LoadBalancer' ? (twin.status?.loadBalancer?.ingress ?? []) : [{ ip: clusterIP }]
+  const addresses = (list: typeof ingress = []): string => canonicalJson(list.map(({ ip, hostname }) => [ip, hostname]))
+  if (addresses(ingress) === addresses(guest.status?.loadBalancer?.ingress)) return []
+  const object: Service = { ...guest, status: { ...guest.status, loadBalancer: { ingress } } }
+  return [{ kind: 'ReplaceStatus', side: 'guest', type: SERVICES, object }]
+}

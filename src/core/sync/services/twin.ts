@@ -1,0 +1,87 @@
+/** The host Service that routes the cluster IP of a guest's Service. It is built from an allow-list. */
+import type { ServicePort } from '../../../api/builtin/core.ts'
+import type { Service, ServiceSpec } from '../../../api/builtin/service.ts'
+import type { Draft } from '../../../api/resource.ts'
+import { hostLabels } from '../labels.ts'
+import { type HostPlace, hostMetadata } from '../names.ts'
+import type { SyncerSettings } from '../settings.ts'
+import type { Note } from './writes.ts'
+
+export interface ServiceContext {
+  readonly place: HostPlace
+  readonly settings: Pick<SyncerSettings, 'apiIp' | 'dnsIp' | 'policy'>
+}
+
+/** `externalIPs` would let a guest intercept the host's traffic to any address. */
+const NOT_CARRIED = ['externalIPs', 'loadBalancerIP', 'loadBalancerClass', 'trafficDistribution'] as const
+
+export const needsAddress = ({ type, clusterIP, clusterIPs }: ServiceSpec = {}): boolean =>
+  type !== 'ExternalName' && (clusterIP || clusterIPs?.[0]) !== 'None'
+
+export const hasSelector = ({ selector = {} }: ServiceSpec = {}): boolean => Object.keys(selector).length > 0
+
+/** The fields of the twin's spec that the guest decides. Those that must be absent are undefined. */
+export function twinSpec({ metadata, spec = {} }: Draft<Service>, { settings }: ServiceContext): ServiceSpec {
+  const type = hostType(spec, settings)
+  const isBalanced = type === 'LoadBalancer'
+  const hasNodePorts = type !== 'ClusterIP' && settings.policy.serviceTypes?.includes('NodePort') === true
+  const ports = spec.ports?.map(({ name, protocol, appProtocol, port, targetPort, nodePort }) => ({
+    ...{ name, protocol, appProtocol, port, targetPort },
+    nodePort: hasNodePorts ? nodePort : undefined,
+  }))
+  return {
+    type,
+    ports,
+    selector: hasSelector(spec) ? hostLabels(metadata.namespace ?? '', spec.selector) : undefined,
+    publishNotReadyAddresses: spec.publishNotReadyAddresses,
+    sessionAffinity: spec.sessionAffinity,
+    sessionAffinityConfig: spec.sessionAffinityConfig,
+    internalTrafficPolicy: spec.internalTrafficPolicy,
+    externalTrafficPolicy: type === 'ClusterIP' ? undefined : spec.externalTrafficPolicy,
+    loadBalancerSourceRanges: isBalanced ? spec.loadBalancerSourceRanges : undefined,
+    allocateLoadBalancerNodePorts: isBalanced
+      ? hasNodePorts && spec.allocateLoadBalancerNodePorts !== false
+      : undefined,
+  } as ServiceSpec
+}
+
+/** Asks for the guest's cluster IP, if it has one. */
+export function newTwin(guest: Draft<Service>, context: ServiceContext): Draft<Service> {
+  const clusterIP = guest.spec?.clusterIP || guest.spec?.clusterIPs?.[0]
+  const spec = { ...twinSpec(guest, context), ...(clusterIP && { clusterIP }) }
+  return { metadata: hostMetadata(guest, context.place), spec }
+}
+
+/** Gives a guest's spec the cluster IP and the node ports that the host has allocated. */
+export function withAllocations(
+  spec: ServiceSpec,
+  { clusterIP = '', ports: allocated = [] }: ServiceSpec,
+): ServiceSpec {
+  const withNodePort = (port: ServicePort): ServicePort => {
+    const { nodePort } = allocated.find((one) => one.port === port.port && one.protocol === port.protocol) ?? {}
+    return nodePort === undefined || (spec.type ?? 'ClusterIP') === 'ClusterIP' ? port : { ...port, nodePort }
+  }
+  return { ...spec, clusterIP, clusterIPs: [clusterIP], ...(spec.ports && { ports: spec.ports.map(withNodePort) }) }
+}
+
+/** Without a selector, the guest names the addresses, and must not publish those of others outside the cluster. */
+function hostType(spec: ServiceSpec, { policy }: ServiceContext['settings']): string {
+  return (hasSelector(spec) && policy.serviceTypes?.find((type) => type === spec.type)) || 'ClusterIP'
+}
+
+/** Names what the twin lacks. */
+export function twinNotes(spec: ServiceSpec, { settings }: ServiceContext): Note[] {
+  const notes: Note[] = []
+  const { type = 'ClusterIP' } = spec
+  if (type !== hostType(spec, settings)) {
+    const why = hasSelector(spec) ? `The pool does not allow ${type} Services` : 'The Service has no selector'
+    const message = `${why}, so it is reachable only at its cluster IP. Use kubectl port-forward to reach it from outside.`
+    notes.push({ reason: 'ServiceNotExposed', message })
+  }
+  const ignored = NOT_CARRIED.filter((field) => spec[field]?.length).map((field) => `spec.${field}`)
+  if (ignored.length > 0) {
+    const message = `These fields have no effect in a vkobe cluster: ${ignored.join(', ')}.`
+    notes.push({ reason: 'FieldsIgnored', message })
+  }
+  return notes
+}

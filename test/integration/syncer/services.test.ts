@@ -1,0 +1,15 @@
+/** The embedded API server calls no webhooks, so every Service here is one that the syncer has to repair. */
+import { afterAll, beforeAll, describe } from 'vitest'
+import { servicesContract } from '../../contract/syncer-services.ts'
+import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
+import { type SyncerNetwork, startSyncerNetwork } from '../../support/syncer-network.ts'
+
+describe('the Services of a guest', () => {
+  let world: SyncerNetwork
+  beforeAll(async () => {
+    world = await startSyncerNetwork(EMBEDDED_HOST)
+  })
+  afterAll(() => world.stop())
+
+  servicesContract(() => world)
+})
