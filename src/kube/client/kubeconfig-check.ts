@@ -1,10 +1,10 @@
-/** Validates an uploaded kubeconfig. The operator will use it, so it must be self-contained: no programs and no file paths. */
+/** Validates a kubeconfig that somebody else wrote. The operator will use it, so it must be self-contained: no programs and no file paths. */
 
 import { Lexer } from 'yaml'
 import { isRecord } from '../../base/is-record.ts'
-import { KubeconfigError } from '../../kube/client/connection.ts'
-import { kubeconfigConnection, parseKubeconfig } from '../../kube/client/kubeconfig.ts'
-import { systemClock } from '../../kube/clock.ts'
+import { systemClock } from '../clock.ts'
+import { KubeconfigError } from './connection.ts'
+import { kubeconfigConnection, parseKubeconfig } from './kubeconfig.ts'
 
 /** Forbidden fields, and what to use instead. */
 const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, string>>>> = {
