@@ -9,6 +9,7 @@ import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 
@@ -22,20 +23,11 @@ export async function publishKubeconfig(
     await client.create(SECRETS, secret)
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
-    // The Secret is from an earlier member of the same name, or from before a crash. Replace it, fenced by its current version.
-    const present = await client.get(SECRETS, {
-      name: secret.metadata.name ?? '',
-      namespace: secret.metadata.namespace ?? '',
-    })
+    // The Secret is outdated, from an earlier member of the same name, or from before a crash. The operator's role has no `update`.
+    const present = await client.get(SECRETS, refOf(secret))
     const { uid, resourceVersion } = present.metadata
-    await client.replace(SECRETS, {
-      ...secret,
-      metadata: {
-        ...secret.metadata,
-        ...(uid === undefined ? {} : { uid }),
-        ...(resourceVersion === undefined ? {} : { resourceVersion }),
-      },
-    })
+    const body = { ...secret, metadata: { ...secret.metadata, uid, resourceVersion } }
+    await client.patch(SECRETS, refOf(present), { type: 'merge', body })
   }
 }
 
