@@ -1,7 +1,7 @@
 /** The CRDs as the operator installs them: the published ones, narrowed to the backends and providers it can run. */
 import type { CustomResourceDefinition } from '../api/builtin/extensions.ts'
 import type { Draft } from '../api/resource.ts'
-import { type AdapterKind, unavailableMessage } from '../api/v1alpha1/availability.ts'
+import { type AdapterKind, BACKEND_ALTERNATIVES, unavailableMessage } from '../api/v1alpha1/availability.ts'
 import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
 import { EMBEDDED_VERSION, VERSION_PATTERN } from '../backends/embedded/git-version.ts'
 import { isRecord } from '../base/is-record.ts'
@@ -41,12 +41,16 @@ export function tailoredCrds(
 
 /** An object that is already stored with another type stays writable; otherwise it could not even lose its finalizer. */
 function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): void {
+  const rule = (condition: string, type?: string) => ({
+    rule: `${condition} || (oldSelf.hasValue() && oldSelf.value() == self)`,
+    optionalOldSelf: true,
+    message: unavailableMessage(kind, type, types),
+  })
+  // These types have a message of their own.
+  const explained = kind === 'backend' ? [...BACKEND_ALTERNATIVES.keys()] : []
   property(block, 'type')['x-kubernetes-validations'] = [
-    {
-      rule: `self in ${JSON.stringify(types)} || (oldSelf.hasValue() && oldSelf.value() == self)`,
-      optionalOldSelf: true,
-      message: unavailableMessage(kind, undefined, types),
-    },
+    rule(`self in ${JSON.stringify([...types, ...explained])}`),
+    ...explained.map((type) => rule(`self != '${type}'`, type)),
   ]
 }
 

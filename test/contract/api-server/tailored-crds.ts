@@ -87,6 +87,13 @@ export function tailoredCrdsContract({ start, isReal }: HostKind): void {
       await expect(tryCluster('simulated')).resolves.toBeDefined()
     })
 
+    it.each([
+      ['k0s', 'For k0s, use backend capi'],
+      ['vcluster', 'use backend vkobe, or backend capi'],
+    ])('names what to use instead of %s', async (type, advice) => {
+      await expect(tryPool({ type })).rejects.toThrow(advice)
+    })
+
     it('keeps a stored pool of another type writable, but lets it change only to a type that works', async () => {
       const patch = (spec: object) =>
         client.patch(CLUSTER_POOLS, { name: 'stored', namespace: 'default' }, { type: 'merge', body: { spec } })
