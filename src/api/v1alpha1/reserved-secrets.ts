@@ -1,5 +1,6 @@
 /** The Secrets that hold Kobe's own credentials. No ManagedCluster may use one, whoever wrote it. */
 import type { Secret } from '../builtin/core.ts'
+import { CLUSTER_NAME_LABEL } from '../cluster-api.ts'
 import type { AccessPolicy } from './access-policy.ts'
 import { Label, OPERATOR_NAME } from './labels.ts'
 
@@ -15,6 +16,10 @@ export const uploadSecretName = (cluster: string, suffix: string): string => `${
 
 const isMadeByOperator = ({ metadata }: Secret): boolean => metadata.labels?.[Label.managedBy] === OPERATOR_NAME
 
+/** Cluster API keeps the kubeconfig and the CA keys of a pool's member beside its Cluster. */
+const isOfCapiMember = ({ metadata }: Secret): boolean =>
+  /^pool-.+-\d+-capi$/.test(metadata.labels?.[CLUSTER_NAME_LABEL] ?? '')
+
 /** The name decides, because the owner reference is set only after the cluster exists. */
 export function isUploadOf(cluster: string, secret: Secret): boolean {
   const { name } = secret.metadata
@@ -27,6 +32,7 @@ export function reservedFor(secret: Secret, cluster: string, policies: readonly 
   const { name } = secret.metadata
   if (policies.some(({ spec: { auth } }) => auth.token?.secretRef === name || auth.cloudstack?.secretRef === name))
     return 'an AccessPolicy'
+  if (isOfCapiMember(secret)) return 'a pool member'
   if (isUploadOf(cluster, secret)) return undefined
   const isOperators = isMadeByOperator(secret) || OPERATOR_SECRETS.includes(name) || secret.type === HELM_RELEASE
   return isOperators ? 'the operator' : undefined

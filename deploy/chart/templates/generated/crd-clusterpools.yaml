@@ -77,9 +77,15 @@ spec:
                       description: Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.
                       default: k3s
                       x-kubernetes-validations:
-                        - rule: self in ["k3s"] || (oldSelf.hasValue() && oldSelf.value() == self)
+                        - rule: self in ["k3s","k0s","vcluster"] || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
                           message: "the operator cannot run this backend; it can run: k3s"
+                        - rule: self != 'k0s' || (oldSelf.hasValue() && oldSelf.value() == self)
+                          optionalOldSelf: true
+                          message: "the operator cannot run backend k0s; it can run: k3s. For k0s, use backend capi with the Cluster API provider k0smotron"
+                        - rule: self != 'vcluster' || (oldSelf.hasValue() && oldSelf.value() == self)
+                          optionalOldSelf: true
+                          message: "the operator cannot run backend vcluster; it can run: k3s. For virtual clusters, use backend vkobe, or backend capi with the Cluster API provider of vcluster"
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
                       type: object
