@@ -1,7 +1,8 @@
 /** Reconciles each guest Service with its twin, and removes the twins of Services that are gone. */
 import { SERVICES, type Service } from '../../api/builtin/service.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
-import { guestOf, hostName } from '../../core/sync/names.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { guestOf, hostName, hostNameOf } from '../../core/sync/names.ts'
 import { isBuiltIn } from '../../core/sync/services/built-in.ts'
 import { planService, type ServicePair } from '../../core/sync/services/plan-service.ts'
 import type { Note, Write } from '../../core/sync/services/writes.ts'
@@ -66,7 +67,7 @@ export function createServiceController(frame: Frame): Controller {
       return {}
     }
     if (write?.side === 'host' && isKubeError(error, 'Invalid', 'Forbidden')) {
-      const message = `The host refuses this Service: ${error.message}`
+      const message = `The host refuses this Service: ${hostsWords(error, pair.guest)}`
       report(frame, pair.guest, { reason: 'HostRefused', message })
     }
     throw error
@@ -79,6 +80,12 @@ export function createServiceController(frame: Frame): Controller {
     reconcile: (_service, key) => reconcile(key),
     forget: reconcile,
   })
+}
+
+/** The message of a failure without the request that begins it, and with the guest's name of the Service. */
+export function hostsWords(error: unknown, guest: Draft<Service> = { metadata: {} }): string {
+  const message = errorMessage(error).replace(/^[A-Z]+ \S+: (\d+: )?/, '')
+  return message.replaceAll(hostNameOf(guest), guest.metadata.name ?? '')
 }
 
 const isDisruptive = ({ kind, side }: Write): boolean => kind === 'Delete' || (kind === 'Replace' && side === 'guest')

@@ -4,14 +4,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { SERVICES, type Service, type ServiceSpec } from '../../api/builtin/service.ts'
 import type { Draft } from '../../api/resource.ts'
-import { errorMessage } from '../../base/error-message.ts'
-import { hostNameOf } from '../../core/sync/names.ts'
 import { planAdmission } from '../../core/sync/services/admission.ts'
 import { needsAddress, withAllocations } from '../../core/sync/services/twin.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Frame } from '../frame.ts'
 import { executeWrite } from './execute.ts'
-import { readPair } from './service-controller.ts'
+import { hostsWords, readPair } from './service-controller.ts'
 
 interface AdmissionRequest {
   readonly uid: string
@@ -79,7 +77,7 @@ function generatedName(prefix: string | undefined): string | undefined {
 /** Admission comes before validation, so the host is also the first to find a mistake in the Service. */
 function refusal(error: unknown, service: Draft<Service>): object {
   const { name = '' } = service.metadata
-  const cause = errorMessage(error).replaceAll(hostNameOf(service), name)
+  const cause = hostsWords(error, service)
   if (isKubeError(error, 'Invalid', 'Forbidden', 'AlreadyExists')) {
     const { status: code, causes } = error.details
     const details = { name, kind: SERVICES.kind, causes }

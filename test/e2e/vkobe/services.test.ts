@@ -113,7 +113,8 @@ async function answers(resolver: Resolver, questions: string[][]): Promise<Recor
   const ask = async ([name = '', type = '']: string[]) => {
     const records = await resolver.resolve(name, type).then(
       (found) => (found as unknown[]).map((record) => JSON.stringify(record)).sort(),
-      (error: { code: string }) => error.code,
+      // Node reports an answer that holds only an alias in either way.
+      (error: { code: string }) => (error.code === 'ENODATA' ? [] : error.code),
     )
     return [`${name} ${type}`, records]
   }

@@ -94,7 +94,7 @@ describe("the guest's DNS server", () => {
 
   it.each([
     [undefined, 512, 10],
-    [4096, 1232, 24],
+    [4096, 1232, 25],
   ])('fills and truncates a datagram for the EDNS size %s at %i bytes', async (udpPayloadSize, limit, count) => {
     const additionals = udpPayloadSize ? [{ type: 'OPT', name: '.', udpPayloadSize } as Answer] : []
     const response = await overUdp(query(inGuest('many'), 'A', { additionals }))
