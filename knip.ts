@@ -31,8 +31,6 @@ export default {
   exclude: ['binaries'],
   ignoreIssues: {
     '**/generated/**': ['exports', 'types'],
-    // The vkobe renderer has no backend yet that calls it.
-    'src/backends/vkobe/**': ['exports'],
     // Scripts may serve tests alone, and may import devDependencies.
     'scripts/**': production ? ['files', 'exports', 'types', 'unlisted'] : [],
   },

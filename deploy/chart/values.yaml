@@ -89,6 +89,13 @@ members:
   # Create it with Pod Security level `privileged`. It is kept on uninstall.
   createNamespace: true
 
+vkobe:
+  # The rights to run vkobe members: unprivileged pods in the release's namespace, each with a namespace for its guest's pods.
+  # An admission policy confines Kobe to the namespaces vkobe-* that it has created.
+  enabled: false
+  # KOBE_SYNC_IMAGE, with its tag. Default: the operator's image, so each upgrade replaces the idle vkobe members.
+  syncImage: ""
+
 rbac:
   # Let Kobe cordon, drain and remove this cluster's own nodes (a ManagedCluster with connection.inCluster).
   nodes: false

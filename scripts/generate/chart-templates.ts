@@ -14,6 +14,8 @@ const RBAC = join(import.meta.dirname, '..', '..', 'deploy', 'rbac')
 const CONDITIONS: Readonly<Record<string, string>> = {
   'operator.yaml': 'true',
   'members.yaml': '.Values.members.enabled',
+  // `helm upgrade --reuse-values` leaves out values that the previous chart lacked.
+  'vkobe.yaml': '(.Values.vkobe).enabled',
   'nodes.yaml': '.Values.rbac.nodes',
   'reboot.yaml': '.Values.rbac.reboot',
 }
@@ -53,7 +55,7 @@ function crdTemplates(): [string, string][] {
 function rbacTemplate(file: string): [string, string][] {
   const manifests = parseAllDocuments(readFileSync(join(RBAC, file), 'utf8'))
     .map((document): Manifest => document.toJS())
-    .filter(({ kind }) => kind?.includes('Role'))
+    .filter(({ kind }) => /Role|AdmissionPolicy/.test(kind ?? ''))
     // Helm installs the CRDs, so the operator does not get permission to install them.
     .map((role) => ({
       ...role,
@@ -70,6 +72,7 @@ function template(source: string, condition: string, manifests: readonly Manifes
     .map((manifest) => toYaml({ ...manifest, metadata: { ...manifest.metadata, labels: 'LABELS' } }, '---\n'))
     .join('')
     .replaceAll('{{', '{{ "{{" }}')
+    .replaceAll(':kobe-system:', ':{{ .Release.Namespace }}:')
   for (const [placeholder, expression] of Object.entries(EXPRESSIONS)) {
     text = text.replaceAll(` ${placeholder}\n`, ` ${expression}\n`)
   }

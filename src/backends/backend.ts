@@ -69,16 +69,12 @@ export interface BackendCapabilities {
   readonly maxConcurrentCreates: number
 }
 
-/** Renders what a backend would create. Backends that this version cannot run have one too (docs/adr/0004-render-before-run.md). */
-export interface BackendRenderer {
+export interface Backend {
   readonly type: string
   /** Returns the `workload` source of the spec hash: what this backend would create from a template, as plain JSON without names or secrets. */
   fingerprint(spec: BackendSpec, cluster: ClusterTemplate, poolAnnotations?: Readonly<Record<string, string>>): unknown
   /** Returns the gates of a pool that names none. With no gates, a member is ready once its API server responds. */
   defaultGates(cluster: ClusterTemplate): readonly ReadinessGate[]
-}
-
-export interface Backend extends BackendRenderer {
   capabilities(spec: BackendSpec): BackendCapabilities
   /** Settings that no member can be made from. They stall a pool before anything is created. */
   unsupported?(template: Pick<MemberTarget, 'name' | 'backend' | 'cluster'>): readonly UnsupportedSetting[]
@@ -115,3 +111,5 @@ export class BackendError extends Error {
 export function isBackendError(error: unknown, ...codes: BackendErrorCode[]): error is BackendError {
   return error instanceof BackendError && (codes.length === 0 || codes.includes(error.code))
 }
+
+export type BackendRenderer = Pick<Backend, 'type' | 'fingerprint' | 'defaultGates'>

@@ -1,6 +1,6 @@
 /** Dependencies shared by all controllers, built once by the composition root. */
 
-import type { Backend, BackendRenderer } from '../backends/backend.ts'
+import type { Backend } from '../backends/backend.ts'
 import type { LastProbe } from '../core/lease/queue-view.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { ControllerRuntime } from '../kube/controller/controller.ts'
@@ -34,8 +34,6 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly activity: LeaseActivity
   /** The backends that create clusters, by type. */
   readonly backends: ReadonlyMap<string, Backend>
-  /** Describes what a backend would create, by type. Includes backends that this operator cannot run. */
-  readonly renderers: ReadonlyMap<string, BackendRenderer>
   /** Guards pools, instances and leases. */
   readonly crdGuard: CrdGuard
   /** Guards managed clusters and node operations, which pause independently of pools. */

@@ -3,7 +3,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
-import type { Backend, BackendRenderer } from '../backends/backend.ts'
+import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
 import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
@@ -41,8 +41,6 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   /** The reporting instance in Events. */
   readonly identity: string
   readonly backends: readonly Backend[]
-  /** Renderers for backends that this operator cannot run. Default: none. */
-  readonly renderers?: readonly BackendRenderer[]
   /** Default: every implemented provider. */
   readonly providers?: readonly Provider[]
   /** How the API servers of managed clusters are probed; see `FallbackOptions` for the defaults. */
@@ -56,7 +54,7 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
 }
 
 export function createControllerDeps(options: ControllerDepsOptions): ControllerDeps {
-  const { client, caches, clock, log, identity, backends, renderers = [], registry = new Registry() } = options
+  const { client, caches, clock, log, identity, backends, registry = new Registry() } = options
   const { providers = createProviders({ client, clock, log }) } = options
   const recorderOf = (target: KubeClient) =>
     createEventRecorder({ client: target, component: OPERATOR_NAME, instance: identity, clock, log })
@@ -84,8 +82,6 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     probes: new Map(),
     activity: followLeaseActivity(caches.leases, clock),
     backends: byType(backends),
-    // A runnable backend overrides the renderer of the same type.
-    renderers: byType([...renderers, ...backends]),
     providers: byType(providers),
     providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.notify }),
     health: createHealthMonitor({

@@ -22,7 +22,6 @@ import type { Log } from '../kube/log.ts'
 import { secretText } from '../kube/secret-data.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, requiredCaches, startCaches, unsyncedCaches } from './caches.ts'
-import { RENDERERS } from './catalog.ts'
 import { createControllerDeps, runControllers } from './controllers.ts'
 import type { DiagnosticsArchive } from './diagnostics/archive.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
@@ -85,7 +84,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   const registry = new Registry()
   const caches = createCaches(options)
   const diagnostics = await openDiagnostics(options)
-  const deps = createControllerDeps(omitUndefined({ ...options, diagnostics, renderers: RENDERERS, caches, registry }))
+  const deps = createControllerDeps(omitUndefined({ ...options, diagnostics, caches, registry }))
   const { migrate = (install) => install() } = options
   if (options.installCrds) await migrate(() => installCrds(deps))
   const http = await serve(options, deps, { registry, diagnostics })

@@ -88,7 +88,14 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
 
   const client = createKubeClient({ kubeconfig: host.kubeconfig, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())
-  const backends = await openBackends({ client, namespace, stateDir: dir.path, log, simulateWorkloads: true })
+  const backends = await openBackends({
+    client,
+    namespace,
+    stateDir: dir.path,
+    log,
+    simulateWorkloads: true,
+    syncImage: options.syncImage,
+  })
   onStop(backends.stopLocalMembers, backends.close)
   await ensureNamespace(client, namespace)
 

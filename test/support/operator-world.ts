@@ -12,7 +12,7 @@ import type { ClusterPool, ClusterPoolInput } from '../../src/api/v1alpha1/clust
 import { customResourceDefinitions } from '../../src/api/v1alpha1/crds.ts'
 import { withClusterLeaseDefaults, withClusterPoolDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../src/api/v1alpha1/resources.ts'
-import type { Backend, BackendRenderer } from '../../src/backends/backend.ts'
+import type { Backend } from '../../src/backends/backend.ts'
 import type { ControllerCaches, ControllerDeps } from '../../src/controllers/deps.ts'
 import type { DiagnosticsStore } from '../../src/controllers/lease/diagnostics/store.ts'
 import { releasedStatus } from '../../src/core/lease/lease-status.ts'
@@ -112,8 +112,6 @@ export interface LifeConfig {
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
   readonly diagnostics?: DiagnosticsStore
-  /** Renderers for backends that this operator cannot run. */
-  readonly renderers?: readonly BackendRenderer[]
 }
 
 export interface WorldOptions {

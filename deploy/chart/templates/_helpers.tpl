@@ -24,12 +24,16 @@ helm.sh/resource-policy: keep
 argocd.argoproj.io/sync-options: Prune=false,Delete=false
 {{- end }}
 
-{{- define "kobe.container" -}}
+{{- define "kobe.image" -}}
 {{- $image := .Values.image -}}
 {{- $repository := required "image.repository is required. No Kobe image is published: build the Dockerfile, push it to your registry, and pass --set image.repository=<registry>/kobe" $image.repository -}}
 {{- $tag := kindIs "float64" $image.tag | ternary (int64 $image.tag) $image.tag | default .Chart.AppVersion -}}
-image: "{{ $repository }}:{{ $tag }}{{ with $image.digest }}@{{ . }}{{ end }}"
-imagePullPolicy: {{ $image.pullPolicy }}
+{{ $repository }}:{{ $tag }}{{ with $image.digest }}@{{ . }}{{ end }}
+{{- end }}
+
+{{- define "kobe.container" -}}
+image: {{ include "kobe.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 resources: {{- toYaml .Values.resources | nindent 2 }}
 securityContext:

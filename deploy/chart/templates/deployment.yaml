@@ -73,6 +73,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
+            {{- if (.Values.vkobe).enabled }}
+            - name: KOBE_SYNC_IMAGE
+              value: {{ .Values.vkobe.syncImage | default (include "kobe.image" .) | quote }}
+            {{- end }}
             {{- if not .Values.auditLog.enabled }}
             - name: KOBE_AUDIT_LOG
               value: "off"

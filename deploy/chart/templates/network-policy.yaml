@@ -19,7 +19,7 @@ spec:
   {{- with .Values.networkPolicy.egress }}
   egress:
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
-    - ports: [{port: 6443}]
+    - ports: [{port: 6443}, {port: api}]
       to:
         - namespaceSelector: {}
           podSelector:

@@ -27,6 +27,9 @@
 {{- if and (not .diagnostics.s3.url) (values .diagnostics.s3 | compact) }}
   {{- fail "the settings under diagnostics.s3 need diagnostics.s3.url" }}
 {{- end }}
+{{- if and (.vkobe).syncImage (not (.vkobe).enabled) }}
+  {{- fail "vkobe.syncImage needs vkobe.enabled=true" }}
+{{- end }}
 {{- if eq .members.namespace $.Release.Namespace }}
   {{- fail "members.namespace must differ from the release's namespace, because members are privileged pods" }}
 {{- end }}
@@ -36,8 +39,15 @@
 {{- $previous := lookup "apps/v1" "Deployment" .Release.Namespace "kobe" | dig "metadata" "annotations" "kobe.kunobi.ninja/member-namespace" "" }}
 {{- if and $previous (or (ne $previous .Values.members.namespace) (not .Values.members.enabled)) }}
 {{- range (lookup "kobe.kunobi.ninja/v1alpha1" "ClusterInstance" .Release.Namespace "").items }}
-{{- if eq $previous (dig "status" "createdWith" "backend" "k3s" "namespace" "" .) }}
+{{- if and (eq $previous (dig "status" "createdWith" "backend" "k3s" "namespace" "" .)) (eq "k3s" .status.createdWith.backend.type) }}
   {{- fail (printf "member %s still runs in namespace %s. Delete its pool before you change members.namespace or members.enabled" .metadata.name $previous) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and (not (.Values.vkobe).enabled) (lookup "rbac.authorization.k8s.io/v1" "Role" .Release.Namespace "kobe-vkobe") }}
+{{- range (lookup "kobe.kunobi.ninja/v1alpha1" "ClusterInstance" .Release.Namespace "").items }}
+{{- if eq "vkobe" (dig "status" "createdWith" "backend" "type" "" .) }}
+  {{- fail (printf "vkobe member %s still runs. Set vkobe.enabled=true, or delete its pool first" .metadata.name) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -47,7 +47,7 @@ export interface KubeEvent extends KubeObject {
 
 export interface Namespace extends KubeObject {
   spec?: { finalizers?: string[] }
-  status?: { phase?: string }
+  status?: { phase?: string; conditions?: { status: string; message?: string }[] }
 }
 
 export interface ServicePort {
@@ -84,4 +84,5 @@ export const CONFIG_MAPS = core<ConfigMap>('ConfigMap', 'configmaps')
 export const EVENTS = core<KubeEvent>('Event', 'events')
 export const NAMESPACES = core<Namespace>('Namespace', 'namespaces', false)
 export const SERVICES = core<Service>('Service', 'services')
+export const SERVICE_ACCOUNTS = core('ServiceAccount', 'serviceaccounts')
 export const ENDPOINTS = core<Endpoints>('Endpoints', 'endpoints')

@@ -6,7 +6,6 @@ import {
   count,
   defaulted,
   flag,
-  list,
   name,
   notImplemented,
   object,
@@ -15,23 +14,10 @@ import {
   withRules,
 } from '../field.ts'
 import { K3sSchema } from './backend-k3s.ts'
+import { VkobeSchema } from './backend-vkobe.ts'
 
 export const BACKEND_TYPES = ['k3s', 'k0s', 'capi', 'vkobe', 'vcluster', 'embedded'] as const
 export type BackendType = (typeof BACKEND_TYPES)[number]
-
-const PORT = { minimum: 1, maximum: 65_535 }
-const SYNCERS = ['pods', 'services', 'configmaps', 'secrets', 'endpoints', 'ingresses']
-const CONTROLLERS = [
-  'deployment',
-  'replicaset',
-  'statefulset',
-  'daemonset',
-  'job',
-  'cronjob',
-  'namespace',
-  'serviceaccount',
-  'garbagecollector',
-]
 
 const DatastoreSchema = object('A PostgreSQL server on which each member gets a database and a role of its own.', {
   secretRef: name('Name of the Secret that holds the connection URL.'),
@@ -49,19 +35,6 @@ const CapiSchema = object('Cluster API: which infrastructure object is created f
   infrastructureKind: name('Kind of the infrastructure object, such as `DockerCluster`.'),
   infrastructurePlural: optional(name('Plural resource name of that kind; derived from the kind when left out.')),
   infrastructureSpec: optional(anyObject('The `spec` of the infrastructure object, as its provider defines it.')),
-})
-
-const VkobeSchema = object('vkobe: a virtual control plane whose workload runs on the host cluster.', {
-  dataStoreRef: object('The KobeStore that keeps the state of the member.', { name: name('Name of the KobeStore.') }),
-  version: defaulted(name('Kubernetes version of the control plane images.'), '1.32'),
-  syncers: defaulted(list('Kinds that are copied to the host cluster.', text('Plural name of a kind.')), SYNCERS),
-  proxyPort: defaulted(count('Port of the API proxy.', PORT), 8443),
-  metricsPort: defaulted(count('Port of the metrics endpoint.', PORT), 9090),
-  kcm: optional(
-    object('The controller manager of the member.', {
-      controllers: defaulted(list('Controllers that run.', text('Name of a controller.')), CONTROLLERS),
-    }),
-  ),
 })
 
 const VclusterSchema = object('vcluster: a virtual cluster installed by its Helm chart.', {
@@ -104,14 +77,14 @@ export const BackendSchema = withRules(
     type: defaulted(
       choice(
         BACKEND_TYPES,
-        'Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.',
+        'Backend type. `k0s` and `vcluster` are not implemented. Under `kobe up`, the default is `embedded`.',
       ),
       'k3s',
     ),
     datastore: optional(DatastoreSchema),
     k3s: optional(K3sSchema),
     capi: optional(notImplemented(CapiSchema, 'a pool of this type creates no members')),
-    vkobe: optional(notImplemented(VkobeSchema, 'a pool of this type creates no members')),
+    vkobe: optional(VkobeSchema),
     vcluster: optional(notImplemented(VclusterSchema, 'a pool of this type creates no members')),
     embedded: optional(EmbeddedSchema),
   }),

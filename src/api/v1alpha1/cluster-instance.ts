@@ -82,7 +82,7 @@ const CreatedWithSchema = object(
   {
     operatorVersion: name('Version of the operator that created it.'),
     backendType: optional(choice(BACKEND_TYPES, 'Type of the backend.')),
-    kobeSyncImage: optional(notImplemented(text('Image of the sync sidecar.'), 'only backend vkobe would use it')),
+    kobeSyncImage: optional(text('Image of the syncer; backend vkobe only.')),
     poolUid: optional(name('UID of the pool.')),
     backend: optional(BackendSchema),
     configDigest: optional(text('SHA-256 of the backend block, in hex.', { pattern: '^[0-9a-f]{64}$' })),

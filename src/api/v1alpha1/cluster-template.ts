@@ -54,7 +54,7 @@ const SelectorSchema = object('Which nodes of the host cluster the pods of a mem
   ),
 })
 
-const TolerationSchema = object('One toleration of the pods of a member.', {
+export const TolerationSchema = object('One toleration of the pods of a member.', {
   key: optional(text('Key of the taint; empty with operator `Exists` tolerates every taint.')),
   operator: optional(choice(['Exists', 'Equal'], 'How the taint is compared; `Equal` when left out.')),
   value: optional(text('Value of the taint, for `Equal`.')),
@@ -97,7 +97,7 @@ const SharedMountSchema = object('Makes the kubelet directory a shared mount, fo
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
-    'Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served.',
+    'Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served.',
     { maxLength: 128 },
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),
@@ -124,10 +124,13 @@ export const ClusterTemplateSchema = object('The template for each member.', {
   kubeletSharedMount: optional(SharedMountSchema),
 })
 
-export const ResourcesSchema = object('Compute resources of each server and agent pod of a member.', {
-  limits: optional(quantityMap('Limits, by resource name. A missing request defaults to the limit.')),
-  requests: optional(quantityMap('Requests, by resource name.')),
-})
+export const ResourcesSchema = object(
+  'Compute resources of each server and agent pod of a member; for backend vkobe, of its API server.',
+  {
+    limits: optional(quantityMap('Limits, by resource name. A missing request defaults to the limit.')),
+    requests: optional(quantityMap('Requests, by resource name.')),
+  },
+)
 
 const AddonSchema = object('Manifests applied to each member before it is Ready.', {
   name: name('Name of the addon, unique in the list.'),

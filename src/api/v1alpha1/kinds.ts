@@ -6,6 +6,7 @@ import { type BootstrapConfig, BootstrapConfigSchema } from './bootstrap-config.
 import { type ClusterInstance, ClusterInstanceSchema } from './cluster-instance.ts'
 import { type ClusterLease, ClusterLeaseSchema } from './cluster-lease.ts'
 import { type ClusterPool, ClusterPoolSchema } from './cluster-pool.ts'
+import { type KobeStore, KobeStoreSchema } from './kobe-store.ts'
 import { type ManagedCluster, ManagedClusterSchema } from './managed-cluster.ts'
 import { type NodeOperation, NodeOperationSchema } from './node-operation.ts'
 import {
@@ -14,6 +15,7 @@ import {
   CLUSTER_INSTANCES,
   CLUSTER_LEASES,
   CLUSTER_POOLS,
+  KOBE_STORES,
   MANAGED_CLUSTERS,
   NODE_OPERATIONS,
 } from './resources.ts'
@@ -27,6 +29,7 @@ export interface KindTypes {
   AccessPolicy: AccessPolicy
   ManagedCluster: ManagedCluster
   NodeOperation: NodeOperation
+  KobeStore: KobeStore
 }
 
 export type KindName = keyof KindTypes
@@ -45,7 +48,7 @@ export interface Kind<T extends KubeObject = KubeObject> {
 
 interface Column {
   readonly name: string
-  readonly type: 'string' | 'integer' | 'date'
+  readonly type: 'string' | 'integer' | 'boolean' | 'date'
   readonly jsonPath: string
   readonly description: string
   /** A column with priority 1 is shown only with `-o wide`. */
@@ -168,6 +171,19 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
       wide(number('Failed', '.status.counts.failed', 'Nodes that failed.')),
       wide(text('ETA', '.status.eta', 'Estimated completion time.')),
       wide(text('Message', '.status.message', 'Status message.')),
+      AGE,
+    ],
+  },
+  KobeStore: {
+    resource: KOBE_STORES,
+    shortName: 'ks',
+    schema: toStructural(KobeStoreSchema),
+    hasStatus: true,
+    selectable: [],
+    columns: [
+      text('Driver', '.spec.driver', 'The kind of server.'),
+      column('boolean')('Ready', '.status.ready', 'Whether the store answered.'),
+      number('Clusters', '.status.currentClusters', 'Members that use it.'),
       AGE,
     ],
   },

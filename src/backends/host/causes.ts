@@ -36,8 +36,11 @@ export function podCause(pod: Pod): MemberProblem | undefined {
   if (status.phase === 'Failed' && status.reason !== undefined) {
     return retrying(Reason.HostRefused, `the host ended pod ${metadata.name} (${status.reason}): ${status.message}`)
   }
-  const container = status.containerStatuses?.find(({ ready }) => !ready)
-  return container === undefined ? nodeCause(pod) : (waitingCause(pod, container) ?? exitCause(pod, container))
+  const unready = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].filter(
+    ({ ready }) => !ready,
+  )
+  if (unready.length === 0) return nodeCause(pod)
+  return unready.map((container) => waitingCause(pod, container) ?? exitCause(pod, container)).find(Boolean)
 }
 
 /** The node controller marks the pods of a lost node unready, and leaves the rest of their status as it was. */
@@ -83,7 +86,7 @@ function waitingCause(pod: Pod, container: ContainerStatus): MemberProblem | und
 function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {
   const exit = container.state?.terminated ?? container.lastState?.terminated
   if (exit === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined
-  const subject = `pod ${pod.metadata.name}`
+  const subject = subjectOf(pod, container)
   if (exit.reason === 'OOMKilled') {
     const limit = specOf(pod, container)?.resources?.limits?.memory
     const message =
@@ -101,8 +104,11 @@ function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefi
   return retrying(Reason.CrashLooping, `${subject} keeps crashing with exit code ${code}; ${log}`)
 }
 
+const subjectOf = ({ metadata, spec }: Pod, { name }: ContainerStatus): string =>
+  `${spec.containers.length > 1 ? `container ${name} of ` : ''}pod ${metadata.name}`
+
 const specOf = ({ spec }: Pod, { name }: ContainerStatus): Container | undefined =>
-  spec.containers.find((container) => container.name === name)
+  [...(spec.initContainers ?? []), ...spec.containers].find((container) => container.name === name)
 
 /** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
 export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {

@@ -35,8 +35,11 @@ async function lookUp({ host, target }: HostMember, entry: ManifestEntry): Promi
   const { name } = entry
   const subject = subjectOf(entry, target.name)
   try {
-    if (entry.kind !== PERSISTENT_VOLUMES.kind)
-      return objectState(subject, entry, await getIfPresent(host.client, typeOf(entry), { namespace: host.name, name }))
+    if (entry.kind !== PERSISTENT_VOLUMES.kind) {
+      const type = typeOf(entry)
+      const ref = type.namespaced ? { namespace: host.name, name } : { name }
+      return objectState(subject, entry, await getIfPresent(host.client, type, ref))
+    }
     const volume = await getIfPresent(host.client, PERSISTENT_VOLUMES, { name })
     const policy = volume?.spec.persistentVolumeReclaimPolicy
     if (volume?.metadata.uid !== entry.uid || policy === 'Delete') return objectState(subject, entry, volume)
@@ -70,7 +73,11 @@ const SUBJECTS: Readonly<Record<string, string>> = {
   'Secret authorities': 'authoritiesSecret',
   'ConfigMap member': 'memberConfigMap',
   'ConfigMap registries': 'registriesConfigMap',
+  'ConfigMap config': 'syncerConfigMap',
   Service: 'service',
+  ServiceAccount: 'serviceAccount',
+  Namespace: 'guestNamespace',
+  ClusterRoleBinding: 'clusterRoleBinding',
   PodDisruptionBudget: 'podDisruptionBudget',
   NetworkPolicy: 'networkPolicy',
   PersistentVolumeClaim: 'serverDataPvcs',

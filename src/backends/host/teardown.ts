@@ -5,7 +5,7 @@
 
 import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
-import { PERSISTENT_VOLUMES } from '../../api/builtin/storage.ts'
+import { PERSISTENT_VOLUMES, type PersistentVolume } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
@@ -43,12 +43,13 @@ async function remainingVolumes(member: HostMember): Promise<string[]> {
   for (const { name, uid } of recorded(member, PERSISTENT_VOLUMES.kind)) {
     const volume = await getIfPresent(member.host.client, PERSISTENT_VOLUMES, { name })
     if (volume?.metadata.uid !== uid || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') continue
-    remaining.push(
-      `${PERSISTENT_VOLUMES.kind} ${name} (${volume.status?.message ?? 'its provisioner has not deleted it yet'})`,
-    )
+    remaining.push(describeVolume(volume))
   }
   return remaining
 }
+
+export const describeVolume = ({ metadata, status }: PersistentVolume): string =>
+  `${PERSISTENT_VOLUMES.kind} ${metadata.name} (${status?.message ?? 'its provisioner has not deleted it yet'})`
 
 const remains = (objects: readonly KubeObject[]): DestroyState => ({
   gone: false,

@@ -55,7 +55,7 @@ export async function observeInstance(
 
 function defaultGatesOf(deps: ControllerDeps, instance: ClusterInstance): readonly ReadinessGate[] {
   const made = madeWith(instance)
-  return made === undefined ? [] : (deps.renderers.get(made.backend.type)?.defaultGates(made.cluster) ?? [])
+  return made === undefined ? [] : (deps.backends.get(made.backend.type)?.defaultGates(made.cluster) ?? [])
 }
 
 async function namedLease(

@@ -7,7 +7,7 @@ import { hash as digest } from 'node:crypto'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import type { BackendRenderer } from '../../backends/backend.ts'
+import type { Backend } from '../../backends/backend.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { SpecHashState } from '../../core/pool/observed.ts'
 import {
@@ -25,7 +25,7 @@ import { objectKey } from '../../kube/object-key.ts'
 interface HashSources {
   readonly caches: { readonly bootstraps: Informer<BootstrapConfig> }
   readonly operator: { readonly syncImage?: string }
-  readonly renderers: ReadonlyMap<string, BackendRenderer>
+  readonly backends: ReadonlyMap<string, Backend>
 }
 
 /** Remembers the inputs, and returns how they differ from those of `status.currentSpecHash` if those are known. */
@@ -77,7 +77,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
     pool,
     operator: syncImage === undefined ? {} : { kobeSyncImage: syncImage },
     bootstraps: found,
-    fingerprint: deps.renderers.get(backend.type)?.fingerprint(backend, cluster, pool.metadata.annotations),
+    fingerprint: deps.backends.get(backend.type)?.fingerprint(backend, cluster, pool.metadata.annotations),
   })
   const hash = specHash(inputs, sha256Hex)
   const changes = compare(pool, hash, inputs)

@@ -17,6 +17,8 @@ export function whyIneligible({ backend, supportsVerifiedDestroy, diagnostics }:
   if (!supportsVerifiedDestroy) return `backend ${backend.type} cannot prove that a cluster is gone`
   if (backend.datastore !== undefined)
     return 'an external datastore (spec.backend.datastore) may keep the data in its logs and backups'
+  if (backend.type === 'vkobe' && backend.vkobe?.dataStoreRef !== undefined)
+    return 'a KobeStore (spec.backend.vkobe.dataStoreRef) keeps deleted keys in its history and backups'
   if (backend.embedded?.isolation === 'shared')
     return 'with spec.backend.embedded.isolation: shared, the process that held the data outlives the cluster'
   return diagnostics === true ? 'diagnostics keep a copy of the resources and logs of the cluster' : undefined

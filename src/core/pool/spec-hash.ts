@@ -6,6 +6,7 @@
  */
 
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
+import { VKOBE_DEFAULTS } from '../../api/v1alpha1/backend-vkobe.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
@@ -81,7 +82,7 @@ function backendInput(backend: PoolSpec['backend']): unknown {
   const blocks: Record<string, unknown> = {
     k3s: { ...K3S_DEFAULTS, ...k3s },
     capi,
-    vkobe,
+    vkobe: { ...VKOBE_DEFAULTS, ...vkobe },
     vcluster: vcluster ?? {},
     // `workloads` and `nodes` count through the backend's fingerprint, which knows their default.
     embedded: { isolation: embedded?.isolation ?? 'process', storage: embedded?.storage ?? 'sqlite' },

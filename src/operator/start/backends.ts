@@ -4,6 +4,7 @@ import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend } from '../../backends/backend.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { destroyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
+import { sweepGuestNamespaces } from '../../backends/vkobe/guest-namespace.ts'
 import { processEnv } from '../../config.ts'
 import { IN_CLUSTER_SERVER, inClusterServer } from '../../kube/client/in-cluster.ts'
 import type { ClosableKubeClient } from '../../kube/client/kube-client.ts'
@@ -16,7 +17,7 @@ import { keepWorkloadsOff } from './workloads-migration.ts'
 export interface OpenBackends {
   readonly all: readonly Backend[]
   migrate(installCrds: () => Promise<void>): Promise<void>
-  /** Removes members on this machine whose ClusterInstance is gone. */
+  /** Removes members on this machine, and namespaces of guests, whose ClusterInstance is gone. */
   destroyOrphans(): Promise<void>
   /** Whether a member on this machine is not serving yet, although its status from before a restart says Ready. */
   isResuming(instance: ClusterInstance): Promise<boolean>
@@ -28,6 +29,7 @@ export interface OpenBackends {
 interface OpenBackendsOptions
   extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster' | 'simulateWorkloads'> {
   readonly client: ClosableKubeClient
+  readonly syncImage?: string | undefined
   /** Default: true on an embedded host, where a second operator must agree with `kobe up`. */
   readonly simulateWorkloads?: boolean
 }
@@ -44,6 +46,13 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
     migrate: (installCrds) => (simulateWorkloads ? keepWorkloadsOff(options, installCrds) : installCrds()),
     async destroyOrphans() {
       if (embedded !== undefined) await destroyOrphans({ ...options, backend: embedded })
+      if (!host.real || !options.syncImage) return
+      await sweepGuestNamespaces(options.client, options.namespace).catch((err: unknown) =>
+        options.log.warn(
+          { err },
+          'cannot look for abandoned namespaces of vkobe guests; the next new member looks again',
+        ),
+      )
     },
     async isResuming({ metadata, status }) {
       // A leased member may stay stopped for good, for example while its lease is damaged.

@@ -40,7 +40,7 @@ interface OperatorCommandOptions extends ListenerOptions {
 
 export async function runOperatorCommand(options: OperatorCommandOptions, signal: AbortSignal): Promise<void> {
   const { log, flush } = createOperatorLog(options.logLevel)
-  const { namespace, stateDir, stateless } = options
+  const { namespace, stateDir, stateless, syncImage } = options
   const clock = systemClock
   const client = connect(options)
   const context = createTlsContext(clock, (message) => log.warn({}, message))
@@ -49,7 +49,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
     const tls = await (stateless === undefined
       ? openFileTls(options, openTlsFolder(stateDir, options, log), context)
       : openStatelessTls({ ...options, ...stateless, ...context, client }, log, signal))
-    backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, log })
+    backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, syncImage, log })
     const operator = await startOperator(
       omitUndefined({
         client,
@@ -68,7 +68,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         onLeading: backends.destroyOrphans,
         publicUrl: options.publicUrl,
         metricsAuth: options.metricsAuth,
-        syncImage: options.syncImage,
+        syncImage,
         ownNode: options.nodeName,
       }),
     )

@@ -79,7 +79,6 @@ class Cache {
 
 const FIXED = {
   activity: { heardAt: nothing, interrupted: nothing, resumed: nothing },
-  renderers: EMPTY,
   createRefusals: new Map(),
   specInputs: {
     hashOf: (pool: ClusterPool) => ({

@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { BOOTSTRAP_CONFIGS } from '../../../src/api/v1alpha1/resources.ts'
-import { k3sRenderer } from '../../../src/backends/k3s/k3s-renderer.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { createFakeBackend } from '../../support/fake-backend.ts'
 import {
@@ -135,11 +134,11 @@ describe('a source of the spec hash', () => {
   })
 })
 
-describe('a backend that this operator can render but not run', () => {
+describe('a backend that this operator cannot run', () => {
   it('has its pool hashed and stalled, says so once, and creates nothing', async () => {
     await using world = await createOperatorWorld(host, { idle: true })
     Object.assign(world.backend, { type: 'another' })
-    await world.start(undefined, { renderers: [k3sRenderer] })
+    await world.start()
     await world.makePool('a', { size: 2 })
     const status = await world.until('it is stalled', () => {
       const { status: found } = world.pool('a') ?? {}

@@ -1,87 +1,65 @@
 /** What a vkobe member is rendered from. */
-import type { Backend, ClusterTemplate, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
-import type { Block, RenderTarget } from '../../render/manifest.ts'
+import { VKOBE_DEFAULTS, type VkobeSettings } from '../../../api/v1alpha1/backend-vkobe.ts'
+import type { Backend, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
+import { GROUP } from '../../../api/v1alpha1/resources.ts'
+import { sha256Hex } from '../../../base/sha256.ts'
+import { usesClaim } from '../../render/claim.ts'
+import { FINGERPRINT_NAME, type PodInput } from '../../render/manifest.ts'
 
-export interface VkobeInput extends RenderTarget {
-  readonly backend: Backend
-  readonly cluster: ClusterTemplate
-  readonly resources?: Resources
+/** What is known only on the host, or only to one operator. */
+export interface HostFacts {
+  readonly guestNamespace: string
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage: string
-  /** Where the KobeStore of the pool is. */
-  readonly store: { readonly endpoints: readonly string[]; readonly tls: boolean }
-  readonly serviceCidr?: string
+  /** The endpoints of the host's Service `default/kubernetes`. */
+  readonly hostApi: { readonly addresses: readonly string[]; readonly port: number }
+  /** Holds the host's Service range. */
+  readonly serviceCidr: string
+  /** The cluster IPs of the member's Services. */
+  readonly apiIp: string
+  readonly dnsIp: string
+  /** The URLs of the KobeStore; empty if the member has its own etcd. */
+  readonly storeEndpoints: readonly string[]
+  readonly storeTlsSecret?: string | undefined
 }
 
-/** Certificates and keys by file name; made once, never rendered into anything but a Secret. */
-export interface VkobeSecrets {
-  readonly certificates: Readonly<Record<string, string>>
-  /** Client certificate for the store; with `store.tls` only. */
-  readonly storeTls?: Readonly<Record<'ca.crt' | 'tls.crt' | 'tls.key', string>>
+export interface VkobeInput extends PodInput, HostFacts {
+  readonly backend: Backend
+  readonly resources?: Resources | undefined
+  readonly leased?: boolean
 }
 
-interface VkobeOptions {
-  readonly version: string
-  readonly syncers: readonly string[]
-  readonly controllers: readonly string[]
-  readonly proxyPort: number
-  readonly metricsPort: number
+/** None of these may roll a pool. The syncer's image does, but as a source of the spec hash by itself. */
+export const PLACEHOLDER_FACTS: HostFacts = {
+  guestNamespace: FINGERPRINT_NAME,
+  syncImage: FINGERPRINT_NAME,
+  hostApi: { addresses: ['192.0.2.1'], port: 443 },
+  serviceCidr: '192.0.2.0/24',
+  apiIp: '192.0.2.2',
+  dnsIp: '192.0.2.3',
+  storeEndpoints: [],
 }
 
-export const VKOBE_ROLE = 'server'
-export const CERTIFICATES_DIR = '/etc/kobe/certificates'
-export const STORE_TLS_DIR = '/etc/kobe/store'
-export const CONFIG_DIR = '/etc/kobe/config'
-/** Of the API server; it is reached through the proxy only. */
-export const API_PORT = 6443
-export const DEFAULT_SERVICE_CIDR = '10.243.0.0/20'
+/** Ports in the member's pod besides `proxyPort` and `metricsPort`. Only DNS listens on more than loopback. */
+export const PORTS = { dns: 53, etcd: 2379, etcdPeer: 2380, webhook: 9443, kubelet: 10_250 } as const
 
-const DEFAULTS: VkobeOptions = {
-  version: '1.32',
-  syncers: ['pods', 'services', 'configmaps', 'secrets', 'endpoints', 'ingresses'],
-  controllers: [
-    'deployment',
-    'replicaset',
-    'statefulset',
-    'daemonset',
-    'job',
-    'cronjob',
-    'namespace',
-    'serviceaccount',
-    'garbagecollector',
-  ],
-  proxyPort: 8443,
-  metricsPort: 9090,
-}
+export const settingsOf = ({ backend }: Pick<VkobeInput, 'backend'>): VkobeSettings => ({
+  ...VKOBE_DEFAULTS,
+  ...backend.vkobe,
+})
 
-/** The block of the pool with every default filled in. */
-export function vkobeOptions({ backend }: VkobeInput): VkobeOptions {
-  const { vkobe } = backend
-  const { version, syncers, proxyPort, metricsPort } = { ...DEFAULTS, ...vkobe }
-  return { version, syncers, proxyPort, metricsPort, controllers: vkobe?.kcm?.controllers ?? DEFAULTS.controllers }
-}
+export const usesStore = ({ backend }: Pick<VkobeInput, 'backend'>): boolean =>
+  backend.vkobe?.dataStoreRef !== undefined
 
-/**
- * Namespace of the objects that a member copies to the host. Each member has its own, apart from that of the operator: what
- * may read the Secrets of one member reads nobody else's.
- */
-export const guestNamespace = ({ name }: RenderTarget): string => `${name}-guest`
+export const isEphemeral = (input: Pick<VkobeInput, 'backend' | 'cluster'>): boolean =>
+  !usesStore(input) && !usesClaim(input)
 
-/** `1.32` is a line of versions, of which images have the first. */
-export function imageTag(version: string): string {
-  const plain = version.replace(/^v/, '')
-  return /^\d+\.\d+$/.test(plain) ? `v${plain}.0` : `v${plain}`
-}
+/** Of what belongs to a member outside the namespace of its pod: that namespace. */
+export const MEMBER_NAMESPACE_LABEL = `${GROUP}/member-namespace`
 
-/** User and group of every container of a member. */
-export const GUEST_USER = 65_532
+/** The admission policy of deploy/rbac/vkobe.yaml knows the prefix. The UID keeps a name from being used twice. */
+export const guestNamespaceOf = ({ name, uid }: { name: string; uid: string }): string =>
+  `vkobe-${name.replaceAll('.', '-')}-${sha256Hex(uid).slice(0, 8)}`
 
-/** What every container of a member runs with. */
-export const RESTRICTED: Block = {
-  allowPrivilegeEscalation: false,
-  readOnlyRootFilesystem: true,
-  runAsNonRoot: true,
-  runAsUser: GUEST_USER,
-  capabilities: { drop: ['ALL'] },
-  seccompProfile: { type: 'RuntimeDefault' },
-}
+/** The UID keeps apart members of the same name whose operators share a store. */
+export const storePrefixOf = ({ name, uid }: Pick<VkobeInput, 'name' | 'uid'>): string => `/kobe/${name}/${uid}/`

@@ -1,18 +1,83 @@
-/** Everything the vkobe backend applies for one member, in the order in which it is applied. */
-import { type Manifest, secretOf } from '../../render/manifest.ts'
-import { accessManifests } from './access.ts'
-import { vkobeConfigMap, vkobeDeployment, vkobeService } from './deployment.ts'
-import type { VkobeInput, VkobeSecrets } from './input.ts'
+/** What the vkobe backend creates for one member besides its Secrets. Each list is in the order of creation. */
+import { OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import {
+  type Block,
+  disruptionBudget,
+  labelsOf,
+  type Manifest,
+  metadataOf,
+  SERVER_ROLE,
+  selectorOf,
+} from '../../render/manifest.ts'
+import { isEphemeral, MEMBER_NAMESPACE_LABEL, PORTS, settingsOf, type VkobeInput } from './input.ts'
+import { serverStatefulSet, syncerAccountOf, syncerConfigMap } from './server.ts'
 
-export function vkobeManifests(input: VkobeInput, { certificates, storeTls }: VkobeSecrets): Manifest[] {
-  const store = input.store.tls && storeTls !== undefined ? [secretOf(input, 'store', storeTls)] : []
-  return [secretOf(input, 'certs', certificates), ...store, ...vkobeWorkload(input)]
+const RBAC = 'rbac.authorization.k8s.io'
+
+/** They come first, because their addresses go into the certificate and the syncer's settings. */
+export function services(input: VkobeInput): { api: Manifest; dns: Manifest } {
+  const { exposeType = 'ClusterIP', nodePort } = input.cluster.expose ?? {}
+  const service = (suffix: string, spec: Block): Manifest => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: metadataOf(input, suffix, SERVER_ROLE),
+    // The API server stays reachable while the syncer restarts.
+    spec: { selector: selectorOf(input, SERVER_ROLE), publishNotReadyAddresses: true, ...spec },
+  })
+  const dnsPorts = ['UDP', 'TCP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port: PORTS.dns }))
+  const targetPort = settingsOf(input).proxyPort
+  return {
+    api: service('api', { type: exposeType, ports: [{ name: 'api', port: 443, targetPort, nodePort }] }),
+    dns: service('dns', { ports: dnsPorts }),
+  }
 }
 
-/** All but the Secrets: what a template comes to, without a value that differs from member to member. */
-export const vkobeWorkload = (input: VkobeInput): Manifest[] => [
-  ...accessManifests(input),
-  vkobeConfigMap(input),
-  vkobeService(input),
-  vkobeDeployment(input),
+/** The namespace of the guest's pods, and who may do what there. The ClusterRoles are those of deploy/rbac/vkobe.yaml. */
+export function guestAccess(input: VkobeInput): [Manifest, ...Manifest[]] {
+  const { guestNamespace: namespace } = input
+  const labels = { ...labelsOf(input), [MEMBER_NAMESPACE_LABEL]: input.namespace }
+  const binding = (kind: string, metadata: Manifest['metadata'], role: string, account: string): Manifest => ({
+    apiVersion: `${RBAC}/v1`,
+    kind,
+    metadata,
+    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
+    subjects: [{ kind: 'ServiceAccount', name: account, namespace: input.namespace }],
+  })
+  const guarded = { 'pod-security.kubernetes.io/enforce': 'baseline', 'istio-injection': 'disabled' }
+  const annotations = { 'linkerd.io/inject': 'disabled' }
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: namespace, labels: { ...labels, ...guarded }, annotations },
+    },
+    binding('RoleBinding', { name: 'kobe-operator', namespace, labels }, 'kobe-vkobe-guest', OPERATOR_NAME),
+    binding('RoleBinding', { name: 'kobe-syncer', namespace, labels }, 'kobe-vkobe-syncer', syncerAccountOf(input)),
+    binding('ClusterRoleBinding', { name: namespace, labels }, 'kobe-vkobe-reader', syncerAccountOf(input)),
+  ]
+}
+
+/** What confines the guest's pods. It exists before the syncer does. */
+export const guestLimits = (_input: VkobeInput): Manifest[] => []
+
+export const memberWorkload = (input: VkobeInput): Manifest[] => [
+  {
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { ...metadataOf(input, 'syncer'), name: syncerAccountOf(input) },
+    automountServiceAccountToken: false,
+  },
+  syncerConfigMap(input),
+  disruptionBudget(input, SERVER_ROLE, minAvailable(input)),
+  serverStatefulSet(input),
+]
+
+/** The pod may be evicted, unless that would wipe a cluster that somebody has leased. */
+export const minAvailable = (input: VkobeInput): number => (input.leased && isEphemeral(input) ? 1 : 0)
+
+export const allManifests = (input: VkobeInput): Manifest[] => [
+  ...Object.values(services(input)),
+  ...guestAccess(input),
+  ...guestLimits(input),
+  ...memberWorkload(input),
 ]

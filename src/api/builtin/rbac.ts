@@ -1,0 +1,6 @@
+import { kindsOf } from '../resource.ts'
+
+const rbac = kindsOf('rbac.authorization.k8s.io')
+
+export const ROLE_BINDINGS = rbac('RoleBinding', 'rolebindings')
+export const CLUSTER_ROLE_BINDINGS = rbac('ClusterRoleBinding', 'clusterrolebindings', false)

@@ -1,0 +1,126 @@
+/** `spec.backend.vkobe` of a pool. */
+import type { Static } from '@sinclair/typebox'
+import {
+  choice,
+  count,
+  defaulted,
+  flag,
+  list,
+  name,
+  notImplemented,
+  object,
+  optional,
+  quantityMap,
+  stringMap,
+  text,
+} from '../field.ts'
+import { EgressRuleSchema, K3sSchema } from './backend-k3s.ts'
+import { TolerationSchema } from './cluster-template.ts'
+
+/** These defaults also apply when the whole block is omitted. */
+export const VKOBE_DEFAULTS = {
+  version: '1.32',
+  syncers: ['pods', 'services', 'configmaps', 'secrets', 'endpoints', 'ingresses'],
+  proxyPort: 8443,
+  metricsPort: 9090,
+  imageRepository: 'registry.k8s.io',
+  storeLimit: '512Mi',
+  networkPolicy: true,
+}
+
+export const DEFAULT_CONTROLLERS: readonly string[] = [
+  'deployment',
+  'replicaset',
+  'statefulset',
+  'daemonset',
+  'job',
+  'cronjob',
+  'namespace',
+  'serviceaccount',
+  'garbagecollector',
+]
+
+const PORT = { minimum: 1, maximum: 65_535 }
+
+const GuestsSchema = object('Where and how the pods of a guest run on the host.', {
+  nodeSelector: optional(stringMap('Labels of the host nodes that guests see and run on. Default: all nodes.')),
+  tolerations: optional(list("Added to every pod. A guest's own tolerations open no tainted node.", TolerationSchema)),
+  priorityClassName: optional(name('PriorityClass of the host for every pod.')),
+  runtimeClassName: optional(name('RuntimeClass of the host for every pod.')),
+  storageClasses: optional(
+    list(
+      "StorageClasses of the host that claims may use; the first is the default. Default: the host's default class.",
+      name('Name of a StorageClass.'),
+    ),
+  ),
+  alwaysPullImages: optional(flag('Makes every pod prove that it may pull its images, even if its node has them.')),
+})
+
+const LimitRangeSchema = object('The LimitRange for the containers of a guest.', {
+  default: optional(quantityMap('Limits of a container that sets none.')),
+  defaultRequest: optional(quantityMap('Requests of a container that sets none.')),
+  max: optional(quantityMap('Highest limits of a container.')),
+})
+
+export const VkobeSchema = object('vkobe: a control plane in one pod, whose workload runs on the host cluster.', {
+  dataStoreRef: optional(
+    object('A KobeStore that keeps the data of the members. Default: each member has its own etcd.', {
+      name: name("Name of the KobeStore, in the pool's namespace."),
+    }),
+  ),
+  version: defaulted(
+    name('Kubernetes version. Any value but the default overrides `cluster.version`.'),
+    VKOBE_DEFAULTS.version,
+  ),
+  syncers: defaulted(
+    notImplemented(
+      list('Kinds that are copied to the host cluster.', text('Plural name of a kind.')),
+      'pods, what they refer to, Services and disruption budgets are always copied, and nothing else is',
+    ),
+    VKOBE_DEFAULTS.syncers,
+  ),
+  proxyPort: defaulted(count("Port of the API server in the member's pod.", PORT), VKOBE_DEFAULTS.proxyPort),
+  metricsPort: defaulted(count("Port of the syncer's metrics and health checks.", PORT), VKOBE_DEFAULTS.metricsPort),
+  kcm: optional(
+    object('The controller manager of the member.', {
+      controllers: defaulted(
+        list(
+          'Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.',
+          text('Name of a controller.'),
+        ),
+        DEFAULT_CONTROLLERS,
+      ),
+    }),
+  ),
+  imageRepository: defaulted(
+    name('Where the images `kube-apiserver`, `kube-controller-manager` and `etcd` are pulled from.'),
+    VKOBE_DEFAULTS.imageRepository,
+  ),
+  imagePullPolicy: optional(
+    choice(['Always', 'IfNotPresent', 'Never'], "When the host pulls the images of the member's pod."),
+  ),
+  imagePullSecrets: K3sSchema.properties.imagePullSecrets,
+  storeLimit: defaulted(
+    name("Size at which the member's own etcd refuses writes.", { pattern: '^[1-9][0-9]{0,4}[MG]i$' }),
+    VKOBE_DEFAULTS.storeLimit,
+  ),
+  serviceCidr: optional(
+    name(
+      "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on.",
+      {
+        pattern: '^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$',
+      },
+    ),
+  ),
+  guests: optional(GuestsSchema),
+  quota: optional(quantityMap('The ResourceQuota of each guest on the host.')),
+  limitRange: optional(LimitRangeSchema),
+  networkPolicy: defaulted(
+    flag('Gives the member and its guest NetworkPolicies that block private and link-local addresses.'),
+    VKOBE_DEFAULTS.networkPolicy,
+  ),
+  allowEgress: optional(list("Further destinations for the guest's pods.", EgressRuleSchema)),
+  allowControlPlaneEgress: optional(list("Further destinations for the member's pod.", EgressRuleSchema)),
+})
+
+export type VkobeSettings = Static<typeof VkobeSchema>

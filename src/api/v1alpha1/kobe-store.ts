@@ -1,0 +1,36 @@
+/** KobeStore: an etcd that vkobe members share, each under a prefix of its own. */
+import { choice, count, defaulted, flag, list, name, notImplemented, object, optional } from '../field.ts'
+import { kindSchema, type ObjectWithStatus } from '../kind.ts'
+import { ConditionsSchema } from './conditions.ts'
+
+const StoreSpecSchema = object('Where the store is, and how many members it takes.', {
+  driver: choice(
+    ['etcd', 'kine-sqlite'],
+    'The kind of server. Members refuse `kine-sqlite`, which cannot delete a prefix.',
+  ),
+  endpoints: list('Client URLs of the store.', name('One URL.', { pattern: '^https?://[^\\s,@]+$' }), { minItems: 1 }),
+  tls: optional(
+    object('Mutual TLS for the endpoints.', {
+      secretRef: name('Name of a Secret with `ca.crt`, `tls.crt` and `tls.key`.'),
+    }),
+  ),
+  capacity: object('Limits of the store.', { maxClusters: count('Members beyond this number wait.') }),
+  replicas: optional(notImplemented(count('Number of servers.'), 'Kobe does not run the store')),
+})
+
+const StoreStatusSchema = object('What Kobe saw when it last created, checked or deleted a member of the store.', {
+  ready: defaulted(flag('Whether the store answered.'), false),
+  currentClusters: defaulted(count('Number of members that use it.'), 0),
+  usedBy: defaulted(
+    list(
+      'The members that use it.',
+      object('One member.', { name: name('Name of the ClusterInstance.'), namespace: name('Its namespace.') }),
+    ),
+    [],
+  ),
+  conditions: optional(ConditionsSchema),
+})
+
+export const KobeStoreSchema = kindSchema('An etcd that vkobe members share.', StoreSpecSchema, StoreStatusSchema)
+
+export interface KobeStore extends ObjectWithStatus<typeof StoreSpecSchema, typeof StoreStatusSchema> {}

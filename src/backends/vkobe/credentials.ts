@@ -1,0 +1,53 @@
+/** The keys and certificates of a member, by file name. They last as long as their authority: ten years. */
+import {
+  createPki,
+  type IssuedCertificate,
+  issueClientCertificate,
+  issueServingCertificate,
+  type Pki,
+  renderKubeconfig,
+} from '../../pki/index.ts'
+import { settingsOf, type VkobeInput } from './render/input.ts'
+
+export async function newAuthorities(input: VkobeInput): Promise<Record<string, string>> {
+  const [cluster, frontProxy, etcd] = await Promise.all([
+    createPki({ hosts: apiHosts(input) }),
+    createPki({ commonName: 'front-proxy-ca', hosts: [] }),
+    createPki({ commonName: 'etcd-ca', hosts: [] }),
+  ])
+  const server = `https://127.0.0.1:${settingsOf(input).proxyPort}`
+  const kubeconfig = async (user: string, groups?: string[]): Promise<string> => {
+    const { cert: clientCert, key: clientKey } = await client(cluster, user, groups)
+    return renderKubeconfig({ name: input.name, server, caCert: cluster.caCert, clientCert, clientKey })
+  }
+  return {
+    ...files('server-ca', { cert: cluster.caCert, key: cluster.caKey }),
+    ...files('admin', { cert: cluster.adminCert, key: cluster.adminKey }),
+    ...files('apiserver', { cert: cluster.servingCert, key: cluster.servingKey }),
+    ...files('kubelet-client', await client(cluster, 'kube-apiserver-kubelet-client')),
+    ...files('syncer', await issueServingCertificate({ ...cluster, hosts: [] })),
+    'sa.key': cluster.serviceAccountKey ?? '',
+    'controller-manager.conf': await kubeconfig('system:kube-controller-manager'),
+    // A guest's admin cannot take the rights of this group away.
+    'syncer.conf': await kubeconfig('kobe-syncer', ['system:masters']),
+    'front-proxy-ca.crt': frontProxy.caCert,
+    ...files('front-proxy-client', await client(frontProxy, 'front-proxy-client')),
+    'etcd-ca.crt': etcd.caCert,
+    ...files('etcd', { cert: etcd.servingCert, key: etcd.servingKey }),
+    ...files('etcd-client', { cert: etcd.adminCert, key: etcd.adminKey }),
+  }
+}
+
+const client = ({ caCert, caKey }: Pki, user: string, groups: string[] = []): Promise<IssuedCertificate> =>
+  issueClientCertificate({ caCert, caKey, user, groups })
+
+const files = (name: string, { cert, key }: IssuedCertificate): Record<string, string> => ({
+  [`${name}.crt`]: cert,
+  [`${name}.key`]: key,
+})
+
+function apiHosts({ name, namespace, cluster, apiIp }: VkobeInput): string[] {
+  const onHost = `${name}-api.${namespace}.svc`
+  const inGuest = ['', '.default', '.default.svc', '.default.svc.cluster.local'].map((end) => `kubernetes${end}`)
+  return [apiIp, onHost, `${onHost}.${cluster.clusterDomain ?? 'cluster.local'}`, ...inGuest]
+}

@@ -1,0 +1,125 @@
+/**
+ * What a member has outside the namespace of its pod: the namespace of its guest's pods, the syncer's ClusterRoleBinding of the
+ * same name, and the volumes of the guest's claims. None of them can have the member as its owner.
+ */
+import { CONFIG_MAPS, NAMESPACES, type Namespace } from '../../api/builtin/core.ts'
+import { CLUSTER_ROLE_BINDINGS } from '../../api/builtin/rbac.ts'
+import { PERSISTENT_VOLUMES, type PersistentVolume } from '../../api/builtin/storage.ts'
+import { type KubeObject, ownerReference } from '../../api/resource.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { MemberProblem } from '../backend.ts'
+import { failed } from '../host/causes.ts'
+import { instanceUidOf } from '../host/host-namespace.ts'
+import { typeOf } from '../host/kinds.ts'
+import { type HostMember, MemberProblemError, recorded } from '../host/member.ts'
+import { describeVolume } from '../host/teardown.ts'
+import type { Manifest } from '../render/manifest.ts'
+import { guestNamespaceOf, MEMBER_NAMESPACE_LABEL, type VkobeInput } from './render/input.ts'
+import { guestAccess, guestLimits } from './render/manifests.ts'
+
+/** The host's authorizer learns of a new RoleBinding a moment after it is stored. */
+const BINDING_DELAY_MS = 30_000
+/** A guest's own grace periods could hold its namespace for any length of time. */
+const GRACE_SECONDS = 2
+
+export async function createGuestNamespace({ host, clock }: HostMember, input: VkobeInput): Promise<void> {
+  const [manifest, ...bindings] = guestAccess(input)
+  await createIfMissing(host.client, manifest)
+  const { metadata } = await host.client.get(NAMESPACES, { name: input.guestNamespace })
+  const ownerReferences = [ownerReference(NAMESPACES, metadata)]
+  for (const binding of bindings) {
+    await createIfMissing(host.client, { ...binding, metadata: { ...binding.metadata, ownerReferences } })
+  }
+  try {
+    for (const limit of guestLimits(input)) await createIfMissing(host.client, limit)
+  } catch (error) {
+    const isNew = clock.now() - Date.parse(metadata.creationTimestamp ?? '') < BINDING_DELAY_MS
+    if (!isNew || !isKubeError(error, 'Forbidden')) throw error
+    throw new MemberProblemError({ state: 'Provisioning', message: `waiting for rights in namespace ${metadata.name}` })
+  }
+}
+
+/** The name of the namespace is derived from the member's UID, so whatever exists under it is the member's. */
+async function createIfMissing(client: KubeClient, manifest: Manifest): Promise<void> {
+  await client.create(typeOf(manifest), manifest).catch((error: unknown) => {
+    if (!isKubeError(error, 'AlreadyExists')) throw error
+  })
+}
+
+export async function guestNamespaceLoss(member: HostMember): Promise<MemberProblem | undefined> {
+  const [entry] = recorded(member, NAMESPACES.kind)
+  if (entry === undefined) return undefined
+  const found = await getIfPresent(member.host.client, NAMESPACES, { name: entry.name })
+  if (found?.metadata.uid === entry.uid && found.metadata.deletionTimestamp === undefined) return undefined
+  return failed(
+    Reason.DataLost,
+    `namespace ${entry.name} was deleted from the host, and the guest's pods and claims with it`,
+  )
+}
+
+async function findScope({ host, target }: HostMember): Promise<KubeObject[]> {
+  const ref = { name: guestNamespaceOf(target) }
+  const found = await Promise.all(
+    [NAMESPACES, CLUSTER_ROLE_BINDINGS].map((type) => getIfPresent(host.client, type, ref)),
+  )
+  return found.filter((object) => object !== undefined)
+}
+
+async function findVolumes({ host, target }: HostMember): Promise<PersistentVolume[]> {
+  const { items } = await host.client.list(PERSISTENT_VOLUMES)
+  return items.filter(({ spec }) => spec.claimRef?.namespace === guestNamespaceOf(target))
+}
+
+/** Kubernetes removes a namespace only after everything in it, so it stands for the guest's pods and claims. */
+export const findGuestObjects = async (member: HostMember): Promise<KubeObject[]> => [
+  ...(await findScope(member)),
+  ...(await findVolumes(member)),
+]
+
+/** Describes what remains. A volume with reclaim policy Retain is meant to stay. */
+export async function removeGuestNamespace(member: HostMember): Promise<string[]> {
+  const scope = await findScope(member)
+  for (const object of scope) await remove(member.host.client, object)
+  if (scope.length > 0) return scope.map(describe)
+  return (await findVolumes(member))
+    .filter(({ spec }) => spec.persistentVolumeReclaimPolicy === 'Delete')
+    .map(describeVolume)
+}
+
+async function remove(client: KubeClient, object: KubeObject): Promise<void> {
+  const { name, uid, deletionTimestamp } = object.metadata
+  if (deletionTimestamp !== undefined) return
+  if (object.kind === NAMESPACES.kind) {
+    await client
+      .raw('DELETE', `/api/v1/namespaces/${name}/pods?gracePeriodSeconds=${GRACE_SECONDS}`)
+      .catch((error: unknown) => {
+        // Without its RoleBinding the operator only has to wait longer.
+        if (!isKubeError(error, 'Forbidden')) throw error
+      })
+  }
+  await deleteExact(client, typeOf(object), refOf(object), uid)
+}
+
+function describe({ kind, metadata, status }: Namespace): string {
+  const obstacles = status?.conditions?.filter((condition) => condition.status === 'True') ?? []
+  const why = obstacles.map(({ message }) => message).join('; ')
+  return `${kind} ${metadata.name}${why && ` (${why})`}`
+}
+
+/**
+ * Deletes the guest namespaces of members that were removed without their finalizer. A member's anchor is created before its
+ * guest namespace and deleted after it.
+ */
+export async function sweepGuestNamespaces(client: KubeClient, namespace: string): Promise<void> {
+  const guests = await client.list(NAMESPACES, { labelSelector: `${MEMBER_NAMESPACE_LABEL}=${namespace}` })
+  if (guests.items.length === 0) return
+  const anchors = await client.list(CONFIG_MAPS, { namespace, labelSelector: Label.instanceUid })
+  const living = new Set(anchors.items.map(instanceUidOf))
+  for (const guest of guests.items) if (!living.has(instanceUidOf(guest))) await remove(client, guest)
+}

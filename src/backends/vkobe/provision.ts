@@ -1,0 +1,75 @@
+/** Creates the objects of a vkobe member that are missing. The StatefulSet comes last, so it proves that the guest namespace is complete. */
+import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
+import type { Service } from '../../api/builtin/core.ts'
+import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
+import { type KubeObject, kindsOf } from '../../api/resource.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { held } from '../host/causes.ts'
+import { typeOf } from '../host/kinds.ts'
+import { findOwn, type HostMember, MemberProblemError } from '../host/member.ts'
+import { applyIfMissing, ensureAnchor, ensureSecret, requireOwnClaims, updateBudget } from '../host/provision.ts'
+import { claimNames } from '../render/claim.ts'
+import { newAuthorities } from './credentials.ts'
+import { createGuestNamespace, sweepGuestNamespaces } from './guest-namespace.ts'
+import {
+  guestNamespaceOf,
+  type HostFacts,
+  PLACEHOLDER_FACTS,
+  settingsOf,
+  usesStore,
+  type VkobeInput,
+} from './render/input.ts'
+import { memberWorkload, minAvailable, services } from './render/manifests.ts'
+import { joinStore } from './store.ts'
+
+interface ServiceCidr extends KubeObject {
+  readonly spec: { readonly cidrs: readonly string[] }
+}
+
+const SERVICE_CIDRS = kindsOf('networking.k8s.io')<ServiceCidr>('ServiceCIDR', 'servicecidrs', false)
+
+export async function provision(member: HostMember, syncImage: string): Promise<void> {
+  const { host, target } = member
+  const anchored = await ensureAnchor(member)
+  const known: VkobeInput = { ...PLACEHOLDER_FACTS, ...anchored, syncImage, guestNamespace: guestNamespaceOf(target) }
+  const exists = (kind: string, name: string): boolean =>
+    host.cached(typeOf({ kind }), target.uid).some(({ metadata }) => metadata.name === name)
+  if (!memberWorkload(known).every(({ kind, metadata }) => exists(kind, metadata.name))) await create(member, known)
+  await updateBudget(member, minAvailable(known))
+}
+
+async function create(member: HostMember, known: VkobeInput): Promise<void> {
+  const { api, dns } = services(known)
+  const addressOf = (service: KubeObject): string => (service as Service).spec?.clusterIP ?? ''
+  const input: VkobeInput = {
+    ...known,
+    serviceCidr: settingsOf(known).serviceCidr ?? (await hostServiceCidr(member)),
+    hostApi: await hostApi(member),
+    ...(usesStore(known) && (await joinStore(member, known))),
+    apiIp: addressOf(await applyIfMissing(member, api)),
+    dnsIp: addressOf(await applyIfMissing(member, dns)),
+  }
+  await ensureSecret(member, input, 'authorities', () => newAuthorities(input))
+  if ((await findOwn(member, STATEFUL_SETS, 'server')) === undefined) {
+    await requireOwnClaims(member, claimNames(input))
+    await sweepGuestNamespaces(member.host.client, member.host.name)
+    await createGuestNamespace(member, input)
+  }
+  for (const manifest of memberWorkload(input)) await applyIfMissing(member, manifest)
+}
+
+/** The guest's Services get the addresses of their twins on the host, so its range must hold them. */
+async function hostServiceCidr({ host }: HostMember): Promise<string> {
+  const found = await getIfPresent(host.client, SERVICE_CIDRS, { name: 'kubernetes' })
+  if (found !== undefined) return found.spec.cidrs.join(',')
+  const message =
+    'the host does not publish its Service range, as Kubernetes does from 1.33 on. Set spec.backend.vkobe.serviceCidr'
+  throw new MemberProblemError(held(Reason.HostRefused, message))
+}
+
+/** Network policies match the addresses behind a Service, not its own. */
+async function hostApi({ host }: HostMember): Promise<HostFacts['hostApi']> {
+  const { endpoints, ports } = await host.client.get(ENDPOINT_SLICES, { namespace: 'default', name: 'kubernetes' })
+  return { addresses: endpoints.flatMap(({ addresses }) => addresses), port: ports[0]?.port ?? 443 }
+}

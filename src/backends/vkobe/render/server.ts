@@ -1,0 +1,220 @@
+/**
+ * The pod of a vkobe member. etcd and the API server are sidecars, which start in order and stop last: the controller manager
+ * would exit if it had to wait for them.
+ */
+import { canonicalJson } from '../../../base/canonical-json.ts'
+import type { SyncerSettings } from '../../../core/sync/settings.ts'
+import { dataClaim, usesClaim } from '../../render/claim.ts'
+import { type Block, labelsOf, type Manifest, metadataOf, SERVER_ROLE, selectorOf } from '../../render/manifest.ts'
+import { serverPlacement } from '../../render/placement.ts'
+import { releaseOf, versionOf } from '../versions.ts'
+import {
+  apiServerCommand,
+  controllerManagerCommand,
+  DATA_DIR,
+  etcdCommand,
+  PKI_DIR,
+  STORE_TLS_DIR,
+} from './control-plane.ts'
+import { isEphemeral, PORTS, settingsOf, usesStore, type VkobeInput } from './input.ts'
+
+interface Mounted {
+  readonly name: string
+  readonly path: string
+  /** Absent if the volume comes from a claim template. */
+  readonly source?: Block | undefined
+}
+
+interface Program {
+  readonly container: Block & { readonly name: string }
+  /** Its keys of the Secret `<member>-authorities`. */
+  readonly keys: readonly string[]
+  readonly mounts?: readonly Mounted[]
+}
+
+const USER = 65_532
+const CONFIG_DIR = '/etc/kobe/config'
+const SYNCER_FILES = {
+  guestKubeconfig: 'syncer.conf',
+  certFile: 'syncer.crt',
+  keyFile: 'syncer.key',
+  caFile: 'server-ca.crt',
+}
+
+const RESTRICTED = {
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+}
+
+const POD_SECURITY = {
+  runAsNonRoot: true,
+  runAsUser: USER,
+  runAsGroup: USER,
+  fsGroup: USER,
+  seccompProfile: { type: 'RuntimeDefault' },
+  // DNS listens on 53, because some clouds block other ports between nodes.
+  sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }],
+}
+
+/** The host's token, which no other container gets. */
+const HOST_TOKEN: Mounted = {
+  name: 'host-token',
+  path: '/var/run/secrets/kubernetes.io/serviceaccount',
+  source: {
+    projected: {
+      sources: [
+        { serviceAccountToken: { path: 'token', expirationSeconds: 3607 } },
+        { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+        { downwardAPI: { items: [{ path: 'namespace', fieldRef: { fieldPath: 'metadata.namespace' } }] } },
+      ],
+    },
+  },
+}
+
+export function serverStatefulSet(input: VkobeInput): Manifest {
+  const sidecars = [...(usesStore(input) ? [] : [etcd(input)]), apiServer(input)]
+  const programs = [controllerManager(input), syncer(input)]
+  const mounts = [...sidecars, ...programs].flatMap((program) => mountsOf(input, program))
+  const storage = {
+    volumeClaimTemplates: [dataClaim(input)],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+  }
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: metadataOf(input, 'server', SERVER_ROLE),
+    spec: {
+      replicas: 1,
+      serviceName: `${input.name}-server`,
+      selector: { matchLabels: selectorOf(input, SERVER_ROLE) },
+      ...(usesClaim(input) && storage),
+      template: {
+        metadata: {
+          labels: labelsOf(input, SERVER_ROLE),
+          annotations: isEphemeral(input) ? { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' } : undefined,
+        },
+        spec: {
+          ...serverPlacement(input),
+          serviceAccountName: syncerAccountOf(input),
+          automountServiceAccountToken: false,
+          enableServiceLinks: false,
+          terminationGracePeriodSeconds: 5,
+          imagePullSecrets: settingsOf(input).imagePullSecrets,
+          securityContext: POD_SECURITY,
+          initContainers: sidecars.map((program) => ({ ...containerOf(input, program), restartPolicy: 'Always' })),
+          containers: programs.map((program) => containerOf(input, program)),
+          volumes: mounts.flatMap(({ name, source }) => (source ? [{ name, ...source }] : [])),
+        },
+      },
+    },
+  }
+}
+
+export const syncerAccountOf = ({ name }: Pick<VkobeInput, 'name'>): string => `${name}-syncer`
+
+function mountsOf({ name }: VkobeInput, { container, keys, mounts = [] }: Program): Mounted[] {
+  const secret = {
+    secretName: `${name}-authorities`,
+    items: keys.map((key) => ({ key, path: key })),
+    defaultMode: 0o440,
+  }
+  return [{ name: `${container.name}-pki`, path: PKI_DIR, source: { secret } }, ...mounts]
+}
+
+const containerOf = (input: VkobeInput, program: Program): Block => ({
+  imagePullPolicy: settingsOf(input).imagePullPolicy,
+  // Puts the end of the log into the pod's status, so the operator needs no right to read logs.
+  terminationMessagePolicy: 'FallbackToLogsOnError',
+  securityContext: RESTRICTED,
+  volumeMounts: mountsOf(input, program).map(({ name, path }) => ({ name, mountPath: path })),
+  ...program.container,
+})
+
+function upstream(input: VkobeInput, name: string, command: readonly string[]): Program['container'] {
+  const { version } = versionOf(input.backend, input.cluster)
+  // A pool whose version has no release is stalled, but it is still hashed.
+  const tag = releaseOf(version)?.[name === 'etcd' ? 'etcd' : 'kubernetes'] ?? version
+  return { name, image: `${settingsOf(input).imageRepository}/${name}:${tag}`, command }
+}
+
+const keysIn = (command: readonly string[]): string[] => [
+  ...new Set(command.flatMap((flag) => flag.split(`=${PKI_DIR}/`)[1] ?? [])),
+]
+
+function etcd(input: VkobeInput): Program {
+  const command = etcdCommand(input)
+  return {
+    container: { ...upstream(input, 'etcd', command), resources: { requests: { cpu: '20m', memory: '64Mi' } } },
+    keys: keysIn(command),
+    mounts: [{ name: 'data', path: DATA_DIR, source: usesClaim(input) ? undefined : { emptyDir: {} } }],
+  }
+}
+
+function apiServer(input: VkobeInput): Program {
+  const command = apiServerCommand(input)
+  const { limits, requests } = input.resources ?? {}
+  const { proxyPort: port } = settingsOf(input)
+  const get = (path: string): Block => ({ httpGet: { scheme: 'HTTPS', path, port }, timeoutSeconds: 10 })
+  const secret = { secretName: input.storeTlsSecret, defaultMode: 0o440 }
+  return {
+    container: {
+      ...upstream(input, 'kube-apiserver', command),
+      ports: [{ name: 'api', containerPort: port }],
+      resources: { limits, requests: { cpu: '50m', memory: '256Mi', ...limits, ...requests } },
+      startupProbe: { ...get('/readyz'), periodSeconds: 1, failureThreshold: 600 },
+      // A restart does not mend a store.
+      livenessProbe: { ...get('/livez?exclude=etcd'), periodSeconds: 10, failureThreshold: 6 },
+      // Upstream's binary carries this file capability, and the kernel refuses to run it if that is dropped.
+      securityContext: { ...RESTRICTED, capabilities: { drop: ['ALL'], add: ['NET_BIND_SERVICE'] } },
+    },
+    keys: keysIn(command),
+    mounts: secret.secretName === undefined ? [] : [{ name: 'store-tls', path: STORE_TLS_DIR, source: { secret } }],
+  }
+}
+
+function controllerManager(input: VkobeInput): Program {
+  const command = controllerManagerCommand(input)
+  const resources = { requests: { cpu: '20m', memory: '64Mi' } }
+  return { container: { ...upstream(input, 'kube-controller-manager', command), resources }, keys: keysIn(command) }
+}
+
+function syncer(input: VkobeInput): Program {
+  const { metricsPort: port } = settingsOf(input)
+  const get = (path: string): Block => ({ httpGet: { path, port }, timeoutSeconds: 10 })
+  return {
+    container: {
+      name: 'syncer',
+      image: input.syncImage,
+      args: ['sync', `--settings=${CONFIG_DIR}/settings.json`],
+      ports: [{ name: 'metrics', containerPort: port }],
+      resources: { requests: { cpu: '20m', memory: '100Mi' } },
+      startupProbe: { ...get('/readyz'), periodSeconds: 1, failureThreshold: 300 },
+      livenessProbe: { ...get('/healthz'), periodSeconds: 10, failureThreshold: 6 },
+    },
+    keys: Object.values(SYNCER_FILES),
+    mounts: [{ name: 'config', path: CONFIG_DIR, source: { configMap: { name: `${input.name}-config` } } }, HOST_TOKEN],
+  }
+}
+
+export function syncerConfigMap(input: VkobeInput): Manifest {
+  const { metricsPort, guests } = settingsOf(input)
+  const path = (file: keyof typeof SYNCER_FILES): string => `${PKI_DIR}/${SYNCER_FILES[file]}`
+  const settings: SyncerSettings = {
+    guestKubeconfig: path('guestKubeconfig'),
+    hostNamespace: input.guestNamespace,
+    owner: 'kobe-guest',
+    apiIp: input.apiIp,
+    dnsIp: input.dnsIp,
+    syncerHost: 'localhost',
+    ports: { health: metricsPort, kubelet: PORTS.kubelet, webhook: PORTS.webhook, dns: PORTS.dns },
+    tls: { certFile: path('certFile'), keyFile: path('keyFile'), caFile: path('caFile') },
+    policy: { ...guests },
+  }
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: metadataOf(input, 'config'),
+    data: { 'settings.json': canonicalJson(settings) },
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * A member's place in a KobeStore. The store's status lists its members, and writes to it are fenced, which makes its capacity
+ * exact. The Secret `<member>-store` records where the member's keys are, so that editing the KobeStore never strands them.
+ */
+import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
+import { setCondition } from '../../api/v1alpha1/conditions.ts'
+import type { KobeStore } from '../../api/v1alpha1/kobe-store.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { KOBE_STORES } from '../../api/v1alpha1/resources.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { refOf } from '../../kube/client/request-path.ts'
+import { ignoreLostRace } from '../../kube/errors.ts'
+import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { secretText } from '../../kube/secret-data.ts'
+import { held } from '../host/causes.ts'
+import { findOwn, type HostMember, MemberProblemError, secretValue } from '../host/member.ts'
+import { ensureSecret } from '../host/provision.ts'
+import type { RenderTarget } from '../render/manifest.ts'
+import { countKeys, deleteKeys, type EtcdAccess } from './etcd.ts'
+import { type HostFacts, storePrefixOf } from './render/input.ts'
+
+type StoreAddress = Pick<HostFacts, 'storeEndpoints' | 'storeTlsSecret'>
+type StoreStatus = NonNullable<KobeStore['status']>
+
+export async function joinStore(member: HostMember, input: RenderTarget): Promise<StoreAddress> {
+  const secret = await ensureSecret(member, input, 'store', async () => {
+    const { endpoints, tls } = (await takePlace(member)).spec
+    return { endpoints: endpoints.join(','), tlsSecret: tls?.secretRef ?? '' }
+  })
+  return addressIn(secret)
+}
+
+const addressIn = (secret: Secret): StoreAddress => ({
+  storeEndpoints: secretValue(secret, 'endpoints').split(','),
+  storeTlsSecret: secretText(secret, 'tlsSecret'),
+})
+
+const nameOf = ({ target }: HostMember): string => target.backend.vkobe?.dataStoreRef?.name ?? ''
+
+const findStore = (member: HostMember): Promise<KobeStore | undefined> =>
+  getIfPresent(member.host.client, KOBE_STORES, { namespace: member.host.name, name: nameOf(member) })
+
+async function takePlace(member: HostMember): Promise<KobeStore> {
+  const { host, target } = member
+  const unavailable = (why: string) =>
+    new MemberProblemError(held(Reason.DatastoreUnavailable, `KobeStore ${nameOf(member)} ${why}`))
+  const store = await findStore(member)
+  if (store === undefined)
+    throw unavailable(`does not exist in namespace ${host.name}. Create it, or remove spec.backend.vkobe.dataStoreRef`)
+  const { driver, capacity } = store.spec
+  if (driver !== 'etcd')
+    throw unavailable(`has driver ${driver}, which cannot delete the keys of a member. Use an etcd`)
+  const trouble = await troubleOf(member, store)
+  const others = await otherUsers(member, store)
+  const fits = trouble === undefined && others.length < capacity.maxClusters
+  const usedBy = fits ? [...others, { name: target.name, namespace: host.name }] : others
+  const written = await writeStatus(member, store, { ...healthOf(member, store, trouble), usedBy })
+  if (trouble !== undefined) throw unavailable(`cannot be used: ${trouble}. Check its endpoints and its TLS Secret`)
+  if (!fits)
+    throw unavailable(
+      `is full with ${capacity.maxClusters} of ${capacity.maxClusters} members. Raise its spec.capacity.maxClusters`,
+    )
+  if (written) return store
+  throw new MemberProblemError({ state: 'Provisioning', message: `waiting for a place in KobeStore ${nameOf(member)}` })
+}
+
+/** A member that was removed without its finalizer gives up its place too. */
+async function otherUsers({ host, target }: HostMember, { status }: KobeStore): Promise<StoreStatus['usedBy']> {
+  const others = status?.usedBy.filter(({ name }) => name !== target.name) ?? []
+  const anchors = await Promise.all(others.map(({ name }) => host.find(CONFIG_MAPS, `${name}-member`)))
+  return others.filter((_, index) => anchors[index] !== undefined)
+}
+
+/** Only updates the status: a member that runs is judged by its own API server. */
+export async function reportStoreHealth(member: HostMember): Promise<void> {
+  const store = await findStore(member)
+  if (store !== undefined) await writeStatus(member, store, healthOf(member, store, await troubleOf(member, store)))
+}
+
+async function troubleOf(member: HostMember, { spec }: KobeStore): Promise<string | undefined> {
+  try {
+    const access = await accessTo(member, { storeEndpoints: spec.endpoints, storeTlsSecret: spec.tls?.secretRef })
+    await countKeys(access, storePrefixOf(member.target))
+    return undefined
+  } catch (error) {
+    return errorMessage(error)
+  }
+}
+
+function healthOf({ clock }: HostMember, { status }: KobeStore, trouble: string | undefined): Partial<StoreStatus> {
+  const healthy =
+    trouble === undefined
+      ? ({ status: 'True', reason: 'Stable', message: 'the store answers' } as const)
+      : ({ status: 'False', reason: Reason.DatastoreUnavailable, message: trouble } as const)
+  const conditions = setCondition(status?.conditions, { type: 'Healthy', ...healthy }, clock.now())
+  return { ready: trouble === undefined, conditions }
+}
+
+/** Returns false if another member has written first. */
+async function writeStatus({ host }: HostMember, store: KobeStore, changes: Partial<StoreStatus>): Promise<boolean> {
+  const next = { ready: false, usedBy: [], ...store.status, ...changes }
+  const patch = fencedStatusPatch(store, { ...next, currentClusters: next.usedBy.length })
+  if (patch === undefined) return true
+  return await ignoreLostRace(() => host.client.patch(KOBE_STORES, refOf(store), patch, { subresource: 'status' }))
+}
+
+async function accessTo({ host }: HostMember, address: StoreAddress): Promise<EtcdAccess> {
+  const { storeEndpoints: endpoints, storeTlsSecret: name } = address
+  if (name === undefined) return { endpoints }
+  const secret = await host.client.get(SECRETS, { namespace: host.name, name })
+  const tls = {
+    ca: secretValue(secret, 'ca.crt'),
+    cert: secretValue(secret, 'tls.crt'),
+    key: secretValue(secret, 'tls.key'),
+  }
+  return { endpoints, tls }
+}
+
+/** Deletes the member's keys and frees its place. Describes what remains. */
+export async function leaveStore(member: HostMember): Promise<string[]> {
+  const secret = await findOwn(member, SECRETS, 'store')
+  const prefix = storePrefixOf(member.target)
+  try {
+    if (secret !== undefined) await deleteKeys(await accessTo(member, addressIn(secret)), prefix)
+  } catch (error) {
+    const way = `if the store is gone for good, delete Secret ${secret?.metadata.name}`
+    return [`keys ${prefix} in KobeStore ${nameOf(member)} (${errorMessage(error)}; ${way})`]
+  }
+  // Without its anchor, this member has never had a place, and the name may be that of another one.
+  const store = (await findOwn(member, CONFIG_MAPS, 'member')) && (await findStore(member))
+  const freed = store === undefined || (await writeStatus(member, store, { usedBy: await otherUsers(member, store) }))
+  return freed ? [] : [`its place in KobeStore ${nameOf(member)}`]
+}

@@ -1,0 +1,63 @@
+/** Backend `vkobe`: each member is one unprivileged pod with upstream's control plane and the syncer, and its pods run on the host. */
+import { SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
+import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
+import { entryOf } from '../../core/cleanup/object-state.ts'
+import type { Backend, UnsupportedSetting } from '../backend.ts'
+import { createHostBackend, type HostBackendOptions } from '../host/host-backend.ts'
+import { MEMBER_KINDS } from '../host/kinds.ts'
+import type { HostDriver } from '../host/member.ts'
+import { FINGERPRINT_TARGET } from '../render/manifest.ts'
+import { findGuestObjects, guestNamespaceLoss, removeGuestNamespace } from './guest-namespace.ts'
+import { provision } from './provision.ts'
+import { isEphemeral, PLACEHOLDER_FACTS, usesStore } from './render/input.ts'
+import { allManifests } from './render/manifests.ts'
+import { leaveStore, reportStoreHealth } from './store.ts'
+import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
+
+interface VkobeBackendOptions extends HostBackendOptions {
+  /** `KOBE_SYNC_IMAGE`. Without it, members are checked and deleted, but none is created. */
+  readonly syncImage?: string | undefined
+}
+
+const NOT_ENABLED: UnsupportedSetting = {
+  path: 'spec.backend.type',
+  what: "members until the chart's value vkobe.enabled is true, or the operator has KOBE_SYNC_IMAGE",
+}
+
+export const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
+  type: 'vkobe',
+  fingerprint: (backend, cluster) => allManifests({ ...FINGERPRINT_TARGET, ...PLACEHOLDER_FACTS, backend, cluster }),
+  defaultGates: () => [{ type: 'DNSHealthy' }, { type: 'InClusterToken' }, { type: 'SchedulingProbe' }],
+  capabilities: () => ({
+    supportsVerifiedDestroy: true,
+    gates: gatesFor('containers'),
+    runsBootstrapJobs: true,
+    // A starting control plane keeps a core busy.
+    maxConcurrentCreates: 4,
+  }),
+  ignoredSettings,
+  kinds: [...MEMBER_KINDS, SERVICE_ACCOUNTS],
+  apiService: 'api',
+  rightsHint: "that the chart's value vkobe.enabled is true or deploy/rbac/vkobe.yaml is applied",
+  namespaceOf: ({ namespace }) => namespace,
+  isEphemeral,
+  async checkOutside(member) {
+    if (usesStore(member.target) && member.target.creationManifest !== undefined) await reportStoreHealth(member)
+    return await guestNamespaceLoss(member)
+  },
+  findOutside: async (member) => (await findGuestObjects(member)).map(entryOf),
+  removeOutside: async (member) => [
+    ...(await removeGuestNamespace(member)),
+    ...(usesStore(member.target) ? await leaveStore(member) : []),
+  ],
+}
+
+export function createVkobeBackend(options: VkobeBackendOptions): Backend {
+  const { syncImage = '' } = options
+  const driver: HostDriver = {
+    ...DRIVER,
+    unsupported: (template) => [...(syncImage === '' ? [NOT_ENABLED] : []), ...unsupportedSettings(template)],
+    provision: (member) => provision(member, syncImage),
+  }
+  return createHostBackend(driver, options)
+}
