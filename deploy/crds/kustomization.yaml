@@ -9,3 +9,4 @@ resources:
   - kobe.kunobi.ninja_accesspolicies.yaml
   - kobe.kunobi.ninja_managedclusters.yaml
   - kobe.kunobi.ninja_nodeoperations.yaml
+  - kobe.kunobi.ninja_kobestores.yaml

@@ -6,6 +6,7 @@ import { whyNoCluster, whyNoClusterNow } from '../cluster/clusters.ts'
 import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
 import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
+import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
@@ -62,6 +63,12 @@ export const TOOLS = {
   cluster: { whyMissing: whyNoClusterNow, fetch: fetchCluster },
   /** A cluster, and the k3s image for its nodes. The first check builds the image. */
   k3s: { whyMissing: () => whyNoClusterNow() ?? whySkipped(ensureK3sImage()), fetch: fetchCluster },
+  /** The images that vkobe members run. */
+  'control-plane-images': {
+    whyMissing: () =>
+      whyNoClusterNow() ?? unless(controlPlaneImages().every(existsSync), '`npm run e2e -- vkobe` packs them'),
+    fetch: () => whyNoCluster() ?? ensureControlPlaneImages(),
+  },
   'previous-kubelet': {
     whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-upgrade` fetches it'),
     fetch: installPreviousKubelet,

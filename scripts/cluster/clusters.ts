@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { baseImages, containersDir, ensureContainers } from '../assets/containers.ts'
 import { ensureKubernetes, kubernetesDir } from '../assets/kubernetes.ts'
 import { imageStore } from './images.ts'
@@ -12,7 +12,8 @@ import { imageStore } from './images.ts'
 const CLUSTERS = join(import.meta.dirname, '..', '..', '.cache', 'clusters')
 const PROGRAM = join(import.meta.dirname, 'cluster.sh')
 
-export const clusterDir = (name: string): string => join(CLUSTERS, name)
+/** An absolute path names the cluster of another checkout. */
+export const clusterDir = (name: string): string => resolve(CLUSTERS, name)
 export const kubeconfigOf = (name: string): string => join(clusterDir(name), 'kubeconfig')
 
 /** Returns why clusters cannot run on this machine, or undefined if they can. The programs may still need to be fetched. */

@@ -9,22 +9,29 @@ const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
 
 const output = (program: string, ...args: string[]): string => execFileSync(program, args, { encoding: 'utf8' }).trim()
 
-/** Returns the path of the archive, in `work`. */
-export function packLocalBase(work: string): string {
+const copyInto = (files: string, from: string, to = from): void =>
+  cpSync(realpathSync(from), join(files, to), { recursive: true })
+
+/** Fills the folder with busybox, this Node.js and its libraries. */
+export function unpackNode(files: string): void {
   const containers = ensureContainers()
   if (typeof containers !== 'string') throw new Error(`${containers.skipped}. Name a base image with --base`)
-  const files = join(work, 'base')
-  const copy = (from: string, to = from) => cpSync(realpathSync(from), join(files, to), { recursive: true })
   unpackBusybox(join(containers, 'bin', 'busybox'), files)
-  copy(process.execPath, '/usr/local/bin/node')
+  copyInto(files, process.execPath, '/usr/local/bin/node')
   const libraries = output('ldd', process.execPath).match(/\/\S+/g) ?? []
   // The native part of rolldown, which the build runs, also needs librt.
   const librt = libraries.map((library) => join(dirname(library), 'librt.so.1')).filter((path) => existsSync(path))
-  for (const library of new Set([...libraries, ...librt])) copy(library)
-  copy(dirname(dirname(realpathSync(output('which', 'npm')))), '/usr/local/lib/node_modules/npm')
-  symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(files, 'usr/local/bin/npm'))
+  for (const library of new Set([...libraries, ...librt])) copyInto(files, library)
   symlinkSync('../bin', join(files, 'usr/bin'))
-  if (existsSync(SYSTEM_CAS)) copy(SYSTEM_CAS)
+}
+
+/** Returns the path of the archive, in `work`. */
+export function packLocalBase(work: string): string {
+  const files = join(work, 'base')
+  unpackNode(files)
+  copyInto(files, dirname(dirname(realpathSync(output('which', 'npm')))), '/usr/local/lib/node_modules/npm')
+  symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(files, 'usr/local/bin/npm'))
+  if (existsSync(SYSTEM_CAS)) copyInto(files, SYSTEM_CAS)
   // Only the build stage sees these: npm reaches the registry as it does on this machine.
   const Env = [
     'PATH=/usr/local/bin:/bin',

@@ -3,7 +3,7 @@
  * `npm run assets`, Linux, root and cgroup v1; see `whyNoRealCluster`.
  */
 import { existsSync, globSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { kubernetesDir } from '../../scripts/assets/kubernetes.ts'
 import {
   clusterDir,
@@ -50,14 +50,19 @@ export async function startRealCluster({ nodes = 1, images = [] }: RealClusterOp
     await endCluster(name)
     throw new Error(`the real cluster did not start; its logs end with:\n${logs}`, { cause })
   }
-  const kubeconfigPath = kubeconfigOf(name)
+  return { ...attachRealCluster(kubeconfigOf(name)), dispose: () => endCluster(name) }
+}
+
+/** A cluster that runs already, such as that of `npm run cluster -- up`. Disposing of it leaves it running. */
+export function attachRealCluster(kubeconfigPath: string): RealCluster {
+  const name = dirname(kubeconfigPath)
   const program = join(kubernetesDir() ?? '', 'bin', 'kubectl')
   return {
     kubeconfigPath,
     kubectl: (args, options) => ok(program, ['--kubeconfig', kubeconfigPath, ...args], options),
     stopNode: (node) => stopNode(name, node).then(() => undefined),
     startNode: (node) => startNode(name, node).then(() => undefined),
-    dispose: () => endCluster(name),
+    dispose: async () => undefined,
   }
 }
 

@@ -67,7 +67,7 @@ spec:
                         - vkobe
                         - vcluster
                         - embedded
-                      description: Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.
+                      description: Backend type. `k0s` and `vcluster` are not implemented. Under `kobe up`, the default is `embedded`.
                       default: k3s
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -194,26 +194,26 @@ spec:
                         - infrastructureApiVersion
                         - infrastructureKind
                     vkobe:
-                      description: "Not implemented: a pool of this type creates no members. vkobe: a virtual control plane whose workload runs on the host cluster."
+                      description: "vkobe: a control plane in one pod, whose workload runs on the host cluster."
                       type: object
                       properties:
                         dataStoreRef:
-                          description: Not implemented. The KobeStore that keeps the state of the member.
+                          description: "A KobeStore that keeps the data of the members. Default: each member has its own etcd."
                           type: object
                           properties:
                             name:
-                              description: Not implemented. Name of the KobeStore.
+                              description: Name of the KobeStore, in the pool's namespace.
                               minLength: 1
                               type: string
                           required:
                             - name
                         version:
-                          description: Not implemented. Kubernetes version of the control plane images.
+                          description: Kubernetes version. Any value but the default overrides `cluster.version`.
                           minLength: 1
                           type: string
                           default: "1.32"
                         syncers:
-                          description: Not implemented. Kinds that are copied to the host cluster.
+                          description: "Not implemented: pods, what they refer to, Services and disruption budgets are always copied, and nothing else is. Kinds that are copied to the host cluster."
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -227,29 +227,29 @@ spec:
                             - endpoints
                             - ingresses
                         proxyPort:
-                          description: Not implemented. Port of the API proxy.
+                          description: Port of the API server in the member's pod.
                           format: int32
                           minimum: 1
                           maximum: 65535
                           type: integer
                           default: 8443
                         metricsPort:
-                          description: Not implemented. Port of the metrics endpoint.
+                          description: Port of the syncer's metrics and health checks.
                           format: int32
                           minimum: 1
                           maximum: 65535
                           type: integer
                           default: 9090
                         kcm:
-                          description: Not implemented. The controller manager of the member.
+                          description: The controller manager of the member.
                           type: object
                           properties:
                             controllers:
-                              description: Not implemented. Controllers that run.
+                              description: Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: Not implemented. Name of a controller.
+                                description: Name of a controller.
                                 type: string
                               default:
                                 - deployment
@@ -261,8 +261,201 @@ spec:
                                 - namespace
                                 - serviceaccount
                                 - garbagecollector
-                      required:
-                        - dataStoreRef
+                        imageRepository:
+                          description: Where the images `kube-apiserver`, `kube-controller-manager` and `etcd` are pulled from.
+                          minLength: 1
+                          type: string
+                          default: registry.k8s.io
+                        imagePullPolicy:
+                          type: string
+                          enum:
+                            - Always
+                            - IfNotPresent
+                            - Never
+                          description: When the host pulls the images of the member's pod.
+                        imagePullSecrets:
+                          description: Pull secrets in the namespace of the pods.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            description: One pull secret.
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the Secret.
+                                minLength: 1
+                                type: string
+                            required:
+                              - name
+                        storeLimit:
+                          description: Size at which the member's own etcd refuses writes.
+                          minLength: 1
+                          pattern: ^[1-9][0-9]{0,4}[MG]i$
+                          type: string
+                          default: 512Mi
+                        serviceCidr:
+                          description: "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          minLength: 1
+                          pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
+                          type: string
+                        guests:
+                          description: Where and how the pods of a guest run on the host.
+                          type: object
+                          properties:
+                            nodeSelector:
+                              type: object
+                              description: "Labels of the host nodes that guests see and run on. Default: all nodes."
+                              additionalProperties:
+                                type: string
+                            tolerations:
+                              description: Added to every pod. A guest's own tolerations open no tainted node.
+                              x-kubernetes-list-type: atomic
+                              type: array
+                              items:
+                                description: One toleration of the pods of a member.
+                                type: object
+                                properties:
+                                  key:
+                                    description: Key of the taint; empty with operator `Exists` tolerates every taint.
+                                    type: string
+                                  operator:
+                                    type: string
+                                    enum:
+                                      - Exists
+                                      - Equal
+                                    description: How the taint is compared; `Equal` when left out.
+                                  value:
+                                    description: Value of the taint, for `Equal`.
+                                    type: string
+                                  effect:
+                                    type: string
+                                    enum:
+                                      - NoSchedule
+                                      - PreferNoSchedule
+                                      - NoExecute
+                                    description: Effect of the taint; every effect when left out.
+                                  tolerationSeconds:
+                                    description: "Seconds to tolerate a `NoExecute` taint. Default: forever."
+                                    format: int64
+                                    minimum: 0
+                                    type: integer
+                            priorityClassName:
+                              description: PriorityClass of the host for every pod.
+                              minLength: 1
+                              type: string
+                            runtimeClassName:
+                              description: RuntimeClass of the host for every pod.
+                              minLength: 1
+                              type: string
+                            storageClasses:
+                              description: "StorageClasses of the host that claims may use; the first is the default. Default: the host's default class."
+                              x-kubernetes-list-type: atomic
+                              type: array
+                              items:
+                                description: Name of a StorageClass.
+                                minLength: 1
+                                type: string
+                            alwaysPullImages:
+                              description: Makes every pod prove that it may pull its images, even if its node has them.
+                              type: boolean
+                        quota:
+                          type: object
+                          description: The ResourceQuota of each guest on the host.
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf:
+                              - type: integer
+                              - type: string
+                        limitRange:
+                          description: The LimitRange for the containers of a guest.
+                          type: object
+                          properties:
+                            default:
+                              type: object
+                              description: Limits of a container that sets none.
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                            defaultRequest:
+                              type: object
+                              description: Requests of a container that sets none.
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                            max:
+                              type: object
+                              description: Highest limits of a container.
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                        networkPolicy:
+                          description: Gives the member and its guest NetworkPolicies that block private and link-local addresses.
+                          type: boolean
+                          default: true
+                        allowEgress:
+                          description: Further destinations for the guest's pods.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            minProperties: 1
+                            type: object
+                            properties:
+                              cidr:
+                                description: Address range, such as `10.20.0.0/24`.
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: Namespace of the host whose pods may be reached, except other members.
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                maxLength: 63
+                                type: string
+                              ports:
+                                description: TCP ports; all traffic when left out.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  description: One port.
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                                  type: integer
+                        allowControlPlaneEgress:
+                          description: Further destinations for the member's pod.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            minProperties: 1
+                            type: object
+                            properties:
+                              cidr:
+                                description: Address range, such as `10.20.0.0/24`.
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: Namespace of the host whose pods may be reached, except other members.
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                maxLength: 63
+                                type: string
+                              ports:
+                                description: TCP ports; all traffic when left out.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  description: One port.
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                                  type: integer
                     vcluster:
                       description: "Not implemented: a pool of this type creates no members. vcluster: a virtual cluster installed by its Helm chart."
                       type: object
@@ -318,7 +511,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: "Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
+                      description: "Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -1011,7 +1204,7 @@ spec:
                         - embedded
                       description: Type of the backend.
                     kobeSyncImage:
-                      description: "Not implemented: only backend vkobe would use it. Image of the sync sidecar."
+                      description: Image of the syncer; backend vkobe only.
                       type: string
                     poolUid:
                       description: UID of the pool.
@@ -1030,7 +1223,7 @@ spec:
                             - vkobe
                             - vcluster
                             - embedded
-                          description: Backend type. Only `k3s` and `embedded` are implemented. Under `kobe up`, the default is `embedded`.
+                          description: Backend type. `k0s` and `vcluster` are not implemented. Under `kobe up`, the default is `embedded`.
                           default: k3s
                         datastore:
                           description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -1157,26 +1350,26 @@ spec:
                             - infrastructureApiVersion
                             - infrastructureKind
                         vkobe:
-                          description: "Not implemented: a pool of this type creates no members. vkobe: a virtual control plane whose workload runs on the host cluster."
+                          description: "vkobe: a control plane in one pod, whose workload runs on the host cluster."
                           type: object
                           properties:
                             dataStoreRef:
-                              description: Not implemented. The KobeStore that keeps the state of the member.
+                              description: "A KobeStore that keeps the data of the members. Default: each member has its own etcd."
                               type: object
                               properties:
                                 name:
-                                  description: Not implemented. Name of the KobeStore.
+                                  description: Name of the KobeStore, in the pool's namespace.
                                   minLength: 1
                                   type: string
                               required:
                                 - name
                             version:
-                              description: Not implemented. Kubernetes version of the control plane images.
+                              description: Kubernetes version. Any value but the default overrides `cluster.version`.
                               minLength: 1
                               type: string
                               default: "1.32"
                             syncers:
-                              description: Not implemented. Kinds that are copied to the host cluster.
+                              description: "Not implemented: pods, what they refer to, Services and disruption budgets are always copied, and nothing else is. Kinds that are copied to the host cluster."
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -1190,29 +1383,29 @@ spec:
                                 - endpoints
                                 - ingresses
                             proxyPort:
-                              description: Not implemented. Port of the API proxy.
+                              description: Port of the API server in the member's pod.
                               format: int32
                               minimum: 1
                               maximum: 65535
                               type: integer
                               default: 8443
                             metricsPort:
-                              description: Not implemented. Port of the metrics endpoint.
+                              description: Port of the syncer's metrics and health checks.
                               format: int32
                               minimum: 1
                               maximum: 65535
                               type: integer
                               default: 9090
                             kcm:
-                              description: Not implemented. The controller manager of the member.
+                              description: The controller manager of the member.
                               type: object
                               properties:
                                 controllers:
-                                  description: Not implemented. Controllers that run.
+                                  description: Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
-                                    description: Not implemented. Name of a controller.
+                                    description: Name of a controller.
                                     type: string
                                   default:
                                     - deployment
@@ -1224,8 +1417,201 @@ spec:
                                     - namespace
                                     - serviceaccount
                                     - garbagecollector
-                          required:
-                            - dataStoreRef
+                            imageRepository:
+                              description: Where the images `kube-apiserver`, `kube-controller-manager` and `etcd` are pulled from.
+                              minLength: 1
+                              type: string
+                              default: registry.k8s.io
+                            imagePullPolicy:
+                              type: string
+                              enum:
+                                - Always
+                                - IfNotPresent
+                                - Never
+                              description: When the host pulls the images of the member's pod.
+                            imagePullSecrets:
+                              description: Pull secrets in the namespace of the pods.
+                              x-kubernetes-list-type: atomic
+                              type: array
+                              items:
+                                description: One pull secret.
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the Secret.
+                                    minLength: 1
+                                    type: string
+                                required:
+                                  - name
+                            storeLimit:
+                              description: Size at which the member's own etcd refuses writes.
+                              minLength: 1
+                              pattern: ^[1-9][0-9]{0,4}[MG]i$
+                              type: string
+                              default: 512Mi
+                            serviceCidr:
+                              description: "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                              minLength: 1
+                              pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
+                              type: string
+                            guests:
+                              description: Where and how the pods of a guest run on the host.
+                              type: object
+                              properties:
+                                nodeSelector:
+                                  type: object
+                                  description: "Labels of the host nodes that guests see and run on. Default: all nodes."
+                                  additionalProperties:
+                                    type: string
+                                tolerations:
+                                  description: Added to every pod. A guest's own tolerations open no tainted node.
+                                  x-kubernetes-list-type: atomic
+                                  type: array
+                                  items:
+                                    description: One toleration of the pods of a member.
+                                    type: object
+                                    properties:
+                                      key:
+                                        description: Key of the taint; empty with operator `Exists` tolerates every taint.
+                                        type: string
+                                      operator:
+                                        type: string
+                                        enum:
+                                          - Exists
+                                          - Equal
+                                        description: How the taint is compared; `Equal` when left out.
+                                      value:
+                                        description: Value of the taint, for `Equal`.
+                                        type: string
+                                      effect:
+                                        type: string
+                                        enum:
+                                          - NoSchedule
+                                          - PreferNoSchedule
+                                          - NoExecute
+                                        description: Effect of the taint; every effect when left out.
+                                      tolerationSeconds:
+                                        description: "Seconds to tolerate a `NoExecute` taint. Default: forever."
+                                        format: int64
+                                        minimum: 0
+                                        type: integer
+                                priorityClassName:
+                                  description: PriorityClass of the host for every pod.
+                                  minLength: 1
+                                  type: string
+                                runtimeClassName:
+                                  description: RuntimeClass of the host for every pod.
+                                  minLength: 1
+                                  type: string
+                                storageClasses:
+                                  description: "StorageClasses of the host that claims may use; the first is the default. Default: the host's default class."
+                                  x-kubernetes-list-type: atomic
+                                  type: array
+                                  items:
+                                    description: Name of a StorageClass.
+                                    minLength: 1
+                                    type: string
+                                alwaysPullImages:
+                                  description: Makes every pod prove that it may pull its images, even if its node has them.
+                                  type: boolean
+                            quota:
+                              type: object
+                              description: The ResourceQuota of each guest on the host.
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                            limitRange:
+                              description: The LimitRange for the containers of a guest.
+                              type: object
+                              properties:
+                                default:
+                                  type: object
+                                  description: Limits of a container that sets none.
+                                  additionalProperties:
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                defaultRequest:
+                                  type: object
+                                  description: Requests of a container that sets none.
+                                  additionalProperties:
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                                max:
+                                  type: object
+                                  description: Highest limits of a container.
+                                  additionalProperties:
+                                    x-kubernetes-int-or-string: true
+                                    anyOf:
+                                      - type: integer
+                                      - type: string
+                            networkPolicy:
+                              description: Gives the member and its guest NetworkPolicies that block private and link-local addresses.
+                              type: boolean
+                              default: true
+                            allowEgress:
+                              description: Further destinations for the guest's pods.
+                              x-kubernetes-list-type: atomic
+                              type: array
+                              items:
+                                description: One destination. Without `cidr` and `namespace` it is every address.
+                                minProperties: 1
+                                type: object
+                                properties:
+                                  cidr:
+                                    description: Address range, such as `10.20.0.0/24`.
+                                    minLength: 1
+                                    type: string
+                                  namespace:
+                                    description: Namespace of the host whose pods may be reached, except other members.
+                                    minLength: 1
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                    maxLength: 63
+                                    type: string
+                                  ports:
+                                    description: TCP ports; all traffic when left out.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      description: One port.
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 65535
+                                      type: integer
+                            allowControlPlaneEgress:
+                              description: Further destinations for the member's pod.
+                              x-kubernetes-list-type: atomic
+                              type: array
+                              items:
+                                description: One destination. Without `cidr` and `namespace` it is every address.
+                                minProperties: 1
+                                type: object
+                                properties:
+                                  cidr:
+                                    description: Address range, such as `10.20.0.0/24`.
+                                    minLength: 1
+                                    type: string
+                                  namespace:
+                                    description: Namespace of the host whose pods may be reached, except other members.
+                                    minLength: 1
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                    maxLength: 63
+                                    type: string
+                                  ports:
+                                    description: TCP ports; all traffic when left out.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      description: One port.
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 65535
+                                      type: integer
                         vcluster:
                           description: "Not implemented: a pool of this type creates no members. vcluster: a virtual cluster installed by its Helm chart."
                           type: object
@@ -1285,7 +1671,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: "Version of k3s, such as `v1.34.3+k3s1`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
+                          description: "Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                           minLength: 1
                           maxLength: 128
                           type: string
@@ -1514,7 +1900,7 @@ spec:
                       required:
                         - version
                     resources:
-                      description: Compute resources of each server and agent pod of a member.
+                      description: Compute resources of each server and agent pod of a member; for backend vkobe, of its API server.
                       type: object
                       properties:
                         limits:

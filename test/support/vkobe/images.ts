@@ -1,0 +1,10 @@
+/** The images that the nodes of a vkobe suite have. */
+import { controlPlaneImages } from '../../../scripts/assets/control-plane-images.ts'
+import { packBuild } from '../../../scripts/image/pack-build.ts'
+
+/** This checkout's build, with Node.js, glibc and busybox. Its entry point is `kobe`, and its user is 65532. */
+export const KOBE_IMAGE = 'localhost/kobe:test'
+/** The same image under another name. */
+export const OTHER_KOBE_IMAGE = 'localhost/kobe:other'
+
+export const vkobeImages = (): string[] => [...controlPlaneImages(), packBuild([KOBE_IMAGE, OTHER_KOBE_IMAGE])]
