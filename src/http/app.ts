@@ -2,8 +2,10 @@
 import { setMaxListeners } from 'node:events'
 import Fastify, { type FastifyInstance } from 'fastify'
 import { authenticatorFor } from './auth/methods.ts'
+import { oidcRoutes } from './auth/oidc/routes.ts'
 import { reportPolicyNotes } from './auth/policy-notes.ts'
 import { createSessions } from './auth/sessions.ts'
+import { installEarlyBodies } from './auth/ssh/early-body.ts'
 import { cloudStackRoutes } from './cloudstack/routes.ts'
 import { createClusterServices } from './clusters/cluster-services.ts'
 import { clusterRoutes } from './clusters/routes/cluster.ts'
@@ -102,6 +104,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     operationRoutes(scope, clusters, notes)
     operationEventRoutes(scope, clusters, notes)
     statusRoutes(scope, route, authenticator)
+    oidcRoutes(scope, deps)
     healthRoutes(scope, route)
     done()
   })
@@ -120,6 +123,7 @@ function installHooks(app: FastifyInstance, services: RouteDeps): void {
   app.addHook('onRequest', async (request, reply) => {
     reply.header('x-request-id', request.id)
   })
+  installEarlyBodies(app)
   installRequestLimits(app, services)
   installUnknownFields(app)
   auditRefusals(app, services)

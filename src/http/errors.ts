@@ -25,6 +25,8 @@ interface ApiErrorDetails {
   readonly cause?: unknown
   /** A "not found" that stands for a 403, so that the caller cannot tell what exists. It is audited as a refusal. */
   readonly hidden?: boolean
+  /** Why a credential is refused, for the audit log and the metrics; see `auth/refusal.ts`. */
+  readonly refusal?: string
 }
 
 /** An error response. Throw it anywhere in a route; the app's error handler renders it. */

@@ -5,6 +5,7 @@ import {
   count,
   defaulted,
   duration,
+  flag,
   type Input,
   list,
   name,
@@ -19,12 +20,26 @@ import type { DraftObject } from '../resource.ts'
 const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS256', 'PS384', 'PS512', 'EdDSA'] as const
 
 const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.', {
-  issuer: name('Issuer URL; must equal the `iss` claim.'),
-  jwksUrl: optional(name('URL of its keys. Default: `<issuer>/.well-known/jwks.json`.')),
+  issuer: name('Issuer URL; must equal the `iss` claim. It must be https, except on loopback or with `jwksUrl`.'),
+  jwksUrl: optional(
+    name('URL of its keys. Default: the one in its discovery document, else `<issuer>/.well-known/jwks.json`.'),
+  ),
+  certificateAuthority: optional(name("PEM of the CA behind the issuer's https URLs. Default: the system's CAs.")),
   audience: defaulted(list('Accepted values of the `aud` claim.', text('One audience.')), []),
   authorizedParties: defaulted(list('Accepted values of the `azp` claim.', text('One party.')), []),
   algorithms: defaulted(list('Accepted signature algorithms.', choice(JWT_ALGORITHMS, 'One algorithm.')), ['RS256']),
-  clientId: optional(name('Client ID with which the command line logs in.')),
+  clientId: optional(
+    name(
+      'ID of the public client with which `kobe login` and the web page log in. Only the first policy that has one is offered.',
+    ),
+  ),
+  scopes: optional(
+    list(
+      'The scopes that a login asks for. Default: `openid`, `profile`, `email` and `offline_access`.',
+      name('One scope.'),
+      { minItems: 1 },
+    ),
+  ),
 })
 
 const TokenSchema = object('One static token.', {
@@ -32,8 +47,16 @@ const TokenSchema = object('One static token.', {
 })
 
 const SshSchema = object('Requests signed with an SSH key. Ed25519 only.', {
-  authorizedKeys: list('Accepted public keys.', text('One key as a line of `authorized_keys`.')),
-  revokedKeys: defaulted(list('Revoked public keys; these override the accepted ones.', text('One key.')), []),
+  authorizedKeys: list('Accepted public keys.', text('One key as in a `.pub` file, without options.')),
+  revokedKeys: defaulted(
+    list('Revoked keys; no policy accepts them.', text('One public key, or its `SHA256:` fingerprint.')),
+    [],
+  ),
+  requireSignedBody: optional(
+    flag(
+      'Refuses to create or extend a lease if the signature leaves out the body, as that of the published client does. Other requests always need a signed body. Default: false.',
+    ),
+  ),
 })
 
 const ServiceAccountSchema = object('Tokens of one Kubernetes ServiceAccount.', {
@@ -50,9 +73,9 @@ const ServiceAccountSchema = object('Tokens of one Kubernetes ServiceAccount.', 
 const AuthSchema = object(
   'How requesters authenticate.',
   {
-    oidc: optional(notImplemented(OidcSchema, 'nobody can authenticate this way')),
+    oidc: optional(OidcSchema),
     token: optional(TokenSchema),
-    ssh: optional(notImplemented(SshSchema, 'nobody can authenticate this way')),
+    ssh: optional(SshSchema),
     serviceAccount: optional(ServiceAccountSchema),
     cloudstack: optional(
       object('Signed requests to the CloudStack-compatible `/client/api`. `{sub}` is the name of the policy.', {
@@ -95,8 +118,8 @@ export const LEASE_VERBS = ['view', 'release'] as const
 export type LeaseVerb = (typeof LEASE_VERBS)[number]
 
 const MatchSchema = object('Which requesters the rule is for.', {
-  claim: name('Name of a claim of the token.'),
-  value: text('Value the claim must have.'),
+  claim: name('Name of a claim; dots lead into nested claims.'),
+  value: text('Value the claim must have, or contain if it is a list.'),
 })
 
 const RuleSchema = object('Permissions for the matching requesters.', {
@@ -125,7 +148,7 @@ const AccessPolicySpecSchema = object('The policy.', {
   auth: AuthSchema,
   identity: defaulted(
     name(
-      'Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`.',
+      'Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims.',
     ),
     '{sub}',
   ),
@@ -139,6 +162,8 @@ export const AccessPolicySchema = kindSchema(
 
 export type AccessPolicySpec = Static<typeof AccessPolicySpecSchema>
 export type AccessRule = Static<typeof RuleSchema>
+export type OidcAuth = Static<typeof OidcSchema>
+export type SshAuth = Static<typeof SshSchema>
 export type ServiceAccountAuth = Static<typeof ServiceAccountSchema>
 export interface AccessPolicy extends ObjectWithoutStatus<typeof AccessPolicySpecSchema> {}
 

@@ -7625,6 +7625,10 @@ export interface Operations {
            * Name of the AccessPolicy; for administrators only.
            */
           description?: string
+          /**
+           * For `ssh`: the namespace of signatures.
+           */
+          audience?: string
         }[]
         /**
          * Empty for an anonymous caller.

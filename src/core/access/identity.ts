@@ -14,14 +14,13 @@ export function renderIdentity(template: string, claims: Readonly<Record<string,
 export const isIdentityWhole = (template: string, claims: Readonly<Record<string, unknown>>): boolean =>
   [...template.matchAll(PLACEHOLDER)].every(([, path = '']) => isSingle(valueAt(claims, path)))
 
-/** A claim name may itself contain dots, so the whole path is tried first. */
-function valueAt(claims: Readonly<Record<string, unknown>>, path: string): unknown {
-  if (Object.hasOwn(claims, path)) return claims[path]
-  let value: unknown = claims
-  for (const part of path.split('.')) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, part)) return undefined
-    value = (value as Record<string, unknown>)[part]
-  }
+/** The path leads into nested claims. A name may itself contain dots, as in `kubernetes.io.namespace`; the longest is tried first. */
+export function valueAt(claims: unknown, path: string): unknown {
+  if (typeof claims !== 'object' || claims === null) return undefined
+  const own = (name: string): unknown => (Object.hasOwn(claims, name) ? Reflect.get(claims, name) : undefined)
+  let value = own(path)
+  for (let dot = path.lastIndexOf('.'); value === undefined && dot > 0; dot = path.lastIndexOf('.', dot - 1))
+    value = valueAt(own(path.slice(0, dot)), path.slice(dot + 1))
   return value
 }
 

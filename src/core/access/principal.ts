@@ -2,7 +2,7 @@
 
 import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
-import { isIdentityWhole, isSingle, renderIdentity } from './identity.ts'
+import { isIdentityWhole, isSingle, renderIdentity, valueAt } from './identity.ts'
 import { firstRule } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
@@ -21,7 +21,7 @@ export interface Principal extends Readonly<Requester> {
 }
 
 /** With these methods many people share one policy, and only the claims in the identity template distinguish them. */
-const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
+export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
 /** Returns undefined if the policy grants the credential nothing. */
 export function principalOf({ policy, method, claims }: Proof): Principal | undefined {
@@ -38,7 +38,7 @@ export const requesterOf = ({ type, identity, claims = [] }: Principal): Request
 
 /** A claim may be one value or a list of them, such as groups. */
 function valuesOf(claims: Proof['claims'], claim: string): string[] {
-  const value = Object.hasOwn(claims, claim) ? claims[claim] : undefined
+  const value = valueAt(claims, claim)
   return (Array.isArray(value) ? value : [value]).filter(isSingle).map(String)
 }
 

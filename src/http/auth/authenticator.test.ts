@@ -14,16 +14,6 @@ const pools = (authorization?: string) =>
     .inject({ url: '/v1/pools', headers: authorization === undefined ? {} : { authorization } })
     .then((answer) => answer.statusCode)
 
-const sshPolicy = (name: string) =>
-  world.kube.create(ACCESS_POLICIES, {
-    metadata: { name, namespace: NAMESPACE },
-    spec: {
-      auth: { ssh: { authorizedKeys: [], revokedKeys: [] } },
-      identity: '{fingerprint}',
-      rules: [{ pools: ['*'], maxTtl: '1h', maxConcurrentLeases: 1, maxExtensions: 2 }],
-    },
-  })
-
 describe('authentication', () => {
   it.each([
     ['no credential', undefined],
@@ -90,19 +80,6 @@ describe('authentication', () => {
     await world.synced()
     const { body } = await world.call('GET', '/v1/status', undefined, { authorization: 'Bearer shared-token' })
     expect(body.auth.sessions).toEqual([{ method: 'token', identity: 'b', pools: ['b-*'] }])
-  })
-
-  it('never authenticates with an unknown method, and reports it in the status and the log', async () => {
-    await sshPolicy('by-key')
-    await world.synced()
-    expect(await pools('SSH-Signature fingerprint="x"')).toBe(401)
-    const { body } = await world.call('GET', '/v1/status')
-    expect(body.notes).toEqual([
-      { reason: 'AuthMethodUnsupported', message: expect.stringContaining('by-key uses ssh') },
-    ])
-    expect(body.auth.methods).toEqual([{ type: 'token', description: 'ci' }])
-    const lines = world.logs.filter((line) => line.message.includes('by-key'))
-    expect(lines.map((line) => line.level)).toEqual(['warn'])
   })
 
   it('reports a sandbox grant, which has no effect, and still authenticates', async () => {

@@ -4,14 +4,10 @@
  * credential and has a matching rule wins.
  */
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
-import { type AuthMethod, type Principal, type Proof, principalOf } from '../../core/access/principal.ts'
+import { type AuthMethod, MANY_HOLDERS, type Principal, type Proof, principalOf } from '../../core/access/principal.ts'
 import { ApiError } from '../errors.ts'
-import type { Credential, CredentialVerifier } from './credential-verifier.ts'
-
-interface PolicyNote {
-  readonly reason: 'AuthMethodUnsupported' | 'CredentialMissing' | 'SpecIgnored'
-  readonly message: string
-}
+import type { Credential, CredentialVerifier, PolicyNote } from './credential-verifier.ts'
+import { refuse } from './refusal.ts'
 
 interface AuthMethodView {
   readonly type: AuthMethod
@@ -19,45 +15,58 @@ interface AuthMethodView {
 }
 
 export interface Authenticator {
-  /** Throws `ApiError` `unauthorized`. */
-  authenticate(credential: Credential | undefined): Promise<{ principal: Principal; method: AuthMethod }>
-  /** The policies whose method is supported, by type and name. */
+  /** Throws `ApiError` `unauthorized`, or another one if the credential cannot be checked now. */
+  authenticate(credential: Credential): Promise<{ principal: Principal; method: AuthMethod }>
+  /** The methods of all policies, by type and name. */
   methods(): AuthMethodView[]
-  /** Policies that are unusable or have parts without effect, with the reason. */
+  /** Policies that are unusable, too open or have parts without effect, with the reason. */
   notes(): PolicyNote[]
 }
 
 interface AuthenticatorDeps {
   readonly verifiers: readonly CredentialVerifier[]
+  /** Sorted by name. */
   policies(): readonly AccessPolicy[]
   onSuccess(provider: string, method: AuthMethod): void
-  onFailure(reason: 'no_credential' | 'no_matching_policy' | 'no_matching_rule'): void
+  onFailure(refusal: string): void
 }
 
-export function createAuthenticator(deps: AuthenticatorDeps): Authenticator {
-  const sorted = (): AccessPolicy[] => [...deps.policies()].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
-  const supported = new Set(deps.verifiers.map((verifier) => verifier.method))
+export function createAuthenticator({ verifiers, policies, onSuccess, onFailure }: AuthenticatorDeps): Authenticator {
+  const verifiersOf = ({ spec }: AccessPolicy) => verifiers.filter(({ method }) => spec.auth[method] !== undefined)
   return {
     async authenticate(credential) {
-      if (credential === undefined) return deny(deps, 'no_credential')
-      let reason: 'no_matching_policy' | 'no_matching_rule' = 'no_matching_policy'
-      for await (const proof of proofs(deps.verifiers, credential, sorted())) {
-        const principal = principalOf(proof)
-        if (principal !== undefined) {
-          deps.onSuccess(principal.policyName, proof.method)
-          return { principal, method: proof.method }
-        }
-        reason = 'no_matching_rule'
+      try {
+        const session = await firstWithRule(proofs(verifiers, credential, policies()), credential)
+        onSuccess(session.principal.policyName, session.method)
+        return session
+      } catch (error) {
+        if (error instanceof ApiError && error.details.refusal !== undefined) onFailure(error.details.refusal)
+        throw error
       }
-      return deny(deps, reason, credential)
     },
     methods: () =>
-      sorted()
-        .flatMap((policy) => methodsOf(policy).map((type) => ({ type, policyName: nameOf(policy) })))
-        .filter(({ type }) => supported.has(type))
+      policies()
+        .flatMap((policy) =>
+          verifiersOf(policy).map(({ method }) => ({ type: method, policyName: policy.metadata.name })),
+        )
         .sort((a, b) => (a.type === b.type ? 0 : a.type < b.type ? -1 : 1)),
-    notes: () => sorted().flatMap((policy) => [...notesOf(policy, deps.verifiers), ...ignoredParts(policy, supported)]),
+    notes: () => policies().flatMap((policy) => notesOf(policy, verifiersOf(policy))),
   }
+}
+
+async function firstWithRule(accepted: AsyncIterable<Proof>, credential: Credential) {
+  let withoutRule: Proof | undefined
+  try {
+    for await (const proof of accepted) {
+      const principal = principalOf(proof)
+      if (principal !== undefined) return { principal, method: proof.method }
+      withoutRule ??= proof
+    }
+  } catch (error) {
+    // That a later policy has another audience explains less than that an earlier one has no rule.
+    if (withoutRule === undefined || !(error instanceof ApiError) || error.status !== 401) throw error
+  }
+  throw denial(credential, withoutRule)
 }
 
 /** Lazily yields one proof for each policy that accepts the credential. */
@@ -77,63 +86,38 @@ async function* proofs(
   }
 }
 
-const verify = async (verifier: CredentialVerifier, credential: Credential, policies: readonly AccessPolicy[]) =>
-  typeof credential === 'string' ? verifier.verify(credential, policies) : verifier.verifySigned?.(credential, policies)
-
-function deny(
-  deps: AuthenticatorDeps,
-  reason: 'no_credential' | 'no_matching_policy' | 'no_matching_rule',
-  credential?: Credential,
-): never {
-  deps.onFailure(reason)
-  if (credential instanceof URLSearchParams)
-    throw new ApiError('unauthorized', {
-      detail: 'unable to verify the request: no AccessPolicy accepts its apikey and signature, or it has expired',
-    })
-  const detail =
-    reason === 'no_credential'
-      ? 'Send `Authorization: Bearer <token>`.'
-      : 'No AccessPolicy accepts this credential. Ask for a token, or for a rule that covers you.'
-  throw new ApiError('unauthorized', { detail, field: 'authorization' })
+async function verify(verifier: CredentialVerifier, credential: Credential, policies: readonly AccessPolicy[]) {
+  if (credential instanceof URLSearchParams) return verifier.verifySigned?.(credential, policies)
+  const { authorization } = credential.headers
+  return authorization === undefined ? undefined : await verifier.verify(authorization, policies, credential)
 }
 
-function methodsOf(policy: AccessPolicy): AuthMethod[] {
-  const { auth } = policy.spec
-  const all: readonly AuthMethod[] = ['cloudstack', 'oidc', 'serviceAccount', 'ssh', 'token']
-  return all.filter((method) => auth[method] !== undefined)
+function denial(credential: Credential, withoutRule: Proof | undefined): ApiError {
+  const refusal = withoutRule === undefined ? 'no_matching_policy' : 'no_matching_rule'
+  if (credential instanceof URLSearchParams) {
+    const detail = 'unable to verify the request: no AccessPolicy accepts its apikey and signature, or it has expired'
+    return new ApiError('unauthorized', { detail, refusal })
+  }
+  if (credential.headers.authorization === undefined)
+    return refuse('no_credential', 'Send `Authorization: Bearer <token>`.')
+  if (withoutRule === undefined || !MANY_HOLDERS.has(withoutRule.method))
+    return refuse(refusal, 'No AccessPolicy accepts this credential. Ask for a token, or for a rule that covers you.')
+  return refuse(
+    refusal,
+    `The credential of ${String(withoutRule.claims['sub']).slice(0, 120)} is valid, but no rule matches it, or it lacks a claim of the policy's identity. Ask for a rule that covers you.`,
+  )
 }
 
 function notesOf(policy: AccessPolicy, verifiers: readonly CredentialVerifier[]): PolicyNote[] {
-  const methods = methodsOf(policy)
-  const known = verifiers.filter(({ method }) => methods.includes(method))
-  if (known.length === 0) {
-    const wanted = methods.join(', ') || 'no method'
-    const all = verifiers.map(({ method }) => method).join(', ')
-    const message = `AccessPolicy ${nameOf(policy)} uses ${wanted}, but this operator supports only ${all}: nobody can authenticate through it`
-    return [{ reason: 'AuthMethodUnsupported', message }]
-  }
-  return known.flatMap((verifier) => {
-    const missing = verifier.missing?.(policy)
-    if (missing === undefined) return []
-    const message = `AccessPolicy ${nameOf(policy)}: ${missing}, so no ${verifier.method} is accepted`
-    return [{ reason: 'CredentialMissing', message }]
+  const missing = verifiers.flatMap((verifier): PolicyNote[] => {
+    const lack = verifier.missing?.(policy)
+    return lack ? [{ reason: 'CredentialMissing', message: `${lack}, so no ${verifier.method} is accepted` }] : []
   })
-}
-
-function ignoredParts(policy: AccessPolicy, supported: ReadonlySet<AuthMethod>): PolicyNote[] {
-  const methods = methodsOf(policy)
-  // A policy without any supported method has a note of its own.
-  const unused = methods.some((method) => supported.has(method))
-    ? methods.filter((method) => !supported.has(method))
-    : []
-  return [
-    ...unused.map((method) => `spec.auth.${method} has no effect: this operator does not support that method`),
-    ...policy.spec.rules.flatMap(({ sandbox }, index) =>
-      sandbox === undefined ? [] : `spec.rules[${index}].sandbox has no effect: sandbox pools are not implemented`,
-    ),
-  ].map((part) => ({ reason: 'SpecIgnored', message: `AccessPolicy ${nameOf(policy)}: ${part}` }))
-}
-
-function nameOf(policy: AccessPolicy): string {
-  return policy.metadata.name
+  const sandboxes = policy.spec.rules.flatMap(({ sandbox }, index): PolicyNote[] => {
+    const message = `spec.rules[${index}].sandbox has no effect: sandbox pools are not implemented`
+    return sandbox === undefined ? [] : [{ reason: 'SpecIgnored', message }]
+  })
+  return [...missing, ...verifiers.flatMap((verifier) => verifier.notes?.(policy) ?? []), ...sandboxes].map(
+    ({ reason, message }) => ({ reason, message: `AccessPolicy ${policy.metadata.name}: ${message}` }),
+  )
 }

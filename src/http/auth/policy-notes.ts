@@ -1,5 +1,5 @@
 /**
- * Logs once which AccessPolicies use an unsupported method or field. Missing Secrets are reported only by `/v1/status`, because a
+ * Logs once which AccessPolicies are too open or have a field without effect. Missing Secrets are reported only by `/v1/status`, because a
  * policy and its Secret may be created in either order.
  */
 import type { HttpDeps } from '../deps.ts'

@@ -1,3 +1,4 @@
+import type { FastifyRequest } from 'fastify'
 import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
@@ -31,7 +32,7 @@ function world() {
   }
   const verifier = createServiceAccountVerifier({ client: { raw }, clock })
   const verify = (token: string, ...policies: AccessPolicy[]) =>
-    verifier.verify(`Bearer ${token}`, policies.length === 0 ? [policy('runners')] : policies)
+    verifier.verify(`Bearer ${token}`, policies.length === 0 ? [policy('runners')] : policies, {} as FastifyRequest)
   return { clock, asked, state, verify }
 }
 

@@ -3,13 +3,12 @@
  * audiences, so that tokens for the API server do not work here and tokens for Kobe do not work there.
  */
 import { hash } from 'node:crypto'
-import { decodeJwt } from 'jose'
 import { LRUCache } from 'lru-cache'
 import type { AccessPolicy, ServiceAccountAuth } from '../../api/v1alpha1/access-policy.ts'
 import type { Proof } from '../../core/access/principal.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { bearerOf, type CredentialVerifier } from './credential-verifier.ts'
+import { bearerOf, type CredentialVerifier, unverifiedClaims } from './credential-verifier.ts'
 
 /** How long a review is cached, and so how long a deleted ServiceAccount or pod keeps access. */
 const CACHE_MS = 10_000
@@ -46,7 +45,7 @@ export function createServiceAccountVerifier({ client, clock }: ServiceAccountDe
     method: 'serviceAccount',
     async verify(authorization, policies) {
       const token = bearerOf(authorization) ?? ''
-      const subject = claimedSubject(token)
+      const subject = unverifiedClaims(token)?.sub
       // The subject is unverified. It is used only to skip the review of tokens that no policy could accept.
       const candidates = policies.flatMap(accountOf).filter(({ account }) => usernameOf(account) === subject)
       for (const { policy, account } of candidates) {
@@ -74,16 +73,6 @@ const proofOf = (
 ): Proof => ({ policy, method: 'serviceAccount', claims: { sub: username, namespace, name, uid } })
 
 const usernameOf = ({ name, namespace }: ServiceAccountAuth): string => `system:serviceaccount:${namespace}:${name}`
-
-/** Undefined if the token is not a JWT. */
-function claimedSubject(token: string): string | undefined {
-  if (token.split('.').length !== 3) return undefined
-  try {
-    return decodeJwt(token).sub
-  } catch {
-    return undefined
-  }
-}
 
 async function askForReview(
   client: Pick<KubeClient, 'raw'>,

@@ -36,11 +36,11 @@ export function createSessions(
   notReady: HttpDeps['notReady'],
 ): Sessions {
   const sessions = new WeakMap<FastifyRequest, Session>()
-  const enter = async (request: FastifyRequest, credential?: Credential): Promise<Session> => {
+  const enter = async (request: FastifyRequest, credential: Credential = request): Promise<Session> => {
     // Without the policies every credential would look wrong, and a 401 makes clients give up.
     const missing = notReady?.()
     if (missing !== undefined) throw new ApiError('starting', { detail: missing, retryAfterSeconds: 1 })
-    const session = await authenticator.authenticate(credential ?? request.headers.authorization)
+    const session = await authenticator.authenticate(credential)
     sessions.set(request, session)
     return session
   }
@@ -58,9 +58,7 @@ export function createSessions(
     },
     async find(request) {
       try {
-        return request.headers.authorization === undefined
-          ? undefined
-          : await authenticator.authenticate(request.headers.authorization)
+        return request.headers.authorization === undefined ? undefined : await authenticator.authenticate(request)
       } catch (error) {
         if (error instanceof ApiError && error.reason === 'unauthorized') return undefined
         throw error

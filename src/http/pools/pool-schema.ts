@@ -51,6 +51,7 @@ export const StatusView = object("Server information and the caller's identity."
       object('One way to authenticate.', {
         type: text('`token`, `serviceAccount`, `cloudstack`, `oidc` or `ssh`.'),
         description: optional(text('Name of the AccessPolicy; for administrators only.')),
+        audience: optional(text('For `ssh`: the namespace of signatures.')),
       }),
     ),
     sessions: array(

@@ -25,7 +25,7 @@ export function auditRefusals(app: FastifyInstance, { sessions, refusals }: Rout
   app.addHook('onError', async (request, _reply, error: unknown) => {
     if (!(error instanceof ApiError)) return
     const { status, reason, details } = error
-    if (status !== 401 && status !== 403 && details.hidden !== true) return
+    if (status !== 401 && status !== 403 && details.hidden !== true && details.refusal === undefined) return
     const principal = sessions.knownPrincipal(request)
     refusals.record('request.refused', {
       policy: principal?.policyName,
@@ -36,7 +36,8 @@ export function auditRefusals(app: FastifyInstance, { sessions, refusals }: Rout
       // The query of `/client/api` holds its credential.
       path: request.url.slice(0, LONGEST_TEXT).split('?', 1)[0],
       reason,
-      detail: status === 401 ? undefined : details.detail?.slice(0, LONGEST_TEXT),
+      refusal: details.refusal,
+      detail: status === 401 && details.refusal === undefined ? undefined : details.detail?.slice(0, LONGEST_TEXT),
     })
   })
 }

@@ -36,7 +36,8 @@ export function answer(error: unknown, request: FastifyRequest, reply: FastifyRe
 /** Logs the error and sets `Retry-After`; the caller sends the body. */
 export function reportError(error: unknown, request: FastifyRequest, reply: FastifyReply, log: Log): ApiError {
   const apiError = withStorageHint(toApiError(error))
-  if (apiError.status >= 500) {
+  // Anybody can cause a refusal, so those are left to the audit log, which limits them.
+  if (apiError.status >= 500 && apiError.details.refusal === undefined) {
     const cause = apiError.cause ?? error
     log.error({ requestId: request.id, reason: apiError.reason, err: cause }, apiError.message)
   }

@@ -25,6 +25,11 @@ export const SERVER_ERRORS = {
     'The key is empty, longer than 255 characters, or header and body carry different keys.',
   ),
   invalid_wait: define(400, 'Invalid wait', 'The `wait` parameter is not a duration such as `60s`.'),
+  login_refused: define(
+    400,
+    'The issuer refused the login',
+    'The issuer did not accept the code or refresh token. Log in again.',
+  ),
   unauthorized: define(
     401,
     'Unauthorized',
@@ -70,6 +75,11 @@ export const SERVER_ERRORS = {
   ),
   internal: define(500, 'Internal error', 'A bug. The log has the cause under the same request ID.'),
   starting: define(503, 'The server is starting', "The server's caches have not synced yet. Sets `Retry-After`."),
+  issuer_unavailable: define(
+    503,
+    'The issuer of the token cannot be reached',
+    'The OIDC issuer does not answer, so the credential cannot be checked. Sets `Retry-After`.',
+  ),
   kubernetes_unavailable: define(
     503,
     'The Kubernetes API cannot be reached',

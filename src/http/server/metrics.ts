@@ -1,6 +1,7 @@
 /** Metrics of the HTTP side, in the registry of the process. No label holds an identity, a lease id or a path as sent. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
 import { initSeries } from '../../base/init-series.ts'
+import { REFUSAL_NAMES } from '../auth/refusal.ts'
 import { CONNECT_ERROR_REASONS, CONNECT_OUTCOMES } from '../connect/status-body.ts'
 
 export interface HttpMetrics {
@@ -42,7 +43,7 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
     }),
     authFailure: new Counter({
       name: 'kobe_auth_failure_total',
-      help: 'Refused credentials: `no_credential`, `no_matching_policy` or `no_matching_rule`.',
+      help: "Refused credentials, by the audit log's `refusal`, such as `no_matching_rule` or `token_expired`.",
       labelNames: ['provider', 'reason'],
       registers,
     }),
@@ -75,7 +76,7 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
   }
   initSeries(metrics.authFailure, {
     provider: ['all'],
-    reason: ['no_credential', 'no_matching_policy', 'no_matching_rule'],
+    reason: REFUSAL_NAMES,
   })
   initSeries(metrics.connectOutcomes, { outcome: CONNECT_OUTCOMES })
   initSeries(metrics.connectErrors, { reason: CONNECT_ERROR_REASONS })

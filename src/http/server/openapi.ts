@@ -38,7 +38,11 @@ export function installOpenApi(app: FastifyInstance, version: string): void {
       ],
       components: {
         securitySchemes: {
-          bearer: { type: 'http', scheme: 'bearer', description: 'A token that an AccessPolicy accepts.' },
+          bearer: {
+            type: 'http',
+            scheme: 'bearer',
+            description: 'A token that an AccessPolicy accepts. A request may carry an `SSH-Signature` instead.',
+          },
         },
       },
     },
@@ -78,7 +82,7 @@ export function errorResponses(...reasons: ApiErrorReason[]): Record<number, obj
 
 export const BEARER = [{ bearer: [] }]
 
-const BODY_ERRORS = [
+export const BODY_ERRORS = [
   'invalid_json',
   'invalid_request',
   'request_timeout',
@@ -97,7 +101,7 @@ export function routeSchemas(shared: RouteSchema): (operationId: string, route: 
   return (operationId, route) => {
     const { errors: _errors, response, ...schema } = { ...shared, ...route }
     const own = [...(schema.body === undefined ? [] : BODY_ERRORS), ...(route.errors ?? []), ...(shared.errors ?? [])]
-    const errors = errorResponses('unauthorized', ...own, 'internal', 'starting')
+    const errors = errorResponses('unauthorized', ...own, 'internal', 'starting', 'issuer_unavailable')
     return { operationId, ...schema, security: BEARER, response: { ...response, ...errors } }
   }
 }

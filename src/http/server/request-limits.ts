@@ -1,9 +1,9 @@
 /** Keeps one caller from stalling or filling the server: limits on what it has open, and on how its bodies are read. */
-import type { IncomingHttpHeaders } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { ownerKey } from '../../core/access/owner.ts'
 import { ApiError } from '../errors.ts'
+import { announcesBody } from './announces-body.ts'
 import { routeNotFound } from './error-handler.ts'
 import { BEARER } from './openapi.ts'
 import type { RouteDeps } from './route-deps.ts'
@@ -62,10 +62,6 @@ function kindOf({ method, headers, query, routeOptions: { url, schema } }: Fasti
   if (hasBody) return 'requests with a body'
   const waits = url?.endsWith('/events') || 'wait' in (query as object)
   return waits ? 'long polls and event streams' : undefined
-}
-
-function announcesBody(headers: IncomingHttpHeaders): boolean {
-  return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
 }
 
 /** JSON only. A client that always sends `Content-Type: application/json` sends it with an empty body too. */

@@ -4,7 +4,6 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isAdministrator } from '../../core/access/rule.ts'
 import type { Authenticator } from '../auth/authenticator.ts'
 import type { Session } from '../auth/sessions.ts'
-import { ApiError } from '../errors.ts'
 import { StatusView } from '../pools/pool-schema.ts'
 import { poolView } from '../pools/pool-view.ts'
 import { errorResponses } from './openapi.ts'
@@ -17,23 +16,16 @@ const STATUS_SCHEMA = {
   summary: 'Get the server status',
   description:
     'Without a valid credential, returns only the version and the types of authentication. Only administrators get policy names and notes.',
-  response: { 200: StatusView, ...errorResponses('internal', 'kubernetes_unavailable') },
-}
-const DISCOVERY_SCHEMA = {
-  tags: ['status'],
-  operationId: 'getAuthDiscovery',
-  summary: 'How to log in with OpenID Connect',
-  response: errorResponses('auth_discovery_not_found'),
+  response: {
+    200: StatusView,
+    ...errorResponses('internal', 'kubernetes_unavailable', 'issuer_unavailable', 'server_busy'),
+  },
 }
 
 export function statusRoutes(app: FastifyInstance, services: RouteDeps, authenticator: Authenticator): void {
   app.get('/v1/status', { schema: STATUS_SCHEMA }, async (request) =>
     statusOf(services, authenticator, await services.sessions.find(request)),
   )
-  // No verifier supports OIDC, so there is never a login to discover.
-  app.get('/.well-known/kunobi-auth', { schema: DISCOVERY_SCHEMA }, async () => {
-    throw new ApiError('auth_discovery_not_found')
-  })
 }
 
 function statusOf(services: RouteDeps, authenticator: Authenticator, session: Session | undefined): StatusView {
@@ -42,12 +34,13 @@ function statusOf(services: RouteDeps, authenticator: Authenticator, session: Se
   const seesPolicies = session !== undefined && isAdministrator(session.principal.rule)
   const notes = seesPolicies ? authenticator.notes() : []
   const methods = authenticator.methods()
+  const shown = seesPolicies
+    ? methods.map(({ type, policyName }) => ({ type, description: policyName }))
+    : [...new Set(methods.map(({ type }) => type))].map((type) => ({ type }))
   return omitUndefined({
     version: deps.version,
     auth: {
-      methods: seesPolicies
-        ? methods.map(({ type, policyName }) => ({ type, description: policyName }))
-        : [...new Set(methods.map(({ type }) => type))].map((type) => ({ type })),
+      methods: shown.map((method) => (method.type === 'ssh' ? { ...method, audience: deps.namespace } : method)),
       sessions: session === undefined ? [] : [sessionView(session)],
     },
     pools: session === undefined ? [] : usablePools(services.deps, session.principal).map(poolView).map(poolCounts),

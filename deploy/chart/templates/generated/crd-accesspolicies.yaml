@@ -46,35 +46,39 @@ spec:
                   type: object
                   properties:
                     oidc:
-                      description: "Not implemented: nobody can authenticate this way. JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`."
+                      description: JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.
                       type: object
                       properties:
                         issuer:
-                          description: Not implemented. Issuer URL; must equal the `iss` claim.
+                          description: Issuer URL; must equal the `iss` claim. It must be https, except on loopback or with `jwksUrl`.
                           minLength: 1
                           type: string
                         jwksUrl:
-                          description: "Not implemented. URL of its keys. Default: `<issuer>/.well-known/jwks.json`."
+                          description: "URL of its keys. Default: the one in its discovery document, else `<issuer>/.well-known/jwks.json`."
+                          minLength: 1
+                          type: string
+                        certificateAuthority:
+                          description: "PEM of the CA behind the issuer's https URLs. Default: the system's CAs."
                           minLength: 1
                           type: string
                         audience:
-                          description: Not implemented. Accepted values of the `aud` claim.
+                          description: Accepted values of the `aud` claim.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: Not implemented. One audience.
+                            description: One audience.
                             type: string
                           default: []
                         authorizedParties:
-                          description: Not implemented. Accepted values of the `azp` claim.
+                          description: Accepted values of the `azp` claim.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: Not implemented. One party.
+                            description: One party.
                             type: string
                           default: []
                         algorithms:
-                          description: Not implemented. Accepted signature algorithms.
+                          description: Accepted signature algorithms.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -89,13 +93,22 @@ spec:
                               - PS384
                               - PS512
                               - EdDSA
-                            description: Not implemented. One algorithm.
+                            description: One algorithm.
                           default:
                             - RS256
                         clientId:
-                          description: Not implemented. Client ID with which the command line logs in.
+                          description: ID of the public client with which `kobe login` and the web page log in. Only the first policy that has one is offered.
                           minLength: 1
                           type: string
+                        scopes:
+                          description: "The scopes that a login asks for. Default: `openid`, `profile`, `email` and `offline_access`."
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          type: array
+                          items:
+                            description: One scope.
+                            minLength: 1
+                            type: string
                       required:
                         - issuer
                     token:
@@ -109,24 +122,27 @@ spec:
                       required:
                         - secretRef
                     ssh:
-                      description: "Not implemented: nobody can authenticate this way. Requests signed with an SSH key. Ed25519 only."
+                      description: Requests signed with an SSH key. Ed25519 only.
                       type: object
                       properties:
                         authorizedKeys:
-                          description: Not implemented. Accepted public keys.
+                          description: Accepted public keys.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: Not implemented. One key as a line of `authorized_keys`.
+                            description: One key as in a `.pub` file, without options.
                             type: string
                         revokedKeys:
-                          description: Not implemented. Revoked public keys; these override the accepted ones.
+                          description: Revoked keys; no policy accepts them.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: Not implemented. One key.
+                            description: One public key, or its `SHA256:` fingerprint.
                             type: string
                           default: []
+                        requireSignedBody:
+                          description: "Refuses to create or extend a lease if the signature leaves out the body, as that of the published client does. Other requests always need a signed body. Default: false."
+                          type: boolean
                       required:
                         - authorizedKeys
                     serviceAccount:
@@ -165,7 +181,7 @@ spec:
                       required:
                         - secretRef
                 identity:
-                  description: "Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`."
+                  description: "Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims."
                   minLength: 1
                   type: string
                   default: "{sub}"
@@ -182,11 +198,11 @@ spec:
                         type: object
                         properties:
                           claim:
-                            description: Name of a claim of the token.
+                            description: Name of a claim; dots lead into nested claims.
                             minLength: 1
                             type: string
                           value:
-                            description: Value the claim must have.
+                            description: Value the claim must have, or contain if it is a list.
                             type: string
                         required:
                           - claim

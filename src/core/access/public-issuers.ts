@@ -1,0 +1,47 @@
+/** Issuers from which anybody can get a token for any audience. Only a rule on the right claim keeps strangers out. */
+import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
+
+interface PublicIssuer {
+  readonly everybody: string
+  /** The claims whose value a stranger cannot choose, best first. A branch, an environment or a shared workflow is not among them. */
+  readonly claims: readonly string[]
+}
+
+const GITHUB_OWNERS = ['repository_owner_id', 'repository_owner', 'enterprise_id', 'enterprise']
+const GITLAB_PROJECTS = ['namespace_id', 'namespace_path', 'project_id', 'project_path']
+
+const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map([
+  [
+    'https://token.actions.githubusercontent.com',
+    {
+      everybody: 'every repository on GitHub',
+      claims: [...GITHUB_OWNERS, 'repository_id', 'repository', 'workflow_ref', 'sub'],
+    },
+  ],
+  [
+    'https://gitlab.com',
+    {
+      everybody: 'every project and user on GitLab.com',
+      claims: [...GITLAB_PROJECTS, ...GITLAB_PROJECTS.map((claim) => `job_${claim}`), 'groups_direct', 'email', 'sub'],
+    },
+  ],
+  ['https://accounts.google.com', { everybody: 'every Google account', claims: ['hd', 'email', 'sub'] }],
+  [
+    'https://agent.buildkite.com',
+    {
+      everybody: 'every pipeline on Buildkite',
+      claims: ['organization_slug', 'organization_id', 'pipeline_id', 'sub'],
+    },
+  ],
+])
+
+/** Returns one sentence for each rule that strangers can match. */
+export function openRules({ spec }: AccessPolicy): string[] {
+  const issuer = PUBLIC_ISSUERS.get(spec.auth.oidc?.issuer ?? '')
+  if (issuer === undefined) return []
+  return spec.rules.flatMap(({ match }, index) => {
+    if (match !== undefined && issuer.claims.includes(match.claim)) return []
+    const why = match === undefined ? 'it has no `match`' : `\`${match.claim}\` does not say whose token it is`
+    return `spec.rules[${index}] admits ${issuer.everybody}, because ${why}; match on a claim such as \`${issuer.claims[0]}\``
+  })
+}

@@ -1,0 +1,140 @@
+/**
+ * What an OIDC issuer publishes: its endpoints and keys. They are fetched when first needed, again after five minutes, and
+ * when a token names an unknown key. Anybody can send such a token, so all fetches share one small budget.
+ */
+import { createLocalJWKSet, type JSONWebKeySet } from 'jose'
+import { LRUCache } from 'lru-cache'
+import type { OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { isRecord } from '../../../base/is-record.ts'
+import { parseJson } from '../../../base/parse-json.ts'
+import { createKeyedLimit } from '../../../base/token-bucket.ts'
+import { isPrivateChannel } from '../../../net/private-channel.ts'
+import { environmentProxy, RequestError, request, shownUrl } from '../../../net/request.ts'
+import type { HttpDeps } from '../../deps.ts'
+import { issuerUnavailable } from '../refusal.ts'
+
+/** How long a key that the issuer has withdrawn is still accepted. */
+const FRESH_MS = 300_000
+/** How long the last answer is used while the issuer does not answer. */
+const STALE_MS = 12 * 3_600_000
+const FETCHES = { perSecond: 0.1, burst: 3, maxKeys: 1 }
+const TIMEOUT_MS = 5_000
+const MAX_BYTES = 1 << 20
+const MOST_ISSUERS = 1_000
+
+type Deps = Pick<HttpDeps, 'clock' | 'log'>
+type Json = Readonly<Record<string, unknown>>
+export type KeySet = ReturnType<typeof createLocalJWKSet>
+
+/** Both methods throw `ApiError` `issuer_unavailable`. */
+export interface Published<T> {
+  get(): Promise<T>
+  /** Fetches again if the budget allows it. */
+  refresh(): Promise<T>
+}
+
+export interface Issuers {
+  keys(oidc: OidcAuth): Published<KeySet>
+  discovery(oidc: OidcAuth): Published<Json>
+}
+
+export function createIssuers(deps: Deps): Issuers {
+  const cached = <T>(load: (oidc: OidcAuth) => Promise<T>) => {
+    const known = new LRUCache<string, Published<T>>({ max: MOST_ISSUERS })
+    return (oidc: OidcAuth): Published<T> => {
+      const key = JSON.stringify([oidc.issuer, oidc.jwksUrl, oidc.certificateAuthority])
+      const published = known.get(key) ?? createPublished(deps, oidc.issuer, () => load(oidc))
+      known.set(key, published)
+      return published
+    }
+  }
+  return { keys: cached(loadKeys), discovery: cached(async (oidc) => (await discover(oidc)) ?? noDiscovery()) }
+}
+
+function createPublished<T>({ clock, log }: Deps, issuer: string, load: () => Promise<T>): Published<T> {
+  const waitMs = createKeyedLimit(FETCHES, () => clock.monotonic())
+  let last: { readonly value: T; readonly at: number } | undefined
+  let failure: string | undefined
+  let running: Promise<void> | undefined
+  const attempt = async (): Promise<void> => {
+    try {
+      last = { value: await load(), at: clock.monotonic() }
+      failure = undefined
+    } catch (error) {
+      const why = errorMessage(error)
+      if (why !== failure) log.warn({ issuer }, `cannot read what the OIDC issuer publishes: ${why}`)
+      failure = why
+    }
+    running = undefined
+  }
+  const start = (): void => {
+    if (running === undefined && waitMs(issuer) === 0) running = attempt()
+  }
+  const within = (ms: number): T | undefined => (last && clock.monotonic() - last.at < ms ? last.value : undefined)
+  const fail = (): never => {
+    throw issuerUnavailable(`Kobe cannot read what ${shownUrl(issuer)} publishes: ${failure}`)
+  }
+  return {
+    async get() {
+      const fresh = within(FRESH_MS)
+      if (fresh !== undefined) return fresh
+      start()
+      // An issuer that is known to hang must not delay the callers whose keys are known.
+      if (failure === undefined || within(STALE_MS) === undefined) await running
+      return within(STALE_MS) ?? fail()
+    },
+    async refresh() {
+      start()
+      await running
+      return (failure === undefined ? within(STALE_MS) : undefined) ?? fail()
+    },
+  }
+}
+
+async function loadKeys(oidc: OidcAuth): Promise<KeySet> {
+  const url = oidc.jwksUrl ?? (await discover(oidc))?.['jwks_uri'] ?? wellKnown(oidc, 'jwks.json')
+  const { status, json } = await askIssuer(oidc, String(url))
+  if (status !== 200 || !Array.isArray(json?.['keys']))
+    throw new Error(`${shownUrl(String(url))} answers ${status} without a key set`)
+  return createLocalJWKSet({ keys: json['keys'] } satisfies JSONWebKeySet)
+}
+
+const wellKnown = ({ issuer }: OidcAuth, name: string): string => `${issuer.replace(/\/$/, '')}/.well-known/${name}`
+
+/** Undefined if the issuer has no discovery document. */
+async function discover(oidc: OidcAuth): Promise<Json | undefined> {
+  const { status, json } = await askIssuer(oidc, wellKnown(oidc, 'openid-configuration'))
+  if (status === 404) return undefined
+  if (status !== 200 || json === undefined) throw new Error(`its discovery answers ${status} without a document`)
+  if (json['issuer'] !== oidc.issuer) throw new Error('its discovery document names another issuer')
+  return json
+}
+
+function noDiscovery(): never {
+  throw new Error('it has no discovery document')
+}
+
+/** With `form`, the request is a POST. The message of an error holds nothing that the issuer sent but an address. */
+export async function askIssuer(oidc: OidcAuth, url: string, form?: URLSearchParams) {
+  if (!isPrivateChannel(url)) throw new Error(`${shownUrl(url).slice(0, 200)} is not an https URL`)
+  try {
+    const { status, text } = await request(url, {
+      body: form?.toString(),
+      headers: {
+        accept: 'application/json, application/jwk-set+json',
+        ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
+      },
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+      maxResponseBytes: MAX_BYTES,
+      proxy: environmentProxy(new URL(url)),
+      ca: oidc.certificateAuthority,
+    })
+    const json = parseJson(text)
+    return { status, json: isRecord(json) ? json : undefined }
+  } catch (cause) {
+    throw cause instanceof RequestError
+      ? new Error(`no answer from ${shownUrl(url)} (${cause.message})`, { cause })
+      : cause
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * How people log in. Command lines talk to the issuer themselves. The web page may connect only to Kobe, and many issuers refuse
+ * cross-origin requests, so Kobe relays its token requests. Kobe keeps nothing of them.
+ */
+import type { Static } from '@sinclair/typebox'
+import type { FastifyInstance } from 'fastify'
+import { object, optional, text } from '../../../api/field.ts'
+import type { OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { createKeyedLimit } from '../../../base/token-bucket.ts'
+import { isPrivateChannel } from '../../../net/private-channel.ts'
+import type { HttpDeps } from '../../deps.ts'
+import { ApiError, invalidRequest } from '../../errors.ts'
+import { BODY_ERRORS, errorResponses } from '../../server/openapi.ts'
+import { array } from '../../server/schema.ts'
+import { policiesOf } from '../methods.ts'
+import { issuerUnavailable } from '../refusal.ts'
+import { askIssuer, createIssuers, type Issuers } from './issuer.ts'
+import { whyUnusable } from './verifier.ts'
+
+const DEFAULT_SCOPES = ['openid', 'profile', 'email', 'offline_access']
+/** For all callers together, because behind an ingress they share one address. */
+const RELAYS = { perSecond: 10, burst: 100, maxKeys: 1 }
+
+const LOGIN_FIELDS = {
+  issuer: text('URL of the issuer.'),
+  clientId: text('ID of a public client.'),
+  audience: optional(text('The audience to ask for; absent if it is the client ID.')),
+  scopes: array('The scopes to ask for.', text('One scope.')),
+}
+const Grant = object('Either the three fields of a code, or `refreshToken`.', {
+  code: optional(text('The authorization code.', { maxLength: 8192 })),
+  codeVerifier: optional(text('Its PKCE verifier.', { maxLength: 128 })),
+  redirectUri: optional(text('The address to which the issuer sent it.', { maxLength: 2048 })),
+  refreshToken: optional(text('From an earlier response.', { maxLength: 16_384 })),
+})
+const Tokens = object("The issuer's tokens.", {
+  idToken: text('The bearer token for this API.'),
+  refreshToken: optional(text('Renews it.')),
+})
+
+const schemaOf = (operationId: string, summary: string, answer: object, ...errors: ApiError['reason'][]) => ({
+  tags: ['status'],
+  operationId,
+  summary,
+  response: { 200: answer, ...errorResponses('auth_discovery_not_found', 'starting', ...errors) },
+})
+const DISCOVERY = schemaOf('getAuthDiscovery', 'How to log in with OpenID Connect', object('The login.', LOGIN_FIELDS))
+const AUTHORIZATION = schemaOf(
+  'getOidcAuthorization',
+  'Where a browser logs in',
+  object('The login.', { ...LOGIN_FIELDS, authorizationEndpoint: text('Where the code flow begins.') }),
+  'issuer_unavailable',
+)
+const TOKEN_ERRORS = [...BODY_ERRORS, 'login_refused', 'rate_limited', 'server_busy', 'issuer_unavailable'] as const
+const TOKEN = {
+  ...schemaOf('redeemOidcGrant', "Get a browser's tokens from the issuer", Tokens, ...TOKEN_ERRORS),
+  body: Grant,
+}
+
+export function oidcRoutes(app: FastifyInstance, deps: HttpDeps): void {
+  const issuers = createIssuers(deps)
+  const waitMs = createKeyedLimit(RELAYS, () => deps.clock.monotonic())
+  app.get('/.well-known/kunobi-auth', { schema: DISCOVERY }, async () => viewOf(loginOf(deps)))
+  app.get('/oidc/authorization', { schema: AUTHORIZATION }, async () => {
+    const oidc = loginOf(deps)
+    return { ...viewOf(oidc), authorizationEndpoint: await endpointOf(issuers, oidc, 'authorization_endpoint') }
+  })
+  app.post<{ Body: Static<typeof Grant> }>('/oidc/token', { schema: TOKEN }, async ({ body }, reply) => {
+    const oidc = loginOf(deps)
+    const form = new URLSearchParams({ ...grantOf(body), client_id: oidc.clientId })
+    if (waitMs('all') > 0)
+      throw new ApiError('rate_limited', { detail: 'Too many logins at once', retryAfterSeconds: 1 })
+    reply.header('cache-control', 'no-store')
+    return await redeem(oidc, await endpointOf(issuers, oidc, 'token_endpoint'), form)
+  })
+}
+
+type Login = OidcAuth & { readonly clientId: string }
+
+/** The first usable policy with a client ID. */
+function loginOf(deps: HttpDeps): Login {
+  const missing = deps.notReady?.()
+  if (missing !== undefined) throw new ApiError('starting', { detail: missing, retryAfterSeconds: 1 })
+  const login = policiesOf(deps)
+    .map(({ spec }) => spec.auth.oidc)
+    .find((oidc): oidc is Login => oidc?.clientId !== undefined && whyUnusable(oidc) === undefined)
+  if (login === undefined) throw new ApiError('auth_discovery_not_found')
+  return login
+}
+
+/** Clients send `audience` on as a resource indicator, which issuers reject unless they know it. */
+function viewOf({ issuer, clientId, audience, scopes = DEFAULT_SCOPES }: Login) {
+  const [other] = audience.includes(clientId) ? [] : audience
+  return { issuer, clientId, scopes, ...(other !== undefined && { audience: other }) }
+}
+
+async function endpointOf(issuers: Issuers, oidc: Login, name: string): Promise<string> {
+  const url = (await issuers.discovery(oidc).get())[name]
+  if (typeof url === 'string' && isPrivateChannel(url)) return url
+  throw issuerUnavailable(`The discovery document of the issuer has no https URL as \`${name}\``)
+}
+
+function grantOf({ code, codeVerifier, redirectUri, refreshToken }: Static<typeof Grant>): Record<string, string> {
+  if (refreshToken !== undefined) return { grant_type: 'refresh_token', refresh_token: refreshToken }
+  if (code && codeVerifier && redirectUri)
+    return { grant_type: 'authorization_code', code, code_verifier: codeVerifier, redirect_uri: redirectUri }
+  throw invalidRequest('body', 'Send `code`, `codeVerifier` and `redirectUri`, or `refreshToken`')
+}
+
+async function redeem(oidc: Login, url: string, form: URLSearchParams): Promise<Static<typeof Tokens>> {
+  const { status, json = {} } = await askIssuer(oidc, url, form).catch((error: unknown) => {
+    throw issuerUnavailable(errorMessage(error))
+  })
+  const { id_token: idToken, refresh_token: refreshToken, error, error_description: description } = json
+  if (status >= 500) throw issuerUnavailable(`The issuer answers ${status}`)
+  if (typeof idToken === 'string') return typeof refreshToken === 'string' ? { idToken, refreshToken } : { idToken }
+  const detail = `The issuer answers ${status}: ${String(description ?? error ?? 'no ID token').slice(0, 200)}`
+  throw new ApiError('login_refused', { detail })
+}

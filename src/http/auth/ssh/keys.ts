@@ -1,0 +1,56 @@
+/** The keys of `auth.ssh`. */
+import type { SshAuth } from '../../../api/v1alpha1/access-policy.ts'
+import { ED25519, fingerprintOf, isEd25519 } from '../../../net/ssh-signature.ts'
+
+export interface AuthorizedKey {
+  /** In SSH's wire format. */
+  readonly key: Buffer
+  readonly fingerprint: string
+  readonly comment: string
+}
+
+interface Keys {
+  /** By fingerprint. */
+  readonly authorized: ReadonlyMap<string, AuthorizedKey>
+  readonly revoked: ReadonlySet<string>
+  /** One sentence for each line without effect. */
+  readonly problems: readonly string[]
+}
+
+const LINE = new RegExp(`^${ED25519}[ \\t]+(\\S+)(?:[ \\t]+(.*))?$`)
+const FINGERPRINT = /^SHA256:[A-Za-z0-9+/]{43}$/
+
+/** A cached policy is replaced when it changes, so each version is parsed once. */
+const parsed = new WeakMap<SshAuth, Keys>()
+
+export function keysOf(ssh: SshAuth): Keys {
+  const keys = parsed.get(ssh) ?? parseKeys(ssh)
+  parsed.set(ssh, keys)
+  return keys
+}
+
+function parseKeys({ authorizedKeys, revokedKeys }: SshAuth): Keys {
+  const [authorized, revoked] = [authorizedKeys.map(parseLine), revokedKeys.map(revokedBy)]
+  const ignored = (field: string, values: readonly unknown[], expected: string) =>
+    values.flatMap((value, index) =>
+      value ? [] : `spec.auth.ssh.${field}[${index}] has no effect: it is not ${expected}`,
+    )
+  return {
+    authorized: new Map(authorized.flatMap((key) => (key ? [[key.fingerprint, key] as const] : []))),
+    revoked: new Set(revoked.flatMap((fingerprint) => fingerprint ?? [])),
+    problems: [
+      ...ignored('authorizedKeys', authorized, `one \`${ED25519}\` key without options`),
+      ...ignored('revokedKeys', revoked, `one \`${ED25519}\` key or a \`SHA256:\` fingerprint`),
+    ],
+  }
+}
+
+/** A line with options such as `from=` is not accepted, because Kobe could not enforce them. */
+function parseLine(line: string): AuthorizedKey | undefined {
+  const [, encoded = '', comment = ''] = LINE.exec(line.trim()) ?? []
+  const key = Buffer.from(encoded, 'base64')
+  return isEd25519(key) ? { key, fingerprint: fingerprintOf(key), comment } : undefined
+}
+
+const revokedBy = (line: string): string | undefined =>
+  FINGERPRINT.exec(line.trim())?.[0] ?? parseLine(line.slice(Math.max(0, line.indexOf(ED25519))))?.fingerprint

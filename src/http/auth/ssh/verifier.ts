@@ -1,0 +1,86 @@
+/**
+ * `auth.ssh`: each request is signed. The checks run in this order: the key, the time, the signature, the nonce. So only the
+ * holder of an authorized key can make Kobe write. A wait or a stream is authenticated again later; then only the key is checked.
+ */
+import type { FastifyRequest } from 'fastify'
+import type { AccessPolicy } from '../../../api/v1alpha1/access-policy.ts'
+import { isSignatureScheme, isSignedBy, parseSignature, type SignatureHeader } from '../../../net/ssh-signature.ts'
+import { DEFAULT_LIMITS, type HttpDeps } from '../../deps.ts'
+import { announcesBody } from '../../server/announces-body.ts'
+import type { CredentialVerifier } from '../credential-verifier.ts'
+import { refuse } from '../refusal.ts'
+import { createBodyReader } from './early-body.ts'
+import { type AuthorizedKey, keysOf } from './keys.ts'
+import { createNonces } from './nonces.ts'
+
+const OLDEST_SECONDS = 30
+const AHEAD_SECONDS = 5
+/** The published client signs these two as if they had no body. */
+const UNSIGNED_BODIES: ReadonlySet<string> = new Set(['POST /v1/leases', 'PATCH /v1/leases/:id'])
+
+/** The audience of signatures is the operator's namespace. */
+export function createSshVerifier(deps: HttpDeps, allPolicies: () => readonly AccessPolicy[]): CredentialVerifier {
+  const readBody = createBodyReader({ ...DEFAULT_LIMITS, ...deps.limits })
+  const takeNonce = createNonces(deps)
+  /** Whether the body is covered, for each request that has passed. */
+  const passed = new WeakMap<FastifyRequest, boolean>()
+
+  const check = async (request: FastifyRequest, header: SignatureHeader, { key }: AuthorizedKey): Promise<boolean> => {
+    const { fingerprint, timestamp, nonce, signature } = header
+    requireFresh(Number(timestamp), deps.clock.now())
+    const signed = { audience: deps.namespace, timestamp, nonce, method: request.method, path: request.url }
+    const [hasBody, isWithoutBody] = [announcesBody(request.headers), isSignedBy(key, signed, signature)]
+    if (!isWithoutBody && !(hasBody && isSignedBy(key, { ...signed, body: await readBody(request) }, signature))) {
+      const detail = `It must cover the method, path, query and body as they reach Kobe, for the audience ${deps.namespace}.`
+      throw refuse('signature_wrong', detail)
+    }
+    const owners = allPolicies().filter((policy) => keyIn(policy, fingerprint) !== undefined)
+    if (!(await takeNonce({ fingerprint, nonce, signedAt: Number(timestamp), owners })))
+      throw refuse('signature_replayed', `Sign every request with a new nonce, also a repeated one (${fingerprint}).`)
+    return !(hasBody && isWithoutBody)
+  }
+
+  return {
+    method: 'ssh',
+    async verify(authorization, policies, request) {
+      if (!isSignatureScheme(authorization)) return undefined
+      const header = parseSignature(authorization)
+      if (header === undefined)
+        throw refuse('signature_malformed', 'The header needs `fingerprint`, `timestamp`, `nonce` and `signature`.')
+      const { policy, key } = authorize(header.fingerprint, policies, allPolicies())
+      const isCovered = passed.get(request) ?? (await check(request, header, key))
+      passed.set(request, isCovered)
+      if (!isCovered) requireUnsignedAllowed(request, policy)
+      const { fingerprint, comment } = key
+      return { policy, method: 'ssh', claims: { sub: fingerprint, fingerprint, ...(comment !== '' && { comment }) } }
+    },
+    notes: ({ spec: { auth } }) =>
+      auth.ssh === undefined ? [] : keysOf(auth.ssh).problems.map((message) => ({ reason: 'SpecIgnored', message })),
+  }
+}
+
+const keyIn = ({ spec: { auth } }: AccessPolicy, fingerprint: string): AuthorizedKey | undefined =>
+  auth.ssh && keysOf(auth.ssh).authorized.get(fingerprint)
+
+/** A key that one policy revokes is refused by all. */
+function authorize(fingerprint: string, policies: readonly AccessPolicy[], all: readonly AccessPolicy[]) {
+  if (all.some(({ spec: { auth } }) => auth.ssh && keysOf(auth.ssh).revoked.has(fingerprint)))
+    throw refuse('signature_key_revoked', `An AccessPolicy revokes ${fingerprint}. Use another key.`)
+  for (const policy of policies) {
+    const key = keyIn(policy, fingerprint)
+    if (key !== undefined) return { policy, key }
+  }
+  throw refuse('signature_key_unknown', `No AccessPolicy lists ${fingerprint}. Ask to have its public key added.`)
+}
+
+function requireFresh(signedAt: number, now: number): void {
+  const age = Math.floor(now / 1000) - signedAt
+  if (age <= OLDEST_SECONDS && -age <= AHEAD_SECONDS) return
+  const when = age > 0 ? `${age} s old` : `${-age} s in the future`
+  throw refuse('signature_stale', `It is ${when}. Compare the clocks of your machine and of Kobe.`)
+}
+
+function requireUnsignedAllowed({ method, routeOptions }: FastifyRequest, { spec }: AccessPolicy): void {
+  if (UNSIGNED_BODIES.has(`${method} ${routeOptions.url}`) && spec.auth.ssh?.requireSignedBody !== true) return
+  throw refuse('signature_body_unsigned', 'Use a client that signs the SHA-256 of the body.')
+}

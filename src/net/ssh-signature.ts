@@ -1,0 +1,78 @@
+/**
+ * `Authorization: SSH-Signature`, for both sides. The signature is in OpenSSH's SSHSIG format, which `ssh-keygen -Y sign`
+ * writes too, and is made with an Ed25519 key.
+ */
+import { createHash, createPublicKey, verify } from 'node:crypto'
+
+export const ED25519 = 'ssh-ed25519'
+const MAGIC = Buffer.from('SSHSIG')
+const VERSION = Buffer.from([0, 0, 0, 1])
+const HASHES = ['sha512', 'sha256']
+const KEY_BYTES = 32
+
+export interface SignedRequest {
+  /** The SSHSIG namespace. */
+  readonly audience: string
+  /** Epoch seconds. */
+  readonly timestamp: string
+  readonly nonce: string
+  readonly method: string
+  /** Path and query. */
+  readonly path: string
+  readonly body?: Buffer | undefined
+}
+
+export type SignatureHeader = Readonly<Record<'fingerprint' | 'timestamp' | 'nonce' | 'signature', string>>
+
+/** SSH's wire format: each part follows its length. */
+const encode = (...parts: readonly (Buffer | string)[]): Buffer =>
+  Buffer.concat(
+    parts.flatMap((part) => {
+      const length = Buffer.alloc(4)
+      length.writeUInt32BE(Buffer.byteLength(part))
+      return [length, Buffer.from(part)]
+    }),
+  )
+
+/** Returns `ssh-keygen -l`'s form, for a public key in the wire format. */
+export const fingerprintOf = (key: Buffer): string =>
+  `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`
+
+export const isEd25519 = (key: Buffer): boolean => key.equals(encode(ED25519, key.subarray(-KEY_BYTES)))
+
+/** Returns the bytes that the key signs. */
+export function dataToSign(request: SignedRequest, hash = 'sha512'): Buffer {
+  const { audience, timestamp, nonce, method, path, body } = request
+  const digest = body?.length ? createHash('sha256').update(body).digest('hex') : ''
+  const message = `${timestamp}\n${nonce}\n${method} ${path}\n${digest}`
+  return Buffer.concat([MAGIC, encode(audience, '', hash, createHash(hash).update(message).digest())])
+}
+
+const envelope = (key: Buffer, audience: string, hash: string, signature: Buffer): Buffer =>
+  Buffer.concat([MAGIC, VERSION, encode(key, audience, '', hash, encode(ED25519, signature))])
+
+/** `signature` is the bare Ed25519 signature of `dataToSign`. */
+export function formatSignature({ audience, timestamp, nonce }: SignedRequest, key: Buffer, signature: Buffer): string {
+  const encoded = envelope(key, audience, 'sha512', signature).toString('base64')
+  return `SSH-Signature fingerprint="${fingerprintOf(key)}",timestamp="${timestamp}",nonce="${nonce}",signature="${encoded}"`
+}
+
+export const isSignatureScheme = (authorization: string): boolean => /^ssh-signature /i.test(authorization)
+
+/** Undefined if a parameter is missing or malformed. */
+export function parseSignature(authorization: string): SignatureHeader | undefined {
+  const read = (name: string, value: string) => new RegExp(`[ ,]${name}="(${value})"`).exec(authorization)?.[1]
+  const [fingerprint, timestamp] = [read('fingerprint', 'SHA256:[\\w+/]{43}'), read('timestamp', '\\d{1,12}')]
+  const [nonce, signature] = [read('nonce', '[^"]{1,256}'), read('signature', '[\\w+/=]{1,1024}')]
+  return fingerprint && timestamp && nonce && signature ? { fingerprint, timestamp, nonce, signature } : undefined
+}
+
+/** Everything in the envelope but the signature itself is known, so it is built again instead of parsed. */
+export function isSignedBy(key: Buffer, request: SignedRequest, encoded: string): boolean {
+  const sent = Buffer.from(encoded, 'base64')
+  const signature = sent.subarray(-2 * KEY_BYTES)
+  const hash = HASHES.find((one) => sent.equals(envelope(key, request.audience, one, signature)))
+  if (hash === undefined) return false
+  const jwk = { kty: 'OKP', crv: 'Ed25519', x: key.subarray(-KEY_BYTES).toString('base64url') }
+  return verify(null, dataToSign(request, hash), createPublicKey({ key: jwk, format: 'jwk' }), signature)
+}
