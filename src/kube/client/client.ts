@@ -67,7 +67,7 @@ export interface Patch {
 
 export interface WriteOptions {
   /** The path segment after the object: the usual writes of a controller go to `status`. */
-  readonly subresource?: 'status' | 'scale'
+  readonly subresource?: 'status' | 'scale' | 'resize' | 'ephemeralcontainers'
   /** Default `kobe-operator`. */
   readonly fieldManager?: string
   readonly force?: boolean

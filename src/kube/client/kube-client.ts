@@ -97,7 +97,7 @@ function withEnvironment(
   }
 }
 
-function connectionOf({ inCluster, kubeconfig, kubeconfigPath, env = {} }: KubeClientOptions): Connection {
+export function connectionOf({ inCluster, kubeconfig, kubeconfigPath, env = {} }: KubeClientOptions): Connection {
   if (inCluster) return inClusterConnection(systemClock, { server: inClusterServer(env) })
   if (kubeconfig !== undefined) return kubeconfigConnection({ text: kubeconfig }, systemClock)
   if (kubeconfigPath === undefined) throw new KubeconfigError('no kubeconfig was given, and inCluster is not set')

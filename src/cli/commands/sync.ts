@@ -1,0 +1,28 @@
+import { resolve } from 'node:path'
+import { processEnv } from '../../config.ts'
+import { defineCommand, stringOption } from '../define-command.ts'
+import { requireServerRuntime } from '../listener-options.ts'
+import { UserError, usageError } from '../user-error.ts'
+
+export const syncCommand = defineCommand({
+  offline: true,
+  details: [
+    "Runs a guest cluster's pods on the host cluster. The operator starts it in the pod of each vkobe member",
+    'and writes its settings. Logs go to stdout as JSON lines.',
+  ].join('\n'),
+  examples: [['kobe sync --settings settings.json', 'what the pod of a member runs']],
+  options: [{ flags: '--settings <path>', description: 'JSON file with the settings of the member', complete: 'file' }],
+  async run(context, input) {
+    requireServerRuntime('sync')
+    const path = stringOption(input, 'settings')
+    if (path === undefined) throw usageError('--settings is missing', 'name the file that the operator wrote')
+    const { isExplained, runSyncCommand } = await import('../../syncer/main.ts')
+    const { createOperatorLog } = await import('../../operator/start/operator-log.ts')
+    const { log } = createOperatorLog(context.env.logLevel)
+    try {
+      await runSyncCommand({ settingsPath: resolve(context.cwd, path), env: processEnv(), log }, context.signal)
+    } catch (error) {
+      throw isExplained(error) ? new UserError(error.message, { cause: error }) : error
+    }
+  },
+})

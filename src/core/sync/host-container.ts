@@ -1,0 +1,85 @@
+/** Translates the environment of a container: what the guest's kubelet would add, and the names that it refers to. */
+import type { ConfigMap, Secret, Service } from '../../api/builtin/core.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
+import { guestField } from './downward-api.ts'
+import { hostName } from './names.ts'
+import type { Pair, Surroundings } from './plan.ts'
+import { type EnvVar, type FullContainer, specOf } from './pod-model.ts'
+
+export interface ContainerInput extends Surroundings {
+  readonly guest: Pod
+  /** The Services of the pod's namespace. */
+  readonly services: readonly Service[]
+  /** What the pod refers to, by name. */
+  readonly configMaps: ReadonlyMap<string, Pair<ConfigMap>>
+  readonly secrets: ReadonlyMap<string, Pair<Secret>>
+}
+
+/** Returns `holder` with the host's name in each of these fields that it has. */
+export function withHostNames<T extends object>(pod: Pod, holder: T, fields: readonly (keyof T)[]): T {
+  const renamed = fields.flatMap((field) => {
+    const reference = holder[field] as Record<string, string> | undefined
+    if (reference === undefined) return []
+    const key = 'secretName' in reference ? 'secretName' : 'name'
+    return [[field, { ...reference, [key]: hostName(pod.metadata.namespace ?? '', reference[key] ?? '') }]]
+  })
+  return { ...holder, ...Object.fromEntries(renamed) }
+}
+
+/** `container` has passed the allow-list. */
+export function hostContainer(container: FullContainer, input: ContainerInput): FullContainer {
+  const { guest, settings } = input
+  const { env = [], envFrom } = container
+  // `env` overrides `envFrom`, so a Service named redis would otherwise replace the REDIS_PORT of a ConfigMap.
+  const taken = new Set([...env.map(({ name }) => name), ...namesFrom(container, input)])
+  return {
+    ...container,
+    env: [...serviceVariables(input).filter(({ name }) => !taken.has(name)), ...env.map((one) => variable(guest, one))],
+    ...(envFrom && { envFrom: envFrom.map((from) => withHostNames(guest, from, ['configMapRef', 'secretRef'])) }),
+    ...(settings.policy.alwaysPullImages && { imagePullPolicy: 'Always' }),
+  }
+}
+
+function namesFrom({ envFrom = [] }: FullContainer, { configMaps, secrets }: ContainerInput): string[] {
+  return envFrom.flatMap(({ prefix = '', configMapRef, secretRef }) => {
+    const source = configMaps.get(configMapRef?.name ?? '') ?? secrets.get(secretRef?.name ?? '')
+    return Object.keys(source?.guest?.data ?? {}).map((key) => prefix + key)
+  })
+}
+
+function variable(pod: Pod, { valueFrom, ...plain }: EnvVar): EnvVar {
+  if (valueFrom === undefined) return plain
+  const value = valueFrom.fieldRef && guestField(pod, valueFrom.fieldRef.fieldPath)
+  // The kubelet expands $(NAME) in a value, but not in a field.
+  if (value !== undefined) return { name: plain.name, value: value.replaceAll('$', () => '$$') }
+  return { ...plain, valueFrom: withHostNames(pod, valueFrom, ['configMapKeyRef', 'secretKeyRef']) }
+}
+
+/** The host's kubelet adds the variables of the host's API to every container, so those of the guest's API must override them. */
+function serviceVariables({ guest, services, settings }: ContainerInput): EnvVar[] {
+  const linked = specOf(guest).enableServiceLinks === false ? [] : services
+  const variables = new Map([
+    ...linked.flatMap(({ metadata, spec = {} }) => variablesOf(metadata.name, spec)),
+    ...variablesOf('kubernetes', { clusterIP: settings.apiIp, ports: [{ name: 'https', port: 443 }] }),
+  ])
+  return [...variables.keys()].sort().map((name) => ({ name, value: variables.get(name) ?? '' }))
+}
+
+const upper = (name: string): string => name.toUpperCase().replaceAll('-', '_')
+
+function variablesOf(service: string, { clusterIP: ip, ports = [] }: Service['spec'] & {}): [string, string][] {
+  if (!ip || ip === 'None') return []
+  const links = ports.flatMap(({ name, port, protocol = 'TCP' }, index) => {
+    const url = `${protocol.toLowerCase()}://${ip.includes(':') ? `[${ip}]` : ip}:${port}`
+    const link = `PORT_${port}_${protocol}`
+    return Object.entries({
+      ...(index === 0 && { SERVICE_HOST: ip, SERVICE_PORT: port, PORT: url }),
+      ...(name && { [`SERVICE_PORT_${upper(name)}`]: port }),
+      [link]: url,
+      [`${link}_PROTO`]: protocol.toLowerCase(),
+      [`${link}_PORT`]: port,
+      [`${link}_ADDR`]: ip,
+    })
+  })
+  return links.map(([suffix, value]) => [`${upper(service)}_${suffix}`, String(value)])
+}

@@ -1,0 +1,112 @@
+/** Builds the host pod of a guest pod: first the allow-list, then the host's names, the guest's DNS and the pool's policy. */
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { Draft } from '../../api/resource.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
+import { sha256Hex } from '../../base/sha256.ts'
+import { allowed, type Findings } from './allow-list.ts'
+import { fieldAnnotation, fieldAnnotations } from './downward-api.ts'
+import { type ContainerInput, hostContainer, withHostNames } from './host-container.ts'
+import { hostPlacement, judgePlacement, type PlacementInput } from './host-placement.ts'
+import { hostLabels } from './labels.ts'
+import { hostMetadata, hostName, syncerKey } from './names.ts'
+import { POD_FIELDS } from './pod-fields.ts'
+import { claimNameOf, type FileSource, type FullSpec, type FullVolume, specOf } from './pod-model.ts'
+import { clusterDomainOf } from './settings.ts'
+import { tokenKey, tokenSecretName } from './tokens.ts'
+
+export type HostPodInput = ContainerInput & PlacementInput
+
+/** Digests of what was last sent. A webhook of the host may change both, so the host pod's own values prove nothing. */
+export const SENT_IMAGES = syncerKey('images')
+export const SENT_RESOURCES = syncerKey('resources')
+
+/** The pod may be created only if nothing is refused. */
+export function hostPod(input: HostPodInput): Findings & { readonly pod: Draft<Pod> } {
+  const { guest, place } = input
+  const { namespace = '', name, labels } = guest.metadata
+  const findings: Findings = { dropped: [], refused: [] }
+  const kept = allowed(guest.spec, POD_FIELDS, 'spec', findings) as FullSpec
+  judgePlacement(input, findings)
+  const { containers, initContainers = [], volumes = [], imagePullSecrets = [] } = kept
+  const spec = {
+    ...kept,
+    ...hostPlacement(kept, input),
+    ...hostDns(kept, input),
+    containers: containers.map((container) => hostContainer(container, input)),
+    initContainers: initContainers.map((container) => hostContainer(container, input)),
+    volumes: volumes.map((volume) => hostVolume(volume, input)),
+    imagePullSecrets: imagePullSecrets.flatMap((one) => (one.name ? [{ name: hostName(namespace, one.name) }] : [])),
+    hostname: kept.hostname || name.replaceAll('.', '-').slice(0, 63).replace(/-+$/, ''),
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+  }
+  const own = hostMetadata(guest, place)
+  const metadata = {
+    ...own,
+    labels: { ...own.labels, ...hostLabels(namespace, labels) },
+    annotations: { ...own.annotations, ...followedAnnotations(guest) },
+  }
+  return { ...findings, pod: { metadata, spec } }
+}
+
+/** One field of every container, in the form of a strategic merge patch. */
+export function ofContainers(pod: Pod, field: 'image' | 'resources'): object {
+  const { containers, initContainers } = specOf(pod)
+  const select = (list: FullSpec['containers']): object[] =>
+    list.map((one) => ({ name: one.name, [field]: one[field] }))
+  return { containers: select(containers), ...(initContainers && { initContainers: select(initContainers) }) }
+}
+
+/** The annotations of the host pod that change with the guest's pod. */
+export function followedAnnotations(guest: Pod): Record<string, string> {
+  const digest = (field: 'image' | 'resources'): string =>
+    sha256Hex(canonicalJson(ofContainers(guest, field))).slice(0, 16)
+  return { ...fieldAnnotations(guest), [SENT_IMAGES]: digest('image'), [SENT_RESOURCES]: digest('resources') }
+}
+
+function hostDns(spec: FullSpec, { guest, settings }: HostPodInput): Partial<FullSpec> {
+  const { dnsPolicy, dnsConfig: { nameservers = [], searches = [], options = [] } = {}, hostAliases = [] } = spec
+  const domain = clusterDomainOf(settings)
+  if (dnsPolicy === 'Default' || dnsPolicy === 'None') {
+    const hostnames = ['kubernetes.default.svc', `kubernetes.default.svc.${domain}`]
+    return { hostAliases: [...hostAliases, { ip: settings.apiIp, hostnames }] }
+  }
+  return {
+    dnsPolicy: 'None',
+    dnsConfig: {
+      // A resolver uses three name servers at most.
+      nameservers: [...new Set([settings.dnsIp, ...nameservers])].slice(0, 3),
+      searches: [...new Set([`${guest.metadata.namespace}.svc.${domain}`, `svc.${domain}`, domain, ...searches])],
+      options: options.some(({ name }) => name === 'ndots') ? options : [{ name: 'ndots', value: '5' }, ...options],
+    },
+  }
+}
+
+function hostVolume(volume: FullVolume, { guest, settings }: HostPodInput): FullVolume {
+  const { name, projected, image, persistentVolumeClaim } = volume
+  const claim = claimNameOf(guest, volume)
+  if (claim !== undefined) {
+    const claimName = hostName(guest.metadata.namespace ?? '', claim)
+    return { name, persistentVolumeClaim: { ...persistentVolumeClaim, claimName } }
+  }
+  if (image !== undefined && settings.policy.alwaysPullImages)
+    return { name, image: { ...image, pullPolicy: 'Always' } }
+  if (projected === undefined) return { ...hostFiles(guest, volume), name }
+  return { name, projected: { ...projected, sources: (projected.sources ?? []).map((one) => hostFiles(guest, one)) } }
+}
+
+function hostFiles(pod: Pod, source: FileSource): FileSource {
+  const { serviceAccountToken: token, downwardAPI } = source
+  if (token !== undefined) {
+    const name = tokenSecretName(pod.metadata.namespace ?? '', pod.metadata.name)
+    const secret = { name, items: [{ key: tokenKey(token), path: token.path }] }
+    return { secret }
+  }
+  if (downwardAPI === undefined) return withHostNames(pod, source, ['configMap', 'secret'])
+  const items = (downwardAPI.items ?? []).map(({ fieldRef, ...item }) =>
+    fieldRef
+      ? { ...item, fieldRef: { fieldPath: `metadata.annotations['${fieldAnnotation(fieldRef.fieldPath)}']` } }
+      : item,
+  )
+  return { downwardAPI: { ...downwardAPI, items } }
+}

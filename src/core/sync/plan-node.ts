@@ -1,0 +1,73 @@
+/** The guest sees the host nodes that its pool may use, under their real names and with few of their fields. */
+import { NODES, type Node } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
+import { labelsMatch } from '../../api/label-selector.ts'
+import { isFinished } from '../drain/pod.ts'
+import { isTolerated } from '../placement/taints.ts'
+import { isSynced, SYNCED_LABEL } from './names.ts'
+import { NOTHING, type Pair, type Plan, type Surroundings } from './plan.ts'
+
+export interface ObservedNode extends Pair<Node>, Surroundings {
+  /** Whether a pod of the guest that has not finished is bound to the node. */
+  readonly hasPods: () => boolean
+}
+
+const SHOWN_LABEL =
+  /^(kubernetes\.io\/(hostname|os|arch)|topology\.kubernetes\.io\/.*|node\.kubernetes\.io\/instance-type|node-role\.kubernetes\.io\/.*)$/
+const SHOWN_INFO = ['architecture', 'operatingSystem', 'kubeletVersion']
+
+/** The node that a pod keeps in the guest, as a list of one or none. */
+export const nodeOf = (pod: Pod | undefined): string[] =>
+  pod?.spec.nodeName && !isFinished(pod) ? [pod.spec.nodeName] : []
+
+export function planNode({ guest, host, hasPods, settings }: ObservedNode): Plan {
+  if (guest !== undefined && !isSynced(guest)) return NOTHING
+  if (host !== undefined && (labelsMatch(settings.policy.nodeSelector, host.metadata.labels) || hasPods())) {
+    return planShown(guest, host, settings)
+  }
+  if (guest === undefined || hasPods()) return NOTHING
+  return { actions: [{ kind: 'Delete', side: 'guest', type: NODES, object: guest }] }
+}
+
+function planShown(guest: Node | undefined, host: Node, settings: Surroundings['settings']): Plan {
+  const { nodeSelector = {}, tolerations } = settings.policy
+  const write = { side: 'guest', type: NODES } as const
+  const isShown = (key: string): boolean => SHOWN_LABEL.test(key) || Object.hasOwn(nodeSelector, key)
+  const labels = Object.fromEntries([
+    ...Object.entries(guest?.metadata.labels ?? {}).filter(([key]) => !isShown(key)),
+    ...Object.entries(host.metadata.labels ?? {}).filter(([key]) => isShown(key)),
+    [SYNCED_LABEL, 'true'],
+  ])
+  // Every host pod tolerates the pool's taints, so they must not keep the guest's DaemonSets away.
+  const taints = host.spec?.taints?.filter((taint) => !isTolerated(taint, tolerations))
+  const spec = { ...guest?.spec, unschedulable: host.spec?.unschedulable, taints: taints?.length ? taints : undefined }
+  const status = nodeStatus(guest, host, settings)
+  if (guest === undefined) {
+    const object = { metadata: { name: host.metadata.name, labels }, spec, status }
+    return { actions: [{ ...write, kind: 'Create', object }] }
+  }
+  return {
+    actions: [
+      { ...write, kind: 'Update', object: guest, metadata: { labels }, fields: { spec } },
+      { ...write, kind: 'SetStatus', object: guest, status },
+    ],
+  }
+}
+
+function nodeStatus(guest: Node | undefined, host: Node, { syncerHost, ports }: Surroundings['settings']): object {
+  const { capacity, allocatable, conditions, addresses = [], nodeInfo = {} } = host.status ?? {}
+  return {
+    ...guest?.status,
+    capacity,
+    allocatable,
+    // Heartbeats would cause writes while nothing happens.
+    conditions: conditions?.map(({ lastHeartbeatTime: _, ...condition }) => condition),
+    // The guest's API server prefers InternalDNS, and so finds the syncer where it expects the kubelet.
+    addresses: [...addresses.filter(({ type }) => type === 'InternalIP'), { type: 'InternalDNS', address: syncerHost }],
+    daemonEndpoints: { kubeletEndpoint: { Port: ports.kubelet } },
+    nodeInfo: {
+      ...guest?.status?.nodeInfo,
+      ...Object.fromEntries(SHOWN_INFO.map((key) => [key, nodeInfo[key] ?? ''])),
+    },
+  }
+}

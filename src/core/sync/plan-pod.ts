@@ -1,0 +1,190 @@
+/**
+ * The life of a pod. The guest owns what is wanted and the host what is seen. The first row that fits applies.
+ *
+ *   guest pod            host pod       what happens
+ *   none, or another     exists         the host pod is deleted
+ *   terminating          none           a final phase, then the last delete, which is the kubelet's part elsewhere
+ *   finished             none           it stays
+ *   was scheduled        none           the host lost it: the guest pod is deleted, and its controller creates another
+ *   new                  none           references, tokens, then the host pod
+ *   terminating          exists         the host pod is deleted with the same grace period; the status goes on
+ *   alive                terminating    the guest pod is deleted with the same grace period
+ *   alive                alive          binding, status, tokens, changes
+ */
+import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
+import { PODS, type Pod, type PodStatus } from '../../api/builtin/pod.ts'
+import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
+import { ephemeralClaimsOf, isFinished } from '../drain/pod.ts'
+import { type HostPodInput, hostPod } from './host-pod.ts'
+import { guestOf } from './names.ts'
+import {
+  type Action,
+  ignored,
+  isTerminating,
+  isTwin,
+  NOTHING,
+  type Note,
+  type Pair,
+  type Plan,
+  removeFromHost,
+  type Surroundings,
+  warning,
+} from './plan.ts'
+import { planReference } from './plan-reference.ts'
+import { planChanges, planDebugging } from './pod-changes.ts'
+import { conditionOf, guestStatus, lostStatus, pendingStatus } from './pod-status.ts'
+import { planTokens } from './tokens.ts'
+
+export interface Referred extends Omit<HostPodInput, 'guest' | keyof Surroundings> {
+  readonly claims: ReadonlyMap<string, Pair<PersistentVolumeClaim>>
+}
+
+export interface ObservedPod extends Pair<Pod>, Surroundings {
+  readonly tokenSecret: Secret | undefined
+  /** Called only to create something, so that nothing else depends on what a pod refers to. */
+  readonly referred: (guest: Pod) => Referred
+}
+
+export function planPod(observed: ObservedPod, now: number): Plan {
+  const { guest, host } = observed
+  if (host === undefined) return planWithoutHost(observed, now)
+  return guest !== undefined && isTwin(host, guest)
+    ? planPair(observed, guest, host, now)
+    : planStranger(guest, host, now)
+}
+
+function planWithoutHost(observed: ObservedPod, now: number): Plan {
+  const { guest, tokenSecret } = observed
+  const removeTokens = removeFromHost(SECRETS, tokenSecret)
+  if (guest === undefined) return { actions: removeTokens }
+  if (isTerminating(guest)) return { actions: [...endGuest(guest, now), ...removeTokens] }
+  if (isFinished(guest)) return { actions: removeTokens }
+  if (wasScheduled(guest)) {
+    const notes = [warning('HostPodLost', 'The pod is gone from the host cluster, so it is deleted here too.')]
+    return { actions: [remove('guest', guest, 1)], notes }
+  }
+  if (tokenSecret !== undefined && !isTwin(tokenSecret, guest)) return { actions: removeTokens }
+  return guest.spec.schedulingGates?.length ? NOTHING : planCreation(observed, guest, now)
+}
+
+/** A `nodeName` alone proves nothing, because users may set it themselves. */
+const wasScheduled = (guest: Pod): boolean =>
+  guest.status?.startTime !== undefined || conditionOf(guest, 'PodScheduled')?.status === 'True'
+
+const setStatus = (guest: Pod, status: PodStatus): Action => ({
+  kind: 'SetStatus',
+  side: 'guest',
+  type: PODS,
+  object: guest,
+  status,
+})
+
+const remove = (side: 'guest' | 'host', object: Pod, gracePeriodSeconds: number): Action => ({
+  kind: 'Delete',
+  side,
+  type: PODS,
+  object,
+  gracePeriodSeconds,
+})
+
+/** Never 0, which would free the pod's name while its containers still run. */
+const graceOf = (pod: Pod | undefined): number => Math.max(1, pod?.metadata.deletionGracePeriodSeconds ?? 1)
+
+const endHost = (host: Pod, grace: number): Action[] =>
+  isTerminating(host) && graceOf(host) <= grace ? [] : [remove('host', host, grace)]
+
+const endGuest = (guest: Pod, now: number): Action[] => [
+  ...(isFinished(guest) ? [] : [setStatus(guest, lostStatus(guest, now))]),
+  // With a grace period of 0, only finalizers still hold the pod.
+  ...(guest.metadata.deletionGracePeriodSeconds === 0 ? [] : [remove('guest', guest, 0)]),
+]
+
+/** The host pod under this name belongs to an earlier pod of the guest, or to somebody else. */
+function planStranger(guest: Pod | undefined, host: Pod, now: number): Plan {
+  const isOurs = guestOf(host) !== undefined
+  const actions = isOurs ? endHost(host, 1) : []
+  if (guest === undefined) return { actions }
+  if (isTerminating(guest)) return { actions: [...actions, ...endGuest(guest, now)] }
+  if (wasScheduled(guest) || isFinished(guest)) return { actions }
+  const message = isOurs
+    ? 'An earlier pod of this name is still terminating on the host cluster.'
+    : `The host cluster has a pod ${host.metadata.name} that does not belong to this cluster.`
+  const waiting = planWaiting(guest, { type: 'Normal', reason: 'WaitingForHost', message }, now)
+  return { ...waiting, actions: [...actions, ...waiting.actions] }
+}
+
+/** The pod stays Pending. If it failed, its controller would create the same pod again and again. */
+function planWaiting(guest: Pod, why: Note, now: number): Plan {
+  if (conditionOf(guest, 'PodScheduled')?.message === why.message) return NOTHING
+  return { actions: [setStatus(guest, pendingStatus(guest, why, now))], notes: [why] }
+}
+
+function planCreation(observed: ObservedPod, guest: Pod, now: number): Plan {
+  const { place, settings, tokenSecret } = observed
+  const referred = observed.referred(guest)
+  const { pod, dropped, refused } = hostPod({ ...referred, guest, place, settings })
+  if (refused.length > 0) {
+    const message = `The pods of this cluster run on shared nodes, and may not use ${refused.join(', ')}.`
+    return planWaiting(guest, warning('Refused', message), now)
+  }
+  const [claim] = [...referred.claims].find(([name, pair]) => !isUsable(guest, name, pair)) ?? []
+  if (claim !== undefined) {
+    const message = `The PersistentVolumeClaim ${claim} is missing or not usable yet; see its Events.`
+    return planWaiting(guest, { type: 'Normal', reason: 'WaitingForClaim', message }, now)
+  }
+  // IMPORTANT: the pod comes last. The kubelet retries a missing volume only after up to two minutes.
+  const actions: Action[] = [
+    ...[...referred.configMaps.values()].flatMap((pair) => planReference(CONFIG_MAPS, pair, place)),
+    ...[...referred.secrets.values()].flatMap((pair) => planReference(SECRETS, pair, place)),
+    ...planTokens(guest, tokenSecret, place, now).actions,
+    { kind: 'Create', side: 'host', type: PODS, object: pod },
+  ]
+  return { actions, notes: ignored(dropped) }
+}
+
+/** The host may still have the claim of an earlier one of this name, with its data. */
+function isUsable(pod: Pod, name: string, { guest, host }: Pair<PersistentVolumeClaim>): boolean {
+  if (guest === undefined || host === undefined || !isTwin(host, guest)) return false
+  const isOwned = guest.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) ?? false
+  return !isTerminating(guest) && !isTerminating(host) && (isOwned || !ephemeralClaimsOf(pod).includes(name))
+}
+
+function planPair(observed: ObservedPod, guest: Pod, host: Pod, now: number): Plan {
+  // A final phase never changes, although the cache of the host may still show an earlier one.
+  const isBehind = isFinished(guest) && guest.status?.phase !== host.status?.phase
+  const status = isBehind ? (guest.status ?? {}) : guestStatus(guest, host, observed.place, now)
+  if (isTerminating(guest)) return { actions: [...endHost(host, graceOf(guest)), setStatus(guest, status)] }
+  if (isFinished(guest)) return { actions: [setStatus(guest, status)] }
+  if (isTerminating(host)) {
+    const message = conditionOf(host, 'DisruptionTarget')?.message ?? 'It was deleted there.'
+    const notes = [warning('EvictedByHost', `The pod is terminating on the host cluster. ${message}`)]
+    return { actions: [remove('guest', guest, graceOf(host))], notes }
+  }
+  return planBinding(guest, host) ?? planRunning(observed, { guest, host, status }, now)
+}
+
+function planBinding(guest: Pod, host: Pod): Plan | undefined {
+  const node = host.spec.nodeName
+  if (!node || node === guest.spec.nodeName) return undefined
+  // Somebody in the guest, such as a scheduler of its own, may have bound the pod elsewhere.
+  return { actions: guest.spec.nodeName ? endHost(host, 1) : [{ kind: 'Bind', pod: guest, node }] }
+}
+
+function planRunning(observed: ObservedPod, running: { guest: Pod; host: Pod; status: PodStatus }, now: number): Plan {
+  const { guest, host, status } = running
+  const { place, settings, tokenSecret } = observed
+  if (isFinished(host)) return { actions: [setStatus(guest, status)] }
+  const tokens = planTokens(guest, tokenSecret, place, now)
+  const debugging = planDebugging(guest, host, () => ({ ...observed.referred(guest), guest, place, settings }))
+  const ephemeralContainerStatuses = [...(status.ephemeralContainerStatuses ?? []), ...debugging.refused]
+  return {
+    actions: [
+      setStatus(guest, debugging.refused.length === 0 ? status : { ...status, ephemeralContainerStatuses }),
+      ...tokens.actions,
+      ...debugging.actions,
+      ...planChanges(guest, host),
+    ],
+    notes: ignored(debugging.dropped),
+    requeueAfterMs: tokens.requeueAfterMs,
+  }
+}

@@ -1,0 +1,46 @@
+/** The guest sees the host's StorageClasses that its pool allows, without their parameters. */
+import { STORAGE_CLASSES } from '../../api/builtin/storage.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import { isSynced, SYNCED_LABEL } from './names.ts'
+import { NOTHING, type Pair, type Plan } from './plan.ts'
+import type { SyncPolicy } from './settings.ts'
+
+export interface StorageClass extends KubeObject {
+  readonly provisioner?: string
+  readonly reclaimPolicy?: string
+  readonly volumeBindingMode?: string
+  readonly allowVolumeExpansion?: boolean
+}
+
+const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class'
+
+/** The first is the default. Of several default classes, Kubernetes uses the newest. */
+export function allowedClasses(policy: SyncPolicy, hostClasses: readonly KubeObject[]): readonly string[] {
+  const defaults = hostClasses
+    .map(({ metadata }) => metadata)
+    .filter(({ annotations }) => annotations?.[IS_DEFAULT] === 'true')
+    .sort((a, b) => (b.creationTimestamp ?? '').localeCompare(a.creationTimestamp ?? ''))
+  return policy.storageClasses ?? defaults.slice(0, 1).map(({ name }) => name)
+}
+
+export function planStorageClass({ guest, host }: Pair<StorageClass>, allowed: readonly string[]): Plan {
+  if (guest !== undefined && !isSynced(guest)) return NOTHING
+  const write = { side: 'guest', type: STORAGE_CLASSES } as const
+  const remove: Plan = guest === undefined ? NOTHING : { actions: [{ ...write, kind: 'Delete', object: guest }] }
+  if (host === undefined || !allowed.includes(host.metadata.name)) return remove
+  const { provisioner, reclaimPolicy, volumeBindingMode, allowVolumeExpansion } = host
+  const { name } = host.metadata
+  const annotations = { ...guest?.metadata.annotations, [IS_DEFAULT]: String(name === allowed[0]) }
+  const fixed = { provisioner, reclaimPolicy, volumeBindingMode }
+  if (guest === undefined) {
+    const object = {
+      metadata: { name, labels: { [SYNCED_LABEL]: 'true' }, annotations },
+      ...fixed,
+      allowVolumeExpansion,
+    }
+    return { actions: [{ ...write, kind: 'Create', object }] }
+  }
+  if ((Object.keys(fixed) as (keyof typeof fixed)[]).some((field) => guest[field] !== host[field])) return remove
+  const fields = { allowVolumeExpansion }
+  return { actions: [{ ...write, kind: 'Update', object: guest, metadata: { annotations }, fields }] }
+}

@@ -1,0 +1,88 @@
+/** What the planners of the syncer answer. A write that would change nothing is skipped when the plan is carried out. */
+import type { Secret } from '../../api/builtin/core.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { Draft, DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
+import { guestOf, type HostPlace } from './names.ts'
+import type { SyncerSettings } from './settings.ts'
+
+/** An object of the guest and its twin on the host. */
+export interface Pair<T> {
+  readonly guest: T | undefined
+  readonly host: T | undefined
+}
+
+/** What every planner knows besides the objects. */
+export interface Surroundings {
+  readonly settings: Pick<SyncerSettings, 'apiIp' | 'dnsIp' | 'clusterDomain' | 'syncerHost' | 'ports' | 'policy'>
+  readonly place: HostPlace
+}
+
+interface Write<Kind, Subject = KubeObject> {
+  readonly kind: Kind
+  readonly side: 'guest' | 'host'
+  readonly type: ResourceType
+  /** As it was observed, which fences the write. */
+  readonly object: Subject
+}
+
+export interface TokenRequest {
+  /** The key of the token in the pod's Secret. */
+  readonly key: string
+  readonly audience?: string
+  readonly expirationSeconds?: number
+}
+
+export type Action =
+  | Write<'Create', DraftObject>
+  /** Each field of `fields`, and of `metadata`, replaces the observed one. */
+  | (Write<'Update'> & { readonly metadata?: object; readonly fields?: object })
+  | (Write<'SetStatus'> & { readonly status: object })
+  /** A strategic merge patch, for the lists of a pod. */
+  | (Write<'Patch'> & {
+      readonly metadata?: object
+      readonly spec?: object
+      readonly subresource?: 'ephemeralcontainers' | 'resize'
+    })
+  | (Write<'Delete'> & { readonly gracePeriodSeconds?: number; readonly ifUnchanged?: boolean })
+  | { readonly kind: 'Bind'; readonly pod: Pod; readonly node: string }
+  /** Requests the tokens from the guest, and writes them into the Secret on the host. */
+  | {
+      readonly kind: 'WriteTokens'
+      readonly pod: Pod
+      readonly requests: readonly TokenRequest[]
+      readonly secret: Draft<Secret>
+    }
+
+/** Becomes an Event of the guest's object. */
+export interface Note {
+  readonly type: 'Normal' | 'Warning'
+  readonly reason: string
+  readonly message: string
+}
+
+export interface Plan {
+  readonly actions: readonly Action[]
+  readonly notes?: readonly Note[]
+  readonly requeueAfterMs?: number | undefined
+}
+
+export const NOTHING: Plan = { actions: [] }
+
+export const warning = (reason: string, message: string): Note => ({ type: 'Warning', reason, message })
+
+export function ignored(fields: readonly string[]): Note[] {
+  const message = `These fields have no effect in this cluster: ${fields.join(', ')}.`
+  return fields.length === 0 ? [] : [warning('FieldsIgnored', message)]
+}
+
+/** Whether the host object was created for this very guest object, and not for an earlier one of its name. */
+export const isTwin = (host: KubeObject, guest: KubeObject | undefined): boolean =>
+  guest !== undefined && guestOf(host)?.uid === guest.metadata.uid
+
+export const isTerminating = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined
+
+/** Deletes a host object, unless somebody else created it or it is being deleted already. */
+export const removeFromHost = (type: ResourceType, object: KubeObject | undefined): Action[] =>
+  object === undefined || guestOf(object) === undefined || isTerminating(object)
+    ? []
+    : [{ kind: 'Delete', side: 'host', type, object, ifUnchanged: true }]

@@ -1,0 +1,80 @@
+/** Carries over what may change in a pod that exists: labels, images, resources, the deadline, tolerations and ephemeral containers. */
+import { type ContainerStatus, PODS, type Pod } from '../../api/builtin/pod.ts'
+import { allowed, type Findings } from './allow-list.ts'
+import { type ContainerInput, hostContainer } from './host-container.ts'
+import { outageTolerations } from './host-placement.ts'
+import { followedAnnotations, ofContainers, SENT_IMAGES, SENT_RESOURCES } from './host-pod.ts'
+import { GUEST_LABEL_PREFIX, hostLabels } from './labels.ts'
+import type { Action } from './plan.ts'
+import { CONTAINER_FIELDS } from './pod-fields.ts'
+import { type FullContainer, specOf } from './pod-model.ts'
+
+type Texts = Readonly<Record<string, string>>
+
+export function planChanges(guest: Pod, host: Pod): Action[] {
+  const patch = { kind: 'Patch', side: 'host', type: PODS, object: host } as const
+  const { labels: held = {}, annotations: sent = {} } = host.metadata
+  const wanted = hostLabels(guest.metadata.namespace ?? '', guest.metadata.labels)
+  const removed = Object.keys(held).filter((key) => key.startsWith(GUEST_LABEL_PREFIX) && !(key in wanted))
+  const labels = { ...changed(held, wanted), ...Object.fromEntries(removed.map((key) => [key, null])) }
+  const { [SENT_RESOURCES]: resources, ...annotations } = changed(sent, followedAnnotations(guest))
+  const spec = { ...(SENT_IMAGES in annotations && ofContainers(guest, 'image')), ...specChanges(guest, host) }
+  const isChanged = Object.keys({ ...labels, ...annotations, ...spec }).length > 0
+  // The resize comes last, so that a host that refuses it still gets the other changes.
+  const resize = [
+    { ...patch, spec: ofContainers(guest, 'resources'), subresource: 'resize' },
+    { ...patch, metadata: { annotations: { [SENT_RESOURCES]: resources } } },
+  ] as const
+  return [...(isChanged ? [{ ...patch, metadata: { labels, annotations }, spec }] : []), ...(resources ? resize : [])]
+}
+
+const changed = (held: Texts, wanted: Texts): Texts =>
+  Object.fromEntries(Object.entries(wanted).filter(([key, value]) => held[key] !== value))
+
+function specChanges(guest: Pod, host: Pod): object {
+  const { activeDeadlineSeconds = Number.POSITIVE_INFINITY } = specOf(guest)
+  const isEarlier = activeDeadlineSeconds < (specOf(host).activeDeadlineSeconds ?? Number.POSITIVE_INFINITY)
+  const { tolerations: held = [] } = host.spec
+  const wanted = outageTolerations(guest)
+  const missing = wanted.filter(
+    ({ key, tolerationSeconds }) => !held.some((one) => one.key === key && one.tolerationSeconds === tolerationSeconds),
+  )
+  // An update may add tolerations and change their seconds, but it may not remove one.
+  const others = held.filter((one) => !wanted.some(({ key, effect }) => one.key === key && one.effect === effect))
+  return {
+    ...(isEarlier && { activeDeadlineSeconds }),
+    ...(missing.length > 0 && { tolerations: [...wanted, ...others] }),
+  }
+}
+
+interface Debugging {
+  readonly actions: readonly Action[]
+  readonly dropped: readonly string[]
+  /** `kubectl debug` prints the message of a waiting container, and would otherwise wait without a word. */
+  readonly refused: readonly ContainerStatus[]
+}
+
+/** Adds the ephemeral containers that the host pod lacks. */
+export function planDebugging(guest: Pod, host: Pod, input: () => ContainerInput): Debugging {
+  const present = new Set(host.spec.ephemeralContainers?.map(({ name }) => name))
+  const added = (specOf(guest).ephemeralContainers ?? [])
+    .filter(({ name }) => !present.has(name))
+    .map((container) => {
+      const findings: Findings = { dropped: [], refused: [] }
+      return { ...findings, kept: allowed(container, CONTAINER_FIELDS, container.name, findings) as FullContainer }
+    })
+  const accepted = added.filter(({ refused }) => refused.length === 0)
+  const spec = { ephemeralContainers: accepted.map(({ kept }) => hostContainer(kept, input())) }
+  const patch = { kind: 'Patch', side: 'host', type: PODS, object: host, subresource: 'ephemeralcontainers' } as const
+  return {
+    actions: accepted.length === 0 ? [] : [{ ...patch, spec }],
+    dropped: accepted.flatMap(({ dropped }) => dropped),
+    refused: added
+      .filter(({ refused }) => refused.length > 0)
+      .map(({ kept: { name, image = '' }, refused }) => {
+        const message = `This cluster does not allow ${refused.join(', ')}. Try kubectl debug --profile=baseline.`
+        const state = { waiting: { reason: 'Refused', message } }
+        return { name, image, imageID: '', ready: false, restartCount: 0, state, lastState: {} }
+      }),
+  }
+}
