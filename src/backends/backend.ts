@@ -111,5 +111,3 @@ export class BackendError extends Error {
 export function isBackendError(error: unknown, ...codes: BackendErrorCode[]): error is BackendError {
   return error instanceof BackendError && (codes.length === 0 || codes.includes(error.code))
 }
-
-export type BackendRenderer = Pick<Backend, 'type' | 'fingerprint' | 'defaultGates'>

@@ -4,11 +4,10 @@
  */
 import type { BackendType } from '../api/v1alpha1/backend.ts'
 import type { ProviderType } from '../api/v1alpha1/managed-cluster.ts'
-import type { Backend, BackendRenderer } from '../backends/backend.ts'
+import type { Backend } from '../backends/backend.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { createK3sBackend } from '../backends/k3s/k3s-backend.ts'
-import { k3sRenderer } from '../backends/k3s/k3s-renderer.ts'
-import { vkobeRenderer } from '../backends/vkobe/vkobe-renderer.ts'
+import { createVkobeBackend } from '../backends/vkobe/vkobe-backend.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
@@ -36,14 +35,14 @@ export interface BackendContext extends ProviderContext {
   readonly inCluster: boolean
   /** The default for pools that omit `spec.backend.embedded.workloads`. */
   readonly simulateWorkloads: boolean
+  /** `KOBE_SYNC_IMAGE`. */
+  readonly syncImage?: string | undefined
 }
 
 interface BackendEntry {
   readonly summary: string
   /** Its members run as pods, which the embedded API server cannot host. */
   readonly needsRealHost: boolean
-  /** Hashes stored pools where the backend cannot run (docs/adr/0004-render-before-run.md). */
-  readonly renderer?: BackendRenderer
   /** Undefined if it is not implemented. */
   readonly create?: (context: BackendContext) => Backend | Promise<Backend>
 }
@@ -59,7 +58,6 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   k3s: {
     summary: 'k3s servers and agents in privileged pods of the host cluster.',
     needsRealHost: true,
-    renderer: k3sRenderer,
     create: createK3sBackend,
   },
   embedded: {
@@ -69,9 +67,9 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     create: createEmbeddedBackend,
   },
   vkobe: {
-    summary: 'A virtual control plane whose pods run on the host cluster.',
+    summary: 'An API server of the version you name, in one unprivileged pod, whose pods run on the host cluster.',
     needsRealHost: true,
-    renderer: vkobeRenderer,
+    create: createVkobeBackend,
   },
   k0s: { summary: 'k0s in pods of the host cluster.', needsRealHost: true },
   capi: { summary: 'A cluster provisioned by Cluster API.', needsRealHost: true },
@@ -95,8 +93,6 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
   awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.', create: createAwsProvider },
   clusterApi: { summary: 'Machines of Cluster API.' },
 }
-
-export const RENDERERS: readonly BackendRenderer[] = Object.values(BACKENDS).flatMap(({ renderer }) => renderer ?? [])
 
 export async function createBackends(host: { readonly real: boolean }, context: BackendContext): Promise<Backend[]> {
   const usable = Object.values(BACKENDS).filter(({ needsRealHost }) => (needsRealHost ? host.real : !context.stateless))

@@ -24,7 +24,7 @@ const NOT_ENABLED: UnsupportedSetting = {
   what: "members until the chart's value vkobe.enabled is true, or the operator has KOBE_SYNC_IMAGE",
 }
 
-export const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
+const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
   type: 'vkobe',
   fingerprint: (backend, cluster) => allManifests({ ...FINGERPRINT_TARGET, ...PLACEHOLDER_FACTS, backend, cluster }),
   defaultGates: () => [{ type: 'DNSHealthy' }, { type: 'InClusterToken' }, { type: 'SchedulingProbe' }],

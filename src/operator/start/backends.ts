@@ -29,7 +29,6 @@ export interface OpenBackends {
 interface OpenBackendsOptions
   extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster' | 'simulateWorkloads'> {
   readonly client: ClosableKubeClient
-  readonly syncImage?: string | undefined
   /** Default: true on an embedded host, where a second operator must agree with `kobe up`. */
   readonly simulateWorkloads?: boolean
 }

@@ -77,15 +77,15 @@ spec:
                       description: Backend type. `k0s` and `vcluster` are not implemented. Under `kobe up`, the default is `embedded`.
                       default: k3s
                       x-kubernetes-validations:
-                        - rule: self in ["k3s","k0s","vcluster"] || (oldSelf.hasValue() && oldSelf.value() == self)
+                        - rule: self in ["k3s","vkobe","k0s","vcluster"] || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
-                          message: "the operator cannot run this backend; it can run: k3s"
+                          message: "the operator cannot run this backend; it can run: k3s, vkobe"
                         - rule: self != 'k0s' || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
-                          message: "the operator cannot run backend k0s; it can run: k3s. For k0s, use backend capi with the Cluster API provider k0smotron"
+                          message: "the operator cannot run backend k0s; it can run: k3s, vkobe. For k0s, use backend capi with the Cluster API provider k0smotron"
                         - rule: self != 'vcluster' || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
-                          message: "the operator cannot run backend vcluster; it can run: k3s. For virtual clusters, use backend vkobe, or backend capi with the Cluster API provider of vcluster"
+                          message: "the operator cannot run backend vcluster; it can run: k3s, vkobe. For virtual clusters, use backend vkobe, or backend capi with the Cluster API provider of vcluster"
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
                       type: object

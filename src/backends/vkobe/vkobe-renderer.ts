@@ -1,1 +1,0 @@
-export { DRIVER as vkobeRenderer } from './vkobe-backend.ts'
