@@ -103,6 +103,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/operator.ts')).operatorCommand,
   },
   {
+    name: 'sync',
+    summary: "Run the syncer of a vkobe member, inside the member's pod",
+    load: async () => (await import('./commands/sync.ts')).syncCommand,
+  },
+  {
     name: 'completion',
     summary: 'Print a completion script for a shell',
     load: async () => (await import('./commands/completion.ts')).completionCommand,
