@@ -897,30 +897,30 @@ spec:
                       - type
                   default: []
                 snapshot:
-                  description: "Not implemented: every member is created from scratch. Restores new members from a Velero backup of a prepared one."
+                  description: "Not implemented: only a pool has snapshots. Restores new members from a snapshot of a golden member, without the addon phase."
                   type: object
                   properties:
                     enabled:
-                      description: Not implemented. Whether snapshots are used.
+                      description: Not implemented. Whether snapshots are used. A backend without snapshots makes every member fresh.
                       type: boolean
                       default: false
                     veleroNamespace:
-                      description: Not implemented. Namespace of Velero.
+                      description: "Not implemented. Not implemented: no backend uses Velero. Namespace of Velero."
                       minLength: 1
                       type: string
                       default: velero
                     storageLocation:
-                      description: Not implemented. Name of the BackupStorageLocation.
+                      description: "Not implemented. Not implemented: no backend uses Velero. Name of the BackupStorageLocation."
                       minLength: 1
                       type: string
                       default: default
                     goldenPrefix:
-                      description: Not implemented. Prefix of the names of the backups.
+                      description: "Not implemented. Not implemented: no backend uses Velero. Prefix of the names of the backups."
                       minLength: 1
                       type: string
                       default: golden
                     ttl:
-                      description: Not implemented. How long a backup is kept.
+                      description: Not implemented. How long a snapshot is used. Values below `1m` count as `1m`.
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -930,7 +930,7 @@ spec:
                       enum:
                         - ProfileChange
                         - Manual
-                      description: "Not implemented. When a new backup is made: when the template of the pool changes, or on request only."
+                      description: "Not implemented. When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
                       default: ProfileChange
               x-kubernetes-validations:
                 - rule: has(self.poolRef) || (has(self.backend) && has(self.cluster))
@@ -958,6 +958,7 @@ spec:
                     - Unhealthy
                     - Failed
                     - Quarantined
+                    - Snapshot
                   description: Lifecycle phase of the cluster.
                   default: Creating
                 provisioned:
@@ -1155,6 +1156,131 @@ spec:
                   description: When it first became Ready.
                   format: date-time
                   type: string
+                readyAfterMillis:
+                  description: Milliseconds from creation to Ready. Only in a pool with snapshots.
+                  format: int64
+                  minimum: 0
+                  type: integer
+                golden:
+                  description: "Set on a golden member, which is never leased: it is set up, saved and shut down."
+                  type: object
+                  properties:
+                    settings:
+                      description: Restores new members from a snapshot of a golden member, without the addon phase.
+                      type: object
+                      properties:
+                        enabled:
+                          description: Whether snapshots are used. A backend without snapshots makes every member fresh.
+                          type: boolean
+                          default: false
+                        veleroNamespace:
+                          description: "Not implemented: no backend uses Velero. Namespace of Velero."
+                          minLength: 1
+                          type: string
+                          default: velero
+                        storageLocation:
+                          description: "Not implemented: no backend uses Velero. Name of the BackupStorageLocation."
+                          minLength: 1
+                          type: string
+                          default: default
+                        goldenPrefix:
+                          description: "Not implemented: no backend uses Velero. Prefix of the names of the backups."
+                          minLength: 1
+                          type: string
+                          default: golden
+                        ttl:
+                          description: How long a snapshot is used. Values below `1m` count as `1m`.
+                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 720h
+                        refreshOn:
+                          type: string
+                          enum:
+                            - ProfileChange
+                            - Manual
+                          description: "When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
+                          default: ProfileChange
+                    savedAt:
+                      description: When its snapshot was complete.
+                      format: date-time
+                      type: string
+                  required:
+                    - settings
+                restore:
+                  description: Set on a member that is restored from a snapshot.
+                  type: object
+                  properties:
+                    from:
+                      description: The golden member whose snapshot it is.
+                      type: object
+                      properties:
+                        name:
+                          description: Name of the object.
+                          minLength: 1
+                          type: string
+                        uid:
+                          description: UID of the object.
+                          minLength: 1
+                          type: string
+                      required:
+                        - name
+                        - uid
+                    settings:
+                      description: Restores new members from a snapshot of a golden member, without the addon phase.
+                      type: object
+                      properties:
+                        enabled:
+                          description: Whether snapshots are used. A backend without snapshots makes every member fresh.
+                          type: boolean
+                          default: false
+                        veleroNamespace:
+                          description: "Not implemented: no backend uses Velero. Namespace of Velero."
+                          minLength: 1
+                          type: string
+                          default: velero
+                        storageLocation:
+                          description: "Not implemented: no backend uses Velero. Name of the BackupStorageLocation."
+                          minLength: 1
+                          type: string
+                          default: default
+                        goldenPrefix:
+                          description: "Not implemented: no backend uses Velero. Prefix of the names of the backups."
+                          minLength: 1
+                          type: string
+                          default: golden
+                        ttl:
+                          description: How long a snapshot is used. Values below `1m` count as `1m`.
+                          pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 720h
+                        refreshOn:
+                          type: string
+                          enum:
+                            - ProfileChange
+                            - Manual
+                          description: "When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
+                          default: ProfileChange
+                    restoredAt:
+                      description: When the restore was complete.
+                      format: date-time
+                      type: string
+                  required:
+                    - from
+                    - settings
+                fork:
+                  description: Set once the member has been loaded for a lease with `spec.from`, or could not be.
+                  type: object
+                  properties:
+                    loadedAt:
+                      description: When it was loaded.
+                      format: date-time
+                      type: string
+                    failure:
+                      description: Why it could not be loaded.
+                      maxLength: 4096
+                      type: string
                 healthFailures:
                   description: Consecutive failed probes.
                   format: int32

@@ -1096,30 +1096,30 @@ spec:
                       reason: FieldValueForbidden
                       fieldPath: .includeSecrets
                 snapshot:
-                  description: "Not implemented: every member is created from scratch. Restores new members from a Velero backup of a prepared one."
+                  description: Restores new members from a snapshot of a golden member, without the addon phase.
                   type: object
                   properties:
                     enabled:
-                      description: Not implemented. Whether snapshots are used.
+                      description: Whether snapshots are used. A backend without snapshots makes every member fresh.
                       type: boolean
                       default: false
                     veleroNamespace:
-                      description: Not implemented. Namespace of Velero.
+                      description: "Not implemented: no backend uses Velero. Namespace of Velero."
                       minLength: 1
                       type: string
                       default: velero
                     storageLocation:
-                      description: Not implemented. Name of the BackupStorageLocation.
+                      description: "Not implemented: no backend uses Velero. Name of the BackupStorageLocation."
                       minLength: 1
                       type: string
                       default: default
                     goldenPrefix:
-                      description: Not implemented. Prefix of the names of the backups.
+                      description: "Not implemented: no backend uses Velero. Prefix of the names of the backups."
                       minLength: 1
                       type: string
                       default: golden
                     ttl:
-                      description: Not implemented. How long a backup is kept.
+                      description: How long a snapshot is used. Values below `1m` count as `1m`.
                       maxLength: 64
                       type: string
                       default: 720h
@@ -1131,7 +1131,7 @@ spec:
                       enum:
                         - ProfileChange
                         - Manual
-                      description: "Not implemented. When a new backup is made: when the template of the pool changes, or on request only."
+                      description: "When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
                       default: ProfileChange
             status:
               description: Observed state of the pool.
@@ -1344,8 +1344,69 @@ spec:
                 lastFailureReason:
                   description: The most recent failure.
                   type: string
+                snapshot:
+                  description: The snapshot that members are restored from, and what it saves.
+                  type: object
+                  properties:
+                    message:
+                      description: Human-readable status.
+                      type: string
+                    savedAt:
+                      description: When the snapshot in `goldenBackup` was saved.
+                      format: date-time
+                      type: string
+                    freshMillis:
+                      description: Milliseconds from creation to Ready of the latest fresh member of this template.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    restoredMillis:
+                      description: The same time of the latest restored member.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    failures:
+                      description: Snapshots that could not be saved, and members that could not be restored.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    consecutiveFailures:
+                      description: Such failures since a member was last restored.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    lastFailure:
+                      description: The most recent failure.
+                      maxLength: 4096
+                      type: string
+                    nextAttemptAt:
+                      description: No golden member is created before this time.
+                      format: date-time
+                      type: string
+                    failed:
+                      description: The failed members and snapshots that still exist; each is counted once.
+                      x-kubernetes-list-type: atomic
+                      type: array
+                      items:
+                        description: A UID.
+                        minLength: 1
+                        type: string
+                    request:
+                      description: Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.
+                      type: string
+                    requestedAfter:
+                      description: "Set while a refresh is due: a golden member with a higher number fulfils it."
+                      format: int64
+                      minimum: 0
+                      type: integer
+                  required:
+                    - message
+                    - failures
+                    - consecutiveFailures
                 goldenBackup:
-                  description: "Not implemented: Kobe never sets it. Name of the backup that new members are restored from."
+                  description: Name of the ClusterInstance whose snapshot new members are restored from.
                   type: string
                 goldenTemplateDb:
                   description: "Not implemented: Kobe never sets it. Name of the template database that new members start from."

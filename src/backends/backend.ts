@@ -6,7 +6,7 @@
  */
 import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
 import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
-import type { ReadinessGate } from '../api/v1alpha1/pool-policy.ts'
+import type { ReadinessGate, SnapshotSettings } from '../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../api/v1alpha1/reasons.ts'
 import type { Inspection } from '../core/cleanup/inspection.ts'
 
@@ -26,6 +26,33 @@ export interface MemberTarget {
   readonly creationManifest?: readonly ManifestEntry[] | undefined
   /** A lease holds it, so the backend should protect it from the host. */
   readonly leased?: boolean
+  /** `Snapshots.restore` will follow. A backend may load the snapshot before the first start, which saves a restart. */
+  readonly restoreFrom?: SnapshotRef | undefined
+}
+
+/** A snapshot is known by the ClusterInstance of its golden member, which exists for as long as the snapshot does. */
+export interface SnapshotRef extends Pick<MemberTarget, 'namespace' | 'name' | 'uid'> {
+  /** The pool's settings when the golden member was created. */
+  readonly settings: SnapshotSettings
+}
+
+/** `Failed` is final: a partial copy is never repaired. An error that is thrown is retried. */
+export interface CopyState {
+  readonly state: 'Copying' | 'Done' | 'Failed'
+  readonly message: string
+}
+
+/**
+ * Like `ensure`, each call starts the work if necessary and reports its state; it may take minutes, and `subscribe` or polling
+ * leads to the next call. Only running members are passed. `destroy` must also remove what an unfinished call has started.
+ */
+export interface Snapshots {
+  /** Saves the member's objects without its identity, and with only the `secrets` (`namespace/name`) that its manifests declare. */
+  save(golden: MemberTarget, snapshot: SnapshotRef, secrets: readonly string[]): Promise<CopyState>
+  /** Loads the snapshot into a new member, which keeps its own CA, tokens and UID of `kube-system`. */
+  restore(member: MemberTarget, snapshot: SnapshotRef): Promise<CopyState>
+  /** Also called for a snapshot that is incomplete or was never begun. */
+  remove(snapshot: SnapshotRef): Promise<DestroyState>
 }
 
 export interface MemberProblem {
@@ -91,6 +118,10 @@ export interface Backend {
    * member. Changes nothing and uses no cache. A lookup that fails throws or is `unknown`, never `absent`.
    */
   inspect?(target: MemberTarget): Promise<Inspection>
+  /** Without it, a pool with `spec.snapshot` makes fresh members and says so. */
+  readonly snapshots?: Snapshots
+  /** Replaces the objects of an unused member with those that `source` has at one moment. Called like `Snapshots.restore`. */
+  fork?(member: MemberTarget, source: MemberTarget): Promise<CopyState>
   /** Calls `listener` with the instance name whenever a member may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (instance: string) => void): () => void
   /** Detaches from members without stopping them; a restarted operator finds them again. */

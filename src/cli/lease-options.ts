@@ -7,6 +7,11 @@ import { EXIT, UserError, usageError } from './user-error.ts'
 export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--ttl <duration>', description: 'lease duration, such as 30m, 1.5h or 1d (default: set by the pool)' },
   { flags: '--name <alias>', description: 'alias for the lease (a-z, 0-9 and -), unique among your active leases' },
+  {
+    flags: '--from <lease>',
+    description: 'start with a copy of the cluster of one of your leases (ID or alias); backend embedded only',
+    complete: 'lease',
+  },
   { flags: '--fresh', description: "accept only clusters built from the pool's current template" },
   {
     flags: '--verified',
@@ -21,7 +26,7 @@ export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
 
 export type LeaseRequestOptions = Pick<
   LeaseClusterOptions,
-  'ttl' | 'name' | 'fresh' | 'verified' | 'diagnostics' | 'metadata'
+  'ttl' | 'name' | 'from' | 'fresh' | 'verified' | 'diagnostics' | 'metadata'
 >
 
 /** Validates locally, so that a typo does not use up a cluster. */
@@ -32,6 +37,7 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
   return {
     ttl: durationText(input, 'ttl'),
     name: aliasOption(input),
+    from: stringOption(input, 'from'),
     fresh: input.options['fresh'] === true,
     verified: input.options['verified'] === true,
     // Undefined leaves the decision to the pool.

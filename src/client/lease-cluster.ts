@@ -15,8 +15,10 @@ import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
 export interface LeaseClusterOptions {
-  /** Pool to lease from. */
-  readonly pool: string
+  /** Pool to lease from. Required, unless `from` is given. */
+  readonly pool?: string | undefined
+  /** Id of a bound lease of yours. The new cluster starts as a copy of its cluster. Backend `embedded` only. */
+  readonly from?: string | undefined
   /** Lease duration once bound, such as `30m`. Default: the pool's TTL. Capped by your policy's `maxTtl`. */
   readonly ttl?: string | undefined
   /** An alias (a DNS label), unique among your active leases. */
@@ -55,6 +57,7 @@ export interface LeaseClusterOptions {
 
 const OPTION_NAMES = Object.keys({
   pool: true,
+  from: true,
   ttl: true,
   name: true,
   metadata: true,
@@ -132,11 +135,20 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
   }
 }
 
-/** Creates the lease. The idempotency key keeps a retry from creating a second one. */
 export async function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+  const lease = await createLease(api, options)
+  if (options.from === undefined || lease.from !== undefined) return lease
+  // An older server ignores the field, and would hand out an empty cluster.
+  await releaseQuietly(api, lease.id)
+  throw new KobeError('config', 'this server cannot fork a lease', { fix: 'upgrade the server' })
+}
+
+/** The idempotency key keeps a retry from creating a second lease. */
+async function createLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
   const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options
   const body = omitUndefined<Input<'createLease'>['body']>({
     profile: pool,
+    from: options.from,
     ttl,
     alias: name,
     metadata,

@@ -83,7 +83,7 @@ export class NamespaceFurniture {
   }
 }
 
-const ROOT_CA = 'kube-root-ca.crt'
+export const ROOT_CA = 'kube-root-ca.crt'
 
 function isFurniture(resource: string, key: string): boolean {
   return (

@@ -29,6 +29,11 @@ export interface ControlPlaneOptions {
   readonly furnishNamespaces?: boolean
   /** Objects for a new store. They are stored once and as given, without defaults or validation. A store that exists gains nothing. */
   readonly initialObjects?: () => readonly InitialObject[]
+  /**
+   * The answer of another server to `POST /copy`. This server starts with those objects. It replaces the storage file, which no other
+   * server may have open.
+   */
+  readonly copy?: Buffer
   /** How many past events per resource a watch can resume from before it gets a 410. Default 1024. */
   readonly watchHistory?: number
   /** Called for failures that no request can report (a broken background step). Default: nothing. */

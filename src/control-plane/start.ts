@@ -39,10 +39,11 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   }
 }
 
-async function openPersistence({ storage }: ControlPlaneOptions): Promise<Persistence> {
-  if (storage.type === 'memory') return createMemoryPersistence()
+async function openPersistence({ storage, copy }: ControlPlaneOptions): Promise<Persistence> {
+  const content = copy && (await import('./copy.ts')).loadCopy(copy)
+  if (storage.type === 'memory') return createMemoryPersistence(content)
   const { openSqlitePersistence } = await import('./store/sqlite-persistence.ts')
-  return openSqlitePersistence(storage)
+  return openSqlitePersistence({ ...storage, content })
 }
 
 async function run(

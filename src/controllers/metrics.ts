@@ -21,6 +21,17 @@ export function createOperatorMetrics(registry: Registry) {
       labelNames: ['profile', 'backend', 'outcome'],
       buckets: [0.25, 0.5, 1, 5, 15, 30, 60, 120, 300, 600],
     }),
+    provisionMethods: counter('kobe_provision_method_total', 'Members that became Ready, `fresh` or by `restore`.', [
+      'profile',
+      'method',
+    ]),
+    goldenBackups: counter('kobe_golden_backup_total', 'Snapshots that were saved (`ok`) or not (`error`).', [
+      'profile',
+      'result',
+    ]),
+    restoreFailures: counter('kobe_snapshot_restore_failures_total', 'Members that could not be restored.', [
+      'profile',
+    ]),
     queueDepth: gauge('kobe_queue_depth', 'Leases that wait for a member.', ['profile']),
     leaseQueueWait: histogram('kobe_lease_queue_wait_seconds', 'From request to the end of waiting.', {
       labelNames: ['profile', 'outcome'],

@@ -127,6 +127,8 @@ export interface HttpDeps {
   readonly diagnostics?: DiagnosticsReader
   /** Whether the pool's backend can prove a cleanup. If absent, no backend can. */
   readonly supportsVerifiedDestroy?: (pool: ClusterPool) => boolean
+  /** Whether the pool's backend can copy a running cluster. If absent, no backend can. */
+  readonly supportsFork?: (pool: ClusterPool) => boolean
   /** Why this replica is not ready, such as an unsynced cache. The Kubernetes API is checked separately. */
   readonly notReady?: () => string | undefined
   /** Names the status fields that an outdated CRD drops, if any. */

@@ -202,6 +202,7 @@ async function serve(
       endpoint: (host) => clientEndpoint(tls, tls.publicUrl ?? publicUrl ?? '', host),
       guestKubeconfig: async (instance) =>
         secretText(caches.secrets.get(namespace, kubeconfigSecretName(instance)), KUBECONFIG_KEY),
+      supportsFork: ({ spec }) => backends.get(spec.backend.type)?.fork !== undefined,
       supportsVerifiedDestroy: ({ spec }) =>
         backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
       crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await deps.nodeCrdGuard.recheck()),

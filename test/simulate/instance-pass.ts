@@ -91,6 +91,11 @@ function execute(world: World, instance: ClusterInstance, action: InstanceAction
     case 'InspectMember':
     case 'IssueReceipt':
       throw new Error('no simulated lease asks for a verified cleanup')
+    case 'SaveSnapshot':
+    case 'RestoreSnapshot':
+    case 'ShutDownGolden':
+    case 'ForkMember':
+      throw new Error('the simulated backend copies no cluster')
     default:
       assertNever(action)
   }

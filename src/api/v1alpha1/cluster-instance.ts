@@ -5,6 +5,7 @@ import {
   choice,
   count,
   defaulted,
+  exactRef,
   flag,
   list,
   longCount,
@@ -56,7 +57,7 @@ const InstanceSpecSchema = withRules(
     bootstraps: defaulted(BootstrapsSchema, []),
     healthCheck: optional(HealthCheckSchema),
     readinessGates: defaulted(ReadinessGatesSchema, []),
-    snapshot: optional(notImplemented(SnapshotSchema, 'every member is created from scratch')),
+    snapshot: optional(notImplemented(SnapshotSchema, 'only a pool has snapshots')),
   }),
   [
     {
@@ -135,6 +136,22 @@ const QuarantineSchema = object('Why the instance is quarantined.', {
   lastRetry: optional(text('Value of the `quarantine-retry` annotation that was last carried out.')),
 })
 
+const GoldenSchema = object('Set on a golden member, which is never leased: it is set up, saved and shut down.', {
+  settings: SnapshotSchema,
+  savedAt: optional(timestamp('When its snapshot was complete.')),
+})
+
+const RestoreSchema = object('Set on a member that is restored from a snapshot.', {
+  from: exactRef('The golden member whose snapshot it is.'),
+  settings: SnapshotSchema,
+  restoredAt: optional(timestamp('When the restore was complete.')),
+})
+
+const ForkSchema = object('Set once the member has been loaded for a lease with `spec.from`, or could not be.', {
+  loadedAt: optional(timestamp('When it was loaded.')),
+  failure: optional(text('Why it could not be loaded.', { maxLength: 4096 })),
+})
+
 const InstanceStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(INSTANCE_PHASES, 'Lifecycle phase of the cluster.'), 'Creating'),
@@ -149,6 +166,10 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   idleSince: optional(timestamp('When it became idle.')),
   stateSince: optional(timestamp('When the phase last changed.')),
   readySince: optional(timestamp('When it first became Ready.')),
+  readyAfterMillis: optional(longCount('Milliseconds from creation to Ready. Only in a pool with snapshots.')),
+  golden: optional(GoldenSchema),
+  restore: optional(RestoreSchema),
+  fork: optional(ForkSchema),
   healthFailures: defaulted(count('Consecutive failed probes.'), 0),
   lastProbeTime: optional(timestamp('When it was last probed.')),
   network: optional(notImplemented(NetworkSchema, 'Kobe never sets it')),

@@ -13,6 +13,7 @@ import {
   longCount,
   name,
   object,
+  objectRef,
   optional,
   type Rule,
   text,
@@ -98,6 +99,11 @@ const LeaseSpecSchema = withRules(
         pattern: DNS_LABEL,
       }),
     ),
+    from: optional(
+      objectRef(
+        "A bound lease of the same requester and pool. The new cluster starts as a copy of that lease's cluster.",
+      ),
+    ),
     idempotency: optional(IdempotencySchema),
     metadata: optional(anyObject('Arbitrary data from the requester, returned unchanged.')),
   }),
@@ -108,6 +114,7 @@ const LeaseSpecSchema = withRules(
     writeOnce('cleanupMode', 'it is chosen when the lease is created'),
     writeOnce('allowStale', NEW_LEASE),
     writeOnce('alias', NEW_LEASE),
+    writeOnce('from', NEW_LEASE),
     writeOnce('idempotency', 'it belongs to the request that created the lease'),
   ],
 )

@@ -1,7 +1,7 @@
 /** ClusterPool: identical warm clusters, ready to be leased. */
 
 import type { Static } from '@sinclair/typebox'
-import { count, defaulted, duration, notImplemented, object, optional, withRules } from '../field.ts'
+import { count, defaulted, duration, object, optional, withRules } from '../field.ts'
 import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
@@ -19,7 +19,7 @@ export type { Backend } from './backend.ts'
 export type { ClusterTemplate, Resources } from './cluster-template.ts'
 
 export type { FailureBackoff } from './pool-policy.ts'
-export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
+export type { CreationFailure, PoolStatus, SnapshotStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
 
 const PoolTemplateSchema: typeof ClusterTemplateSchema = {
   ...ClusterTemplateSchema,
@@ -56,7 +56,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     count('Maximum concurrent member creations. Default: set by the backend.', { minimum: 1 }),
   ),
   diagnostics: optional(DiagnosticsSchema),
-  snapshot: optional(notImplemented(SnapshotSchema, 'every member is created from scratch')),
+  snapshot: optional(SnapshotSchema),
 })
 
 /** `pool-<name>-<n>` has to stay a DNS label of at most 63 characters, with n up to seven digits. */

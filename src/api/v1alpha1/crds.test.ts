@@ -44,8 +44,8 @@ describe('customResourceDefinitions', () => {
   })
 
   it('says in every field below one that is not implemented that it does nothing', () => {
-    const snapshot = KINDS.ClusterPool.schema.properties?.['spec']?.properties?.['snapshot']
-    expect(snapshot?.description).toMatch(/^Not implemented: every member is created from scratch\. /)
+    const snapshot = KINDS.ClusterInstance.schema.properties?.['spec']?.properties?.['snapshot']
+    expect(snapshot?.description).toMatch(/^Not implemented: only a pool has snapshots\. /)
     expect(snapshot?.properties?.['enabled']).toMatchObject({
       description: expect.stringMatching(/^Not implemented\. /),
       default: false,

@@ -55,6 +55,8 @@ export const Annotation = {
   quarantineReleasedBy: `${GROUP}/quarantine-released-by`,
   /** Instances: each new value repeats the cleanup of a quarantined instance at once. */
   quarantineRetry: `${GROUP}/quarantine-retry`,
+  /** Pools: each new value asks for a new snapshot. */
+  refreshSnapshot: 'kunobi.ninja/refresh-snapshot',
   /** StatefulSets of members: when the host was last asked to create a pod that it had refused. */
   retriedAt: `${GROUP}/retried-at`,
   /** Nodes: mark of a run; the boot ID that the node had when it was taken. */

@@ -19,6 +19,7 @@ export const InstancePhase = {
   Unhealthy: 'Unhealthy',
   Failed: 'Failed',
   Quarantined: 'Quarantined',
+  Snapshot: 'Snapshot',
 } as const
 export type InstancePhase = (typeof InstancePhase)[keyof typeof InstancePhase]
 
@@ -41,5 +42,6 @@ export const INSTANCE_PHASES = [
   'Unhealthy',
   'Failed',
   'Quarantined',
+  'Snapshot',
 ] as const
 export const LEASE_PHASES = ['Pending', 'Bound', 'Released', 'Expired', 'Recycling', 'Quarantined'] as const

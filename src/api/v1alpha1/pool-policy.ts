@@ -1,6 +1,18 @@
 /** How many members a pool keeps, when they count as ready, how they are probed, rolled, and restored. */
 import { type Static, Type } from '@sinclair/typebox'
-import { choice, count, defaulted, duration, flag, list, name, object, optional, withRules } from '../field.ts'
+import {
+  choice,
+  count,
+  defaulted,
+  duration,
+  flag,
+  list,
+  name,
+  notImplemented,
+  object,
+  optional,
+  withRules,
+} from '../field.ts'
 
 /** What a member offers, from least to most: an API, workloads that come up (perhaps simulated), real containers. */
 const MEMBER_RUNTIMES = ['api', 'workloads', 'containers'] as const
@@ -138,20 +150,29 @@ export const DiagnosticsSchema = withRules(
   ],
 )
 
-export const SnapshotSchema = object('Restores new members from a Velero backup of a prepared one.', {
-  enabled: defaulted(flag('Whether snapshots are used.'), false),
-  veleroNamespace: defaulted(name('Namespace of Velero.'), 'velero'),
-  storageLocation: defaulted(name('Name of the BackupStorageLocation.'), 'default'),
-  goldenPrefix: defaulted(name('Prefix of the names of the backups.'), 'golden'),
-  ttl: defaulted(duration('How long a backup is kept.'), '720h'),
-  refreshOn: defaulted(
-    choice(
-      ['ProfileChange', 'Manual'],
-      'When a new backup is made: when the template of the pool changes, or on request only.',
-    ),
-    'ProfileChange',
-  ),
-})
+const NO_VELERO = 'no backend uses Velero'
 
+export const SnapshotSchema = object(
+  'Restores new members from a snapshot of a golden member, without the addon phase.',
+  {
+    enabled: defaulted(
+      flag('Whether snapshots are used. A backend without snapshots makes every member fresh.'),
+      false,
+    ),
+    veleroNamespace: defaulted(notImplemented(name('Namespace of Velero.'), NO_VELERO), 'velero'),
+    storageLocation: defaulted(notImplemented(name('Name of the BackupStorageLocation.'), NO_VELERO), 'default'),
+    goldenPrefix: defaulted(notImplemented(name('Prefix of the names of the backups.'), NO_VELERO), 'golden'),
+    ttl: defaulted(duration('How long a snapshot is used. Values below `1m` count as `1m`.'), '720h'),
+    refreshOn: defaulted(
+      choice(
+        ['ProfileChange', 'Manual'],
+        'When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`.',
+      ),
+      'ProfileChange',
+    ),
+  },
+)
+
+export type SnapshotSettings = Static<typeof SnapshotSchema>
 export type ReadinessGate = Static<typeof ReadinessGateSchema>
 export type FailureBackoff = Static<typeof FailureBackoffSchema>

@@ -5,6 +5,7 @@ import {
   count,
   defaulted,
   keyedList,
+  list,
   longCount,
   name,
   notImplemented,
@@ -47,6 +48,20 @@ const CreationFailureSchema = object('One member that could not be created.', {
   specHash: optional(text('Its spec hash; a changed template is retried immediately.', SPEC_HASH)),
 })
 
+const SnapshotStatusSchema = object('The snapshot that members are restored from, and what it saves.', {
+  message: text('Human-readable status.'),
+  savedAt: optional(timestamp('When the snapshot in `goldenBackup` was saved.')),
+  freshMillis: optional(longCount('Milliseconds from creation to Ready of the latest fresh member of this template.')),
+  restoredMillis: optional(longCount('The same time of the latest restored member.')),
+  failures: count('Snapshots that could not be saved, and members that could not be restored.'),
+  consecutiveFailures: count('Such failures since a member was last restored.'),
+  lastFailure: optional(text('The most recent failure.', { maxLength: 4096 })),
+  nextAttemptAt: optional(timestamp('No golden member is created before this time.')),
+  failed: optional(list('The failed members and snapshots that still exist; each is counted once.', name('A UID.'))),
+  request: optional(text('Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.')),
+  requestedAfter: optional(longCount('Set while a refresh is due: a golden member with a higher number fulfils it.')),
+})
+
 export const PoolStatusSchema = object('Observed state of the pool.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: optional(choice(POOL_PHASES, 'Summary of the state, for display.')),
@@ -73,9 +88,8 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   ),
   nextAttemptAt: optional(timestamp('No member is created before this time.')),
   lastFailureReason: optional(text('The most recent failure.')),
-  goldenBackup: optional(
-    notImplemented(text('Name of the backup that new members are restored from.'), 'Kobe never sets it'),
-  ),
+  snapshot: optional(SnapshotStatusSchema),
+  goldenBackup: optional(text('Name of the ClusterInstance whose snapshot new members are restored from.')),
   goldenTemplateDb: optional(
     notImplemented(text('Name of the template database that new members start from.'), 'Kobe never sets it'),
   ),
@@ -88,5 +102,6 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
 })
 
 export type PoolStatus = Static<typeof PoolStatusSchema>
+export type SnapshotStatus = Static<typeof SnapshotStatusSchema>
 export type UpgradeStatus = Static<typeof UpgradeStatusSchema>
 export type CreationFailure = Static<typeof CreationFailureSchema>

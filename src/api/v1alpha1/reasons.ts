@@ -62,6 +62,22 @@ export const Reason = {
   /** A member has been in Recycling for longer than creation may take. */
   RecyclingStuck: 'RecyclingStuck',
 
+  // Pool: snapshots
+  /** A golden member is being set up and saved. */
+  SnapshotSaving: 'SnapshotSaving',
+  /** The snapshot of a golden member is complete. */
+  SnapshotSaved: 'SnapshotSaved',
+  /** A snapshot could not be saved or restored; members are made fresh instead. */
+  SnapshotFailed: 'SnapshotFailed',
+  /** There is no room for a golden member under the pool's limit or on the host. */
+  SnapshotNoRoom: 'SnapshotNoRoom',
+  /** With `refreshOn: Manual`, no snapshot of the current template exists and none was requested. */
+  SnapshotNotRequested: 'SnapshotNotRequested',
+  /** A restored member takes longer than a fresh one. */
+  SnapshotSlower: 'SnapshotSlower',
+  /** A snapshot is removed because it is outdated, expired, replaced or switched off. */
+  SnapshotObsolete: 'SnapshotObsolete',
+
   // Pool: end
   /** The pool is being deleted; its members go when their leases end. */
   PoolDeleting: 'PoolDeleting',
@@ -75,6 +91,8 @@ export const Reason = {
   ProvisioningFailed: 'ProvisioningFailed',
   /** The host has no room for this member. */
   Unschedulable: 'Unschedulable',
+  /** The cluster is being restored from a snapshot. */
+  Restoring: 'Restoring',
   /** Addons are being installed. */
   InstallingAddons: 'InstallingAddons',
   /** An addon could not be installed. */
@@ -167,6 +185,10 @@ export const Reason = {
   WaitingForDiagnostics: 'WaitingForDiagnostics',
   /** The pool's backend does not support the requested verified cleanup. */
   CleanupModeUnsupported: 'CleanupModeUnsupported',
+  /** The member is being loaded with a copy of another lease's cluster. */
+  Forking: 'Forking',
+  /** The cluster of the lease in `spec.from` cannot be copied; the message says why. */
+  ForkFailed: 'ForkFailed',
   /** Another write won; the next candidate is tried. */
   BindLost: 'BindLost',
   /** The cluster of the lease is lost; the message says why. */

@@ -19,6 +19,7 @@ import {
   type MemberState,
   type MemberTarget,
 } from '../backend.ts'
+import { createCopies, listSnapshots, removeSnapshot, snapshotPath } from './copies.ts'
 import { gitVersion } from './git-version.ts'
 import { ignoredSettings, unsupportedSettings } from './ignored-settings.ts'
 import { inspect } from './inspect.ts'
@@ -57,7 +58,7 @@ interface EmbeddedBackendOptions {
 }
 
 export interface EmbeddedBackend extends Backend {
-  /** All members in the state folder, regardless of creator. One without a ClusterInstance is an orphan. */
+  /** All members and snapshots in the state folder, regardless of creator. One without a ClusterInstance is an orphan. */
   members(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Reports the state of a member's process, and changes nothing. */
   readonly peek: Launcher['peek']
@@ -80,6 +81,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     nodeFlags: memberNodeFlags,
   })
   const probe = createHealthProbe()
+  const membersDir = membersDirOf(options)
   return {
     type: 'embedded',
     capabilities: (spec) => capabilities(spec, options),
@@ -92,18 +94,24 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     probe: (target) => check(launcher, probe, target),
     kubeconfig: (target) => kubeconfig(launcher, target),
     destroy: ({ name, uid }) => launcher.destroy(name, uid),
-    inspect: (target) => inspect(resolve(options.stateDir, 'members'), target),
+    inspect: (target) => inspect(membersDir, target),
+    ...createCopies(launcher, membersDir),
     subscribe: launcher.subscribe,
     async close() {
       probe.close()
       await launcher.close()
     },
-    members: launcher.list,
+    members: async () => [...(await launcher.list()), ...(await listSnapshots(membersDir))],
     peek: launcher.peek,
     stopAll: () => stopAllMembers(launcher, options.clock),
-    destroyMember: ({ name, uid }) => launcher.destroy(name, uid),
+    async destroyMember(member) {
+      await removeSnapshot(membersDir, member)
+      return await launcher.destroy(member.name, member.uid)
+    },
   }
 }
+
+const membersDirOf = ({ stateDir }: EmbeddedBackendOptions): string => resolve(stateDir, 'members')
 
 function settings(spec: BackendSpec): { readonly isolation: Isolation; readonly storage: Storage } {
   return { isolation: spec.embedded?.isolation ?? 'process', storage: spec.embedded?.storage ?? 'sqlite' }
@@ -151,7 +159,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     const message = `cluster.version ${JSON.stringify(target.cluster.version)} is not a Kubernetes version such as v1.36.0`
     return { state: 'Failed', message }
   }
-  const { name, uid } = target
+  const { name, uid, restoreFrom } = target
   const simulatedNodes = simulatedNodesOf(target.backend, options)
   const spec: LaunchSpec = omitUndefined({
     name,
@@ -161,6 +169,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     host: options.host,
     mustExist: target.provisioned !== undefined,
     simulatedNodes,
+    copy: restoreFrom && { id: restoreFrom.uid, path: snapshotPath(membersDirOf(options), restoreFrom) },
   })
   const state = await launcher.ensure(spec)
   return state.code === 'FilesMissing' ? await lostMember(target.provisioned?.kubeconfig) : memberState(state)

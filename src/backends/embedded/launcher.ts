@@ -23,6 +23,7 @@ import {
   type MemberControl,
   peekMember,
 } from './lifecycle/member-control.ts'
+import { type Load, loadMember } from './lifecycle/member-load.ts'
 import { createRemovals, type Removals } from './lifecycle/member-removal.ts'
 import { createWakeups } from './lifecycle/wakeups.ts'
 import { createDetachedProcesses, type DetachedProcessOptions } from './processes/detached-process.ts'
@@ -65,6 +66,8 @@ export interface Launcher {
   peek(name: string, uid: string): Promise<LaunchState | undefined>
   /** Returns the address and keys of a member, or undefined if it has never been ready. */
   credentials(name: string, uid: string): Promise<Credentials | undefined>
+  /** Restarts a member with a copy in place of its objects. Call it until the member is `Running`. */
+  load(load: Load): Promise<LaunchState | undefined>
   /** Stops the process and keeps the files, so `ensure` can restart it. Call it until `gone` is true. */
   stop(name: string, uid: string): Promise<RemovalState>
   /** Sends SIGTERM, then SIGKILL after 5 s, then removes the files. Call it until `gone` is true. */
@@ -112,6 +115,7 @@ export function createLauncher(given: LauncherOptions): Launcher {
     inspect: (name, uid) => onMember(name, () => inspectMember(control, name, uid)),
     peek: (name, uid) => onMember(name, () => peekMember(control, name, uid)),
     credentials: (name, uid) => onMember(name, () => readCredentials(join(options.stateDir, name), uid)),
+    load: (load) => onMember(load.name, () => loadMember(control, load)),
     stop: (name, uid) => onMember(name, () => removals.stop(name, uid)),
     destroy: (name, uid) => onMember(name, () => removals.destroy(name, uid)),
     list: () => listMembers(options.stateDir, options.log),

@@ -15,6 +15,7 @@ import {
 } from '../define-command.ts'
 import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../dotenv.ts'
 import { extendIfAsked, findByAlias } from '../ensure-lease.ts'
+import { findLease } from '../find-lease.ts'
 import { checkLeaseFile, cleanUp, filesOf, writeLeaseFile } from '../lease-files.ts'
 import { type LeaseRequestOptions, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
@@ -36,6 +37,7 @@ export const leaseCommand = defineCommand({
     ['kobe lease ci-small --ttl 30m --kubeconfig ./kubeconfig', 'set the TTL and the kubeconfig path'],
     ['kobe lease ci-small --name dev --ensure --ttl 1h', 'create the lease named dev, or extend it if it exists'],
     ['kobe lease ci-small --dotenv .env -o json', 'for a script: JSON, and variables for later steps'],
+    ['kobe lease --from dev', 'get a copy of the cluster of your lease named dev'],
     ['kobe lease ci-small --keepalive', 'until Ctrl-C'],
     ['kobe lease ci-small --idle-timeout 30m', 'release it after 30 idle minutes'],
   ],
@@ -167,11 +169,13 @@ async function findOrRequestLease(
       )
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
-  const pool = flags.pool ?? (await choosePool(context, limits))
+  const { from: source } = flags.request
+  const from = source === undefined ? undefined : await findLease(context, source, 'active', limits)
+  const pool = flags.pool ?? (from === undefined ? await choosePool(context, limits) : undefined)
   const [idleTimeout, waitTimeoutMs] = [flags.idleTimeout, leftMs()]
   const { signal, output } = context
   const onTrouble = ({ message }: KobeError) => output.note(message)
-  const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, signal, onTrouble })
+  const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, from, signal, onTrouble })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
     context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)
   return { lease, isNew: true }

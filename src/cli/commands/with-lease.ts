@@ -16,6 +16,7 @@ import {
   stringOption,
 } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
+import { findLease } from '../find-lease.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
@@ -97,7 +98,7 @@ function parseFlags(input: CommandInput) {
     ...request,
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
-    pool: input.args[0] ?? '',
+    pool: input.args[0],
     command: input.rest,
     gracePeriodMs: durationOption(input, 'gracePeriod') ?? DEFAULT_GRACE_PERIOD_MS,
     idleTimeout: durationText(input, 'idleTimeout') ?? DEFAULT_IDLE_TIMEOUT,
@@ -112,7 +113,7 @@ function checkLocalFlags({ options }: CommandInput): void {
     const name = names.find((each) => options[each] !== undefined)
     if (name !== undefined) throw usageError(`--local and ${flagOf(name)} cannot be used together`, why)
   }
-  refuse(['endpoint', 'target', 'tokenFile', 'ca'], 'leave out --local to use a Kobe that is already running')
+  refuse(['endpoint', 'target', 'tokenFile', 'ca', 'from'], 'leave out --local to use a Kobe that is already running')
   refuse(['verified', 'receipt', 'diagnostics'], '--local keeps no records; start Kobe with `kobe up --detach` instead')
 }
 
@@ -120,7 +121,7 @@ async function runLocally(context: CommandContext, flags: Flags): Promise<number
   requireServerRuntime('with-lease --local')
   const { withLocalKobe } = await import('../../up/local.ts')
   return await withLocalKobe(context, ({ endpoint, token, pool }) => {
-    if (flags.pool !== '' && flags.pool !== pool) {
+    if (flags.pool !== undefined && flags.pool !== pool) {
       throw usageError(
         `\`--\` must come before the command: ${flags.pool} was read as a pool, and --local has no such pool`,
         'run `kobe with-lease --local -- <command>`',
@@ -134,8 +135,10 @@ async function runLocally(context: CommandContext, flags: Flags): Promise<number
 async function runOnEndpoint(context: CommandContext, flags: Flags): Promise<number> {
   const leftMs = countDown(flags.waitTimeoutMs)
   const api = await context.api()
-  const chosen = flags.pool === '' ? await withPool(context, flags.command, leftMs()) : {}
-  return await runWithLease(context, api, { ...flags, ...chosen, waitTimeoutMs: leftMs() })
+  const limits = { patienceMs: leftMs(), leftMs: leftMs() }
+  const from = flags.from === undefined ? undefined : await findLease(context, flags.from, 'active', limits)
+  const chosen = (flags.pool ?? from) === undefined ? await withPool(context, flags.command, leftMs()) : {}
+  return await runWithLease(context, api, { ...flags, from, ...chosen, waitTimeoutMs: leftMs() })
 }
 
 /** The pool may also follow `--`, as in `kobe with-lease -- ci-small make test`. */

@@ -19,13 +19,14 @@ export interface Operations {
      */
     body: {
       /**
-       * Name of the pool to lease from. Required, here or as `pool`.
+       * Name of the pool to lease from. Required, here or as `pool`, unless `from` is given.
        */
       profile?: string
       /**
        * Alias of `profile`.
        */
       pool?: string
+      from?: string | null
       ttl?: string | null
       alias?: string | null
       metadata?: {
@@ -53,6 +54,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * Id of the lease that this one is a fork of.
+       */
+      from?: string
       /**
        * Name of the cluster, once bound.
        */
@@ -188,6 +193,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * Id of the lease that this one is a fork of.
+       */
+      from?: string
       /**
        * Name of the cluster, once bound.
        */
@@ -327,6 +336,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * Id of the lease that this one is a fork of.
+       */
+      from?: string
       /**
        * Name of the cluster, once bound.
        */
@@ -774,6 +787,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * Id of the lease that this one is a fork of.
+       */
+      from?: string
       /**
        * Name of the cluster, once bound.
        */
@@ -1687,6 +1704,10 @@ export interface Operations {
        * Name of the pool.
        */
       profile: string
+      /**
+       * Id of the lease that this one is a fork of.
+       */
+      from?: string
       /**
        * Name of the cluster, once bound.
        */

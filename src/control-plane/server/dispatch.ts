@@ -80,6 +80,7 @@ async function answerTo(
   const address = parseResourcePath(path)
   const sent = attributesOf({ user, method: http.method ?? 'GET', path, query, address })
   const attributes = await admit(deps, http, sent, address)
+  if (path === '/copy') return await (await import('../copy.ts')).answerCopy(deps.core.store, http, attributes.user)
   if (address === undefined) return await answerOther(deps, http, path, query)
   return await answerResource(deps, { http, response, address, query, attributes })
 }

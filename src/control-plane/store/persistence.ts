@@ -13,6 +13,12 @@ export interface PersistedRow extends ObjectName {
   readonly text: string
 }
 
+export interface StoreContent {
+  /** Ordered by resource and then key. */
+  readonly rows: readonly PersistedRow[]
+  readonly revision: number
+}
+
 /** A damaged object. Its content is unknown, so it is treated as neither present nor deleted. */
 export interface DamagedObject extends ObjectName {
   /** What is wrong with it, as the end of a sentence. */
@@ -36,12 +42,13 @@ export interface Persistence {
   close(): void
 }
 
-/** Keeps nothing. */
-export function createMemoryPersistence(): Persistence {
+/** Keeps nothing. `load` releases the rows that it starts with. */
+export function createMemoryPersistence(content?: StoreContent): Persistence {
+  const rows = [...(content?.rows ?? [])]
   return {
-    revision: 0,
+    revision: content?.revision ?? 0,
     damaged: [],
-    load: () => [],
+    load: () => rows.splice(0),
     put: () => undefined,
     remove: () => undefined,
     giveUp: () => undefined,

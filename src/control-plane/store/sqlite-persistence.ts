@@ -5,12 +5,14 @@
  *
  * Every row is checked when the file is opened (`sqlite-recovery.ts`), and never read again.
  */
+import { rmSync } from 'node:fs'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { errorMessage } from '../../base/error-message.ts'
-import type { DamagedObject, ObjectName, PersistedRow, Persistence } from './persistence.ts'
+import type { DamagedObject, ObjectName, PersistedRow, Persistence, StoreContent } from './persistence.ts'
 import { counterChecksum, rowChecksum } from './row-check.ts'
 import { type FileContent, pragma } from './sqlite-file.ts'
 import { openWhole } from './sqlite-recovery.ts'
+import { writeFile } from './sqlite-renew.ts'
 import { StoreError } from './store-error.ts'
 
 interface SqliteOptions {
@@ -19,10 +21,18 @@ interface SqliteOptions {
   readonly maxBytes?: number
   /** Set if the file has held objects, so that a missing or empty file is an error. Defaults to false. */
   readonly mustExist?: boolean
+  /** Replaces what the file holds. */
+  readonly content?: StoreContent | undefined
 }
 
 /** @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew`, `WriteFailed`; the file is left as it was. */
-export function openSqlitePersistence({ path, maxBytes, mustExist = false }: SqliteOptions): Persistence {
+export function openSqlitePersistence(options: SqliteOptions): Persistence {
+  const { path, maxBytes, mustExist = false } = options
+  if (options.content !== undefined) {
+    // SQLite would apply a log of the old file to the new one.
+    for (const log of ['wal', 'shm', 'journal']) rmSync(`${path}-${log}`, { force: true })
+    writeFile(path, { ...options.content, setAside: [] })
+  }
   const { db, content } = openWhole(path, mustExist)
   if (maxBytes !== undefined) limitSize(db, maxBytes)
   return new SqlitePersistence(db, path, content)

@@ -11,7 +11,7 @@ export interface SigningKey {
 }
 
 /** This resource is not served, and no CRD can use its name. */
-const RESOURCE = 'internal/signing-keys'
+export const SIGNING_KEYS = 'internal/signing-keys'
 const KEY = 'service-accounts'
 
 /**
@@ -24,7 +24,7 @@ export function createSigningKeys(core: WriteCore, pem: string | undefined): () 
 }
 
 function storedKey({ store }: WriteCore): string | undefined {
-  const pem = store.get(RESOURCE, KEY)?.object['pem']
+  const pem = store.get(SIGNING_KEYS, KEY)?.object['pem']
   return typeof pem === 'string' ? pem : undefined
 }
 
@@ -32,7 +32,7 @@ function newKey({ store, now }: WriteCore): string {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const pem = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
   const metadata = { name: KEY, uid: randomUUID(), resourceVersion: '', creationTimestamp: formatTime(now()) }
-  store.put(RESOURCE, KEY, { apiVersion: 'internal/v1', kind: 'SigningKey', metadata, pem }, undefined)
+  store.put(SIGNING_KEYS, KEY, { apiVersion: 'internal/v1', kind: 'SigningKey', metadata, pem }, undefined)
   return pem
 }
 

@@ -7,14 +7,18 @@ import type { InstancePass } from './observe.ts'
 export async function checkGates(pass: InstancePass, { target, backend }: ServedMember): Promise<GateEvidence> {
   const { deps, observed, setup } = pass
   const spec = observed.pool.state === 'found' ? observed.pool.pool.spec : observed.instance.spec
+  const kubeconfig = await backend.kubeconfig(target)
+  if (isOutdatedGolden(pass)) return { passed: false, message: "its pool's template has changed", at: deps.clock.now() }
+  // A snapshot already contains what the addons and bootstraps make.
+  const { addons = [], bootstraps = [] } = target.restoreFrom === undefined ? spec : {}
   return setup.check({
     uid: target.uid,
     name: target.name,
     namespace: target.namespace,
-    kubeconfig: await backend.kubeconfig(target),
-    addons: spec.addons,
+    kubeconfig,
+    addons,
     readinessGates: requiredGates(observed),
-    bootstraps: spec.bootstraps.map(({ name, params }) => ({
+    bootstraps: bootstraps.map(({ name, params }) => ({
       name,
       params,
       config: deps.caches.bootstraps.get(target.namespace, name),
@@ -22,4 +26,11 @@ export async function checkGates(pass: InstancePass, { target, backend }: Served
     capabilities: backend.capabilities(target.backend),
     onWarning: (message) => pass.warnings(observed, message),
   })
+}
+
+/** If the template changed and changed back, objects of the other template would otherwise reach every member through the snapshot. */
+function isOutdatedGolden({ deps, observed: { instance, pool } }: InstancePass): boolean {
+  if (instance.status?.golden === undefined || pool.state !== 'found') return false
+  const current = deps.specInputs.hashOf(pool.pool, deps)
+  return current.state !== 'known' || current.hash !== instance.status.specHash
 }

@@ -7,7 +7,7 @@ import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
-import type { Backend, MemberState, MemberTarget } from '../../backends/backend.ts'
+import type { DestroyState, MemberState } from '../../backends/backend.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { requestsOf } from '../../core/cleanup/quarantine.ts'
@@ -25,6 +25,7 @@ import { getIfPresent, ignoreNotFound } from '../../kube/get-if-present.ts'
 import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import { auditReceipt, countReceipt } from '../lease/lease-audit.ts'
 import { checkGates } from './check-gates.ts'
+import { type CopyAction, copyMember, destroyWithSnapshot } from './copy-member.ts'
 import { deleteOperatorObjects, inspectMember } from './inspect-member.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import { memberOf, type ServedMember } from './member-target.ts'
@@ -73,6 +74,12 @@ async function act(pass: InstancePass, action: InstanceAction): Promise<void> {
       return publish(pass)
     case 'CheckGates':
       return gates(pass)
+    case 'SaveSnapshot':
+    case 'RestoreSnapshot':
+    case 'ForkMember':
+      return copy(pass, action)
+    case 'ShutDownGolden':
+      return shutDown(pass)
     case 'ProbeMember':
       return probe(pass)
     case 'DestroyMember':
@@ -159,6 +166,25 @@ async function gates(pass: InstancePass): Promise<void> {
   note(pass, { gates: await checkGates(pass, member) })
 }
 
+async function copy(pass: InstancePass, action: CopyAction): Promise<void> {
+  const member = withBackend(pass)
+  if ('missing' in member) return
+  const before = pass.memory.changes
+  const state = await copyMember(pass, member, action)
+  if (state.state === 'Copying' && pass.memory.changes !== before) return
+  const evidence = { ...state, at: pass.deps.clock.now() }
+  note(pass, action.kind === 'ForkMember' ? { fork: evidence } : { copy: evidence })
+}
+
+async function shutDown(pass: InstancePass): Promise<void> {
+  const member = withBackend(pass)
+  if ('missing' in member) return
+  pass.setup.forget(member.target.uid)
+  const before = pass.memory.changes
+  const state = await tryDestroy(() => member.backend.destroy(member.target))
+  if (pass.memory.changes === before) note(pass, { shutdown: { ...state, at: pass.deps.clock.now() } })
+}
+
 async function probe(pass: InstancePass): Promise<void> {
   const member = withBackend(pass)
   const result =
@@ -180,15 +206,16 @@ async function destroy(pass: InstancePass): Promise<void> {
   }
   pass.setup.forget(member.target.uid)
   const before = pass.memory.changes
-  const state = await tryDestroy(member.backend, member.target)
+  const served = { target: member.target, backend: member.backend }
+  const state = await tryDestroy(() => destroyWithSnapshot(pass.observed.instance, served))
   if (pass.memory.changes !== before) return
   note(pass, { destroy: { ...state, at: pass.deps.clock.now() } })
 }
 
 /** A failed destroy becomes evidence: it is shown on the object and retried indefinitely. */
-async function tryDestroy(backend: Backend, target: MemberTarget): Promise<Omit<DestroyEvidence, 'at'>> {
+async function tryDestroy(attempt: () => Promise<DestroyState>): Promise<Omit<DestroyEvidence, 'at'>> {
   try {
-    return await backend.destroy(target)
+    return await attempt()
   } catch (error) {
     const message = errorMessage(error)
     return { gone: false, remaining: ['the cluster'], error: message }

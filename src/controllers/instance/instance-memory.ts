@@ -1,5 +1,6 @@
 /** Backend results cached by instance UID, and rebuilt after a restart. */
-import type { Evidence } from '../../core/instance/observed.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { CopyEvidence, Evidence } from '../../core/instance/observed.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 export interface InstanceMemory {
@@ -23,6 +24,9 @@ export interface InstanceMemories {
   forget(uid: string): void
 }
 
+const ifFinal = (copy: CopyEvidence | undefined): CopyEvidence | undefined =>
+  copy?.state === 'Copying' ? undefined : copy
+
 export function createInstanceMemories(clock: Clock): InstanceMemories {
   const known = new Map<string, InstanceMemory>()
   return {
@@ -40,8 +44,8 @@ export function createInstanceMemories(clock: Clock): InstanceMemories {
     memberChanged(uid) {
       const memory = known.get(uid)
       if (memory === undefined) return
-      const { member: _member, destroy: _destroy, ...evidence } = memory.evidence
-      memory.evidence = evidence
+      const { member: _member, destroy: _destroy, shutdown: _shutdown, copy, fork, ...evidence } = memory.evidence
+      memory.evidence = { ...evidence, ...omitUndefined<Evidence>({ copy: ifFinal(copy), fork: ifFinal(fork) }) }
       memory.changes += 1
     },
     kubeconfigLost(uid) {

@@ -15,8 +15,7 @@ export function createInstanceMetrics({ metrics, clock }: ControllerDeps): Insta
     observe(before, after) {
       const was = before.status?.phase ?? 'Creating'
       if (was === after.phase) return
-      const outcome = was === 'Creating' ? OUTCOMES[after.phase] : undefined
-      if (outcome !== undefined) created(metrics, before, outcome, clock.now())
+      if (was === 'Creating') leftCreating(metrics, before, after, clock.now())
       if (after.phase === 'Recycling') recycled(metrics, before, after)
     },
   }
@@ -25,6 +24,15 @@ export function createInstanceMetrics({ metrics, clock }: ControllerDeps): Insta
 const OUTCOMES: Partial<Record<InstanceStatus['phase'], 'ready' | 'failed'>> = { Ready: 'ready', Failed: 'failed' }
 
 const profileOf = ({ spec }: ClusterInstance): string => spec.poolRef?.name ?? 'standalone'
+
+function leftCreating(metrics: OperatorMetrics, before: ClusterInstance, after: InstanceStatus, now: number): void {
+  const profile = profileOf(before)
+  if (after.phase === 'Snapshot') metrics.goldenBackups.inc({ profile, result: 'ok' })
+  const outcome = OUTCOMES[after.phase]
+  if (outcome === undefined || after.golden !== undefined) return
+  created(metrics, before, outcome, now)
+  if (outcome === 'ready') metrics.provisionMethods.inc({ profile, method: after.restore ? 'restore' : 'fresh' })
+}
 
 function created(metrics: OperatorMetrics, instance: ClusterInstance, outcome: 'ready' | 'failed', now: number): void {
   const backend = instance.status?.createdWith?.backendType ?? instance.spec.backend?.type ?? 'unknown'

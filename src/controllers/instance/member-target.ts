@@ -29,8 +29,10 @@ export function memberOf(deps: ControllerDeps, instance: ClusterInstance): Membe
   if (made === undefined) return undefined
   const { backend, cluster } = made
   const { namespace = '', name, uid } = instance.metadata
-  const { createdWith, phase } = instance.status ?? {}
+  const { createdWith, phase, restore } = instance.status ?? {}
   const creationManifest = instance.status?.creationManifest?.filter(({ subject }) => subject === undefined)
   const recorded = { resources: createdWith?.resources, creationManifest, leased: phase === InstancePhase.Leased }
-  return { target: { namespace, name, uid, backend, cluster, ...recorded }, backend: deps.backends.get(backend.type) }
+  const restoreFrom = restore && { namespace, ...restore.from, settings: restore.settings }
+  const target = { namespace, name, uid, backend, cluster, ...recorded, restoreFrom }
+  return { target, backend: deps.backends.get(backend.type) }
 }

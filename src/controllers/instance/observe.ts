@@ -13,7 +13,7 @@ import { CLUSTER_LEASES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/instance/holder.ts'
 import { leaseHolds } from '../../core/instance/lease-holds.ts'
-import type { InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
+import type { ForkSource, InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import type { InstanceMemory } from './instance-memory.ts'
@@ -45,12 +45,22 @@ export async function observeInstance(
     instance,
     lease,
     pool,
+    source: sourceOf(deps, lease),
     defaultGates: defaultGatesOf(deps, instance),
     crdProblem: deps.crdGuard.problem(),
     backends: deps.backends,
     watchingSince: memory.watchingSince,
     evidence: { ...memory.evidence, kubeconfigPublished },
   }
+}
+
+function sourceOf({ caches }: ControllerDeps, held: LeaseOfInstance): ForkSource | undefined {
+  if (held.state !== 'found' || held.lease.spec.from === undefined) return undefined
+  const { namespace } = held.lease.metadata
+  const lease = caches.leases.get(namespace, held.lease.spec.from.name)
+  const member = lease?.status?.binding?.instance
+  const instance = member && caches.instances.get(namespace, member.name)
+  return { lease, instance: instance?.metadata.uid === member?.uid ? instance : undefined }
 }
 
 function defaultGatesOf(deps: ControllerDeps, instance: ClusterInstance): readonly ReadinessGate[] {

@@ -57,6 +57,8 @@ export async function observeLease(
     crdProblem: deps.crdGuard.problem(),
     probes: deps.probes,
     supportsVerifiedDestroy: supportsVerifiedDestroy(deps, pool?.spec.backend),
+    source: lease.spec.from && caches.leases.get(namespace, lease.spec.from.name),
+    supportsFork: pool !== undefined && deps.backends.get(pool.spec.backend.type)?.fork !== undefined,
     connectTokenExists: token !== undefined && isTokenOf(token, lease),
     bindingId: deps.random.uuid(),
     queue,

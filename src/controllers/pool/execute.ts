@@ -18,6 +18,7 @@ import { objectKey } from '../../kube/object-key.ts'
 import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import { createdWith } from './created-with.ts'
 import type { PoolPass } from './observe.ts'
+import { countRecycle } from './pool-metrics.ts'
 import { stillPlanned } from './recheck.ts'
 
 /** @throws KubeError; `Conflict` means a concurrent write, and the reconcile is retried soon. */
@@ -109,6 +110,7 @@ async function stampInstance(pass: PoolPass, action: Stamp): Promise<void> {
 async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create | Stamp): Promise<void> {
   const { deps, observed, now } = pass
   const facts: InstanceStamp = omitUndefined({
+    origin: action.kind === 'CreateInstance' ? action.origin : undefined,
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
     specHashSources: observed.specHash.state === 'known' ? observed.specHash.sources : undefined,
@@ -126,7 +128,7 @@ async function recycleInstance(pass: PoolPass, action: Recycle): Promise<void> {
   const cause = { reason: action.cause, message: action.message }
   // A member that was just leased, or recycled by someone else, is left alone.
   const recycled = await ignoreLostRace(() => writeInstance(pass, instance, recyclingStatus(instance, cause, now)))
-  if (recycled) deps.metrics.instanceRecycles.inc({ profile: observed.pool.metadata.name, reason: action.reason })
+  if (recycled) countRecycle(deps.metrics, instance, action)
 }
 
 function planned(

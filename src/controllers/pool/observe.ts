@@ -37,10 +37,10 @@ export function observePool(
     specHash: deps.specInputs.hashOf(pool, deps),
     bootstrapJobs: jobsOf(deps, pool),
     unsupportedSettings: backend?.unsupported?.({ ...pool.spec, name: instanceName(ref.name, HIGH_MEMBER_NUMBER) }),
-    capabilities: backend?.capabilities(pool.spec.backend) ?? {
-      ...NO_CAPABILITIES,
-      availableBackends: [...deps.backends.keys()],
-    },
+    capabilities:
+      backend === undefined
+        ? { ...NO_CAPABILITIES, availableBackends: [...deps.backends.keys()] }
+        : { ...backend.capabilities(pool.spec.backend), hasSnapshots: backend.snapshots !== undefined },
     crdProblem: deps.crdGuard.problem(),
     backends: deps.backends,
     ignoredSettings: backend?.ignoredSettings?.(pool.spec),

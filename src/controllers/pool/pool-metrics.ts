@@ -1,8 +1,11 @@
-/** The gauges of a pool, from its status. */
+/** The gauges of a pool, from its status, and the counters of its recycles. */
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { initSeries } from '../../base/init-series.ts'
 import { RECEIPT_STATES } from '../../core/cleanup/receipt.ts'
 import { RECYCLE_REASONS } from '../../core/instance/recycle-reason.ts'
+import type { PoolAction } from '../../core/pool/action.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
@@ -29,7 +32,25 @@ export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, 
   })
   initSeries(metrics.claims, { profile: [profile], event: ['created', 'bound', 'extended', 'released', 'expired'] })
   initSeries(metrics.verifiedCleanups, { profile: [profile], outcome: RECEIPT_STATES })
+  if (status.snapshot !== undefined) {
+    initSeries(metrics.goldenBackups, { profile: [profile], result: ['ok', 'error'] })
+    initSeries(metrics.restoreFailures, { profile: [profile] })
+  }
+  initSeries(metrics.provisionMethods, { profile: [profile], method: ['fresh', 'restore'] })
   metrics.queueDepth.set({ profile }, status.queueDepth)
   metrics.consecutiveFailures.set({ profile }, status.consecutiveFailures)
   metrics.upgradeDrifted.set({ profile }, status.drifted ?? 0)
+}
+
+/** A golden member is not counted as a member. */
+export function countRecycle(
+  metrics: OperatorMetrics,
+  { spec, status }: ClusterInstance,
+  { reason, cause }: Extract<PoolAction, { kind: 'RecycleInstance' }>,
+): void {
+  const profile = spec.poolRef?.name ?? ''
+  const { golden, restore } = status ?? {}
+  if (golden === undefined) metrics.instanceRecycles.inc({ profile, reason })
+  else if (cause === Reason.SnapshotFailed && !golden.savedAt) metrics.goldenBackups.inc({ profile, result: 'error' })
+  if (restore && (reason === 'unhealthy' || reason === 'stuck_creating')) metrics.restoreFailures.inc({ profile })
 }

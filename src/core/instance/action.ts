@@ -3,6 +3,7 @@
  * Each is idempotent; its result becomes evidence for the next pass.
  */
 
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { TeardownReceipt } from '../../api/v1alpha1/lease-binding.ts'
 
@@ -19,9 +20,16 @@ export type InstanceAction =
   | { readonly kind: 'PublishKubeconfig' }
   /** Installs addons, checks readiness gates and runs bootstraps as far as possible now; the result becomes `evidence.gates`. */
   | { readonly kind: 'CheckGates' }
+  /** `Snapshots.save` and `Snapshots.restore`; the result becomes `evidence.copy`. */
+  | { readonly kind: 'SaveSnapshot' }
+  | { readonly kind: 'RestoreSnapshot' }
+  /** `Backend.fork` from that member; the result becomes `evidence.fork`. */
+  | { readonly kind: 'ForkMember'; readonly source: ClusterInstance }
+  /** `Backend.destroy` for a golden member whose snapshot stays; the result becomes `evidence.shutdown`. */
+  | { readonly kind: 'ShutDownGolden' }
   /** `Backend.probe`; the result goes through `foldProbe` into `evidence.probe`. */
   | { readonly kind: 'ProbeMember' }
-  /** `Backend.destroy`; the result becomes `evidence.destroy`. */
+  /** `Backend.destroy`, and `Snapshots.remove` for a golden member; the result becomes `evidence.destroy`. */
   | { readonly kind: 'DestroyMember' }
   /** Deletes the Secrets and bootstrap Jobs that the last inspection found, each by UID. */
   | { readonly kind: 'DeleteOperatorObjects' }

@@ -1,7 +1,7 @@
 /**
  * Plans the Creating phase. Each pass runs the first unfinished stage: the pool stamps the member, the backend creates it, its objects are
- * recorded, its kubeconfig is published, its addons, gates and bootstraps pass, and it becomes Ready. Each stage polls. The pool limits the
- * total time (rule 5).
+ * recorded, its kubeconfig is published, its snapshot is restored if it has one, its addons, gates and bootstraps pass, and it becomes Ready.
+ * A golden member is saved instead. Each stage polls. The pool limits the total time (rule 5).
  */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -12,7 +12,8 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { type Cause, settle, statusOf } from './instance-status.ts'
 import type { GateEvidence, InstanceObserved, MemberEvidence } from './observed.ts'
 import { requiredGates } from './required-gates.ts'
-import { arrival, currentSpec, ENSURE_POLL_MS, note, poll, type Step } from './step.ts'
+import { planRestore, planSave, readyAfter } from './snapshot.ts'
+import { arrival, currentSpec, ENSURE_POLL_MS, note, poll, type Step, toFailed } from './step.ts'
 
 const GATE_POLL_MS = 2_000
 
@@ -35,7 +36,7 @@ function nextStage(observed: InstanceObserved, now: number): Step {
   const { member } = evidence
   if (member === undefined) return { actions: [{ kind: 'EnsureMember' }] }
   if (member.state === 'Failed')
-    return failed(observed, { reason: member.reason ?? Reason.ProvisioningFailed, message: member.message }, now)
+    return toFailed(observed, { reason: member.reason ?? Reason.ProvisioningFailed, message: member.message }, now)
   if (member.state !== 'Running') return provisioning(observed, member, now)
   return running(observed, member, now)
 }
@@ -47,7 +48,7 @@ function running(observed: InstanceObserved, { creationManifest }: MemberEvidenc
     return { status: { ...statusOf(instance), creationManifest: [...creationManifest] } }
   }
   if (evidence.kubeconfigPublished !== true) return { actions: [{ kind: 'PublishKubeconfig' }] }
-  return hasGates(observed) ? throughGates(observed, now) : ready(observed, now)
+  return planRestore(observed, now) ?? (hasGates(observed) ? throughGates(observed, now) : ready(observed, now))
 }
 
 function provisioning(observed: InstanceObserved, member: MemberEvidence, now: number): Step {
@@ -73,14 +74,17 @@ const problemOf = ({ state, reason }: MemberEvidence): Reason | undefined =>
 
 function hasGates(observed: InstanceObserved): boolean {
   const { addons, bootstraps } = currentSpec(observed)
-  return requiredGates(observed).length + addons.length + bootstraps.length > 0
+  const { golden, restore } = statusOf(observed.instance)
+  const installs = restore === undefined ? addons.length + bootstraps.length : 0
+  // The check also makes sure that a golden member was set up from its own template, even if the pool's is empty now.
+  return golden !== undefined || requiredGates(observed).length + installs > 0
 }
 
 function throughGates(observed: InstanceObserved, now: number): Step {
   const { gates } = observed.evidence
   if (gates?.passed === true) return ready(observed, now)
   if (gates?.failed === true) {
-    return failed(observed, { reason: Reason.BootstrapFailed, message: gates.message ?? 'a bootstrap failed' }, now)
+    return toFailed(observed, { reason: Reason.BootstrapFailed, message: gates.message ?? 'a bootstrap failed' }, now)
   }
 
   return {
@@ -102,7 +106,10 @@ function waitingForGates({ instance }: InstanceObserved, gates: GateEvidence | u
 const gateReason = (gates: GateEvidence | undefined): Reason =>
   gates?.activeBootstrap === undefined ? Reason.GateNotReady : Reason.Bootstrapping
 
-function ready({ instance }: InstanceObserved, now: number): Step {
+function ready(observed: InstanceObserved, now: number): Step {
+  const { instance } = observed
+  const golden = instance.status?.golden
+  if (golden !== undefined) return planSave(observed, golden, now)
   const { activeBootstrap: _done, ...before } = statusOf(instance)
   const at = formatTimestamp(now)
   const cause: Cause = { reason: Reason.Ready, message: 'ready' }
@@ -115,11 +122,7 @@ function ready({ instance }: InstanceObserved, now: number): Step {
     stateSince: at,
     readySince: before.readySince ?? at,
     healthFailures: 0,
+    ...readyAfter(observed, now),
   }
   return { status: settle(instance, status, cause, now), notes: [note(cause)] }
-}
-
-function failed({ instance }: InstanceObserved, cause: Cause, now: number): Step {
-  const status = { ...statusOf(instance), phase: InstancePhase.Failed, stateSince: formatTimestamp(now) }
-  return { status: settle(instance, status, cause, now), notes: [note(cause, 'Warning')] }
 }

@@ -54,14 +54,21 @@ export function settle(instance: ClusterInstance, status: InstanceStatus, cause:
   return { ...status, ...(generation !== undefined && { observedGeneration: generation }), message, conditions }
 }
 
+/** A saved snapshot has reached its goal too, so tools that wait for every object of a pool can stop. */
+const READY_REASONS: Partial<Record<InstancePhase, Reason>> = {
+  Ready: Reason.Ready,
+  Leased: Reason.Leased,
+  Snapshot: Reason.SnapshotSaved,
+}
+
 const conditionsOf = (status: InstanceStatus, message: string) => {
-  const leased = status.phase === InstancePhase.Leased
+  const readyReason = READY_REASONS[status.phase]
   return [
     { type: ConditionType.Provisioned, holds: status.provisioned, reason: Reason.Provisioned, text: '' },
     {
       type: ConditionType.Ready,
-      holds: leased || status.phase === InstancePhase.Ready,
-      reason: leased ? Reason.Leased : Reason.Ready,
+      holds: readyReason !== undefined,
+      reason: readyReason ?? Reason.Ready,
       text: message,
     },
     { type: ConditionType.Bootstrapped, holds: status.bootstrapped, reason: Reason.Bootstrapped, text: '' },
@@ -70,10 +77,11 @@ const conditionsOf = (status: InstanceStatus, message: string) => {
 
 /** First status of a new member: its stamp, and what it was created with. */
 export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, now: number): InstanceStatus {
-  const { specHash, specHashVersion, specHashSources, createdWith } = stamp
+  const { specHash, specHashVersion, specHashSources, createdWith, origin } = stamp
   const before = statusOf(instance)
   const status: InstanceStatus = omitUndefined({
     ...before,
+    ...origin,
     specHash,
     specHashVersion,
     specHashSources: specHashSources ?? before.specHashSources,
@@ -90,7 +98,11 @@ export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, n
   )
 }
 
+/** What a new member has to do with snapshots. A fresh member has neither field. */
+export type Origin = Pick<InstanceStatus, 'golden' | 'restore'>
+
 export interface InstanceStamp {
+  readonly origin?: Origin
   readonly specHash: string
   readonly specHashVersion: number
   readonly specHashSources?: SpecHashSources
@@ -119,6 +131,11 @@ export function leasedStatus(
     stateSince: (before.phase === InstancePhase.Leased && before.stateSince) || formatTimestamp(now),
   }
   return settle(instance, status, { reason: Reason.Leased, message: `leased by ${binding.lease.name}` }, now)
+}
+
+export function failedStatus(instance: ClusterInstance, cause: Cause, now: number): InstanceStatus {
+  const status = { ...statusOf(instance), phase: InstancePhase.Failed, stateSince: formatTimestamp(now) }
+  return settle(instance, status, cause, now)
 }
 
 /** Sets or clears only the `Notice` condition. */

@@ -9,6 +9,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { diagnosticsDue } from '../lease/diagnostics.ts'
+import { planFork } from './fork.ts'
 import { withNotice } from './instance-status.ts'
 import { endOfUse } from './lease-holds.ts'
 import type { InstanceObserved } from './observed.ts'
@@ -32,7 +33,7 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
   const deletion = note({ reason: Reason.WaitingForLease, message: `deletion waits for lease ${name} to end` })
   const waiting = instance.metadata.deletionTimestamp === undefined ? [] : [deletion]
   const leased = { reason: Reason.Leased, message: `leased by ${name}` }
-  const step = keepLeased(observed, now)
+  const step = planFork(observed, lease.lease, now) ?? keepLeased(observed, now)
   return { ...step, notes: [...arrival(observed, leased, now), ...waiting, ...(step.notes ?? [])] }
 }
 

@@ -44,6 +44,8 @@ export interface GateEvidence {
   readonly activeBootstrap?: string
   /** The setup can never pass, so the member fails. */
   readonly failed?: boolean
+  /** Once it has passed: the Secrets that the manifests declare, as `namespace/name`. */
+  readonly secrets?: readonly string[]
   /** Epoch milliseconds. */
   readonly at: number
 }
@@ -54,6 +56,14 @@ export interface DestroyEvidence {
   readonly remaining: readonly string[]
   /** The readable error message, if the call failed. */
   readonly error?: string
+  /** Epoch milliseconds. */
+  readonly at: number
+}
+
+/** What the backend said about saving, restoring or forking. */
+export interface CopyEvidence {
+  readonly state: 'Copying' | 'Done' | 'Failed'
+  readonly message: string
   /** Epoch milliseconds. */
   readonly at: number
 }
@@ -72,6 +82,9 @@ export interface Evidence {
   readonly probe?: ProbeEvidence
   readonly gates?: GateEvidence
   readonly destroy?: DestroyEvidence
+  readonly copy?: CopyEvidence
+  readonly fork?: CopyEvidence
+  readonly shutdown?: DestroyEvidence
   /** Whether the kubeconfig Secret of this instance exists, as the cache or a read showed it. */
   readonly kubeconfigPublished?: boolean
 }
@@ -91,6 +104,11 @@ export type PoolOfInstance =
   | { readonly state: 'found'; readonly pool: ClusterPool }
   | { readonly state: 'absent' }
 
+export interface ForkSource {
+  readonly lease: ClusterLease | undefined
+  readonly instance: ClusterInstance | undefined
+}
+
 export interface InstanceObserved {
   /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
   readonly crdProblem?: string | undefined
@@ -99,6 +117,8 @@ export interface InstanceObserved {
   readonly instance: ClusterInstance
   readonly pool: PoolOfInstance
   readonly lease: LeaseOfInstance
+  /** For a member that is reserved for a fork: the lease to copy from, and its member. */
+  readonly source?: ForkSource | undefined
   readonly evidence: Evidence
   /** Gates of the backend, for a member whose pool names none. Default: none. */
   readonly defaultGates?: readonly ReadinessGate[]

@@ -1,7 +1,7 @@
 /**
  * Plans one reconcile of a ClusterInstance. The first match applies: unmanaged or CRD outdated -> no writes · Recycling ->
  * teardown · does not name its lease -> repair · in use -> keep · Quarantined -> hold · deleted, orphaned or used before
- * -> Recycling · no finalizer -> add it · Creating · Ready · Failed or Unhealthy -> wait for the pool.
+ * -> Recycling · no finalizer -> add it · Creating · Snapshot · Ready · Failed or Unhealthy -> wait for the pool.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -21,6 +21,7 @@ import { type Cause, leasedStatus, statusOf } from './instance-status.ts'
 import { planLeased } from './leased.ts'
 import type { InstanceObserved } from './observed.ts'
 import { planReady } from './ready.ts'
+import { planSaved } from './snapshot.ts'
 import { isInUse, keepRunning, note, type Step, toRecycling } from './step.ts'
 import { planTeardown } from './teardown.ts'
 import { whyUnmanaged } from './unmanaged.ts'
@@ -61,8 +62,15 @@ function stepOf(observed: InstanceObserved, now: number): Step {
   const end = endOfService(observed)
   if (end !== undefined) return toRecycling(observed, end, now)
   if (!instance.metadata.finalizers?.includes(Finalizer.instanceCleanup)) return { actions: [{ kind: 'AddFinalizer' }] }
+  return inService(observed, now)
+}
+
+function inService(observed: InstanceObserved, now: number): Step {
+  const { phase, golden } = statusOf(observed.instance)
+  if (phase === InstancePhase.Snapshot || golden?.savedAt !== undefined) return planSaved(observed, now)
   if (phase === InstancePhase.Creating) return planCreating(observed, now)
-  return phase === InstancePhase.Ready ? planReady(observed, now) : failed(observed, now)
+  if (phase !== InstancePhase.Ready) return failed(observed, now)
+  return golden === undefined ? planReady(observed, now) : planSaved(observed, now)
 }
 
 /** Returns why an unused member must be recycled, or undefined if it may stay. */

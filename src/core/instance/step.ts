@@ -7,7 +7,7 @@ import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 import type { InstanceAction } from './action.ts'
-import { type Cause, recyclingStatus, statusOf } from './instance-status.ts'
+import { type Cause, failedStatus, recyclingStatus, statusOf } from './instance-status.ts'
 import type { InstanceObserved } from './observed.ts'
 
 export interface Step {
@@ -28,6 +28,11 @@ export const note = (cause: Cause, level: Note['level'] = 'Info'): Note => ({ ..
 export const toRecycling = ({ instance }: InstanceObserved, cause: Cause, now: number): Step => ({
   status: recyclingStatus(instance, cause, now),
   notes: [note(cause, cause.reason === 'Released' || cause.reason === 'Expired' ? 'Info' : 'Warning')],
+})
+
+export const toFailed = ({ instance }: InstanceObserved, cause: Cause, now: number): Step => ({
+  status: failedStatus(instance, cause, now),
+  notes: [note(cause, 'Warning')],
 })
 
 /** Whether anybody may be using the member: a reference to a lease counts even before the phase is written. */
@@ -51,6 +56,12 @@ export function arrival({ instance }: InstanceObserved, cause: Cause, now: numbe
 
 /** Polling interval for a member that is not running; the backend usually notifies sooner. */
 export const ENSURE_POLL_MS = 2_000
+
+/** Polling interval for a copy in progress; the backend may notify sooner. */
+const COPY_POLL_MS = 1_000
+
+export const pollCopy = (action: InstanceAction, last: { readonly at: number } | undefined, now: number): Step =>
+  poll(action, last === undefined ? now : last.at + COPY_POLL_MS, COPY_POLL_MS, now)
 
 /** Ensures an existing member once after an operator restart, and repeatedly while it is not running. */
 export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<Step, 'actions' | 'wakeAt'> {

@@ -64,6 +64,7 @@ export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candi
 
 /** Whether the instance has every field that a binding records. One that does not is skipped, so it never blocks the others. */
 function isBindable(pool: ClusterPool, { metadata, spec, status }: ClusterInstance): boolean {
+  if (status?.golden !== undefined) return false
   const samePool = spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid
   const known = status?.specHash !== undefined && status.createdWith?.configDigest !== undefined
   return samePool && known && metadata.uid !== undefined && (metadata.generation ?? 0) >= 1

@@ -7,7 +7,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { bucketOf } from '../pool/member.ts'
+import { bucketOf, isGolden } from '../pool/member.ts'
 import { phaseOf } from './lease-state.ts'
 
 /** Milliseconds, oldest first. */
@@ -53,7 +53,8 @@ interface Measure {
   readonly samples: number
 }
 
-export function outlookOf({ instances, leases, times, now }: OutlookInput): Outlook {
+export function outlookOf({ instances: all, leases, times, now }: OutlookInput): Outlook {
+  const instances = all.filter((instance) => !isGolden(instance))
   const createMs = mean(times.creations)
   const bound = leases.filter((lease) => phaseOf(lease) === 'Bound')
   const creating = instances.filter(({ status }) => (status?.phase ?? 'Creating') === 'Creating')

@@ -43,6 +43,9 @@ export interface LeaseObserved {
   readonly lastServed: LastServed
   /** Whether the backend of the pool can prove a cleanup. */
   readonly supportsVerifiedDestroy: boolean
+  /** For a fork: the lease with the name in `spec.from`, and whether the backend of the pool can copy it. */
+  readonly source?: ClusterLease | undefined
+  readonly supportsFork?: boolean
   /** The inspection of the free member that a lease with a verified cleanup has chosen. */
   readonly inspection?: Inspection | undefined
   /** Why the AccessPolicy of the requester grants it nothing. */

@@ -14,6 +14,7 @@ import { resolvePoolOptions } from '../pool/resolve-options.ts'
 import type { LeaseAction } from './action.ts'
 import { bindingOf, isFree, isReservedFor } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
+import { awaitCopy, refuseFork, sourceCheckAt } from './fork.ts'
 import { boundStatus, leaseStatusOf, ttlOf, waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { positionToRecord } from './queue.ts'
@@ -86,7 +87,7 @@ function endsEarly(observed: LeaseObserved, now: number): LeaseStep | undefined 
       now,
     )
   }
-  const refused = refuseIneligible(observed, now)
+  const refused = refuseIneligible(observed, now) ?? refuseFork(observed, now)
   if (refused !== undefined) return refused
   const deadline = queueDeadline(observed)
   if (deadline === undefined || now < deadline) return undefined
@@ -182,6 +183,9 @@ function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAct
 
 /** Finishes a binding: completes the instance's side, creates the token, and sets the lease to Bound. */
 function finish(observed: LeaseObserved, binding: LeaseBinding, first: readonly LeaseAction[], now: number): LeaseStep {
+  const reserved = first.length === 0 && observed.bound.state === 'found' ? observed.bound.instance : undefined
+  const copying = awaitCopy(observed, reserved, now)
+  if (copying !== undefined) return { ...copying, actions: first }
   const token: LeaseAction[] = observed.connectTokenExists ? [] : [{ kind: 'CreateConnectToken' }]
   const { ttlMs, unreadable } = ttlOf(observed)
   const notes = [
@@ -202,6 +206,11 @@ function wait(observed: LeaseObserved, queue: QueueView, notes: readonly Note[],
     status: waitingStatus(lease, position, cause, now),
     notes: [...notes, leaseNote(cause, 'Debug')],
     // Wake up when members that just failed a probe may be tried again, and when the pool's pause ends.
-    wakeAt: [queueDeadline(observed), ...queue.retryAt, parseTimestamp(pool?.status?.nextAttemptAt)],
+    wakeAt: [
+      queueDeadline(observed),
+      ...queue.retryAt,
+      parseTimestamp(pool?.status?.nextAttemptAt),
+      sourceCheckAt(observed, now),
+    ],
   }
 }

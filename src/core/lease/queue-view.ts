@@ -7,7 +7,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { once } from '../../base/once.ts'
-import { type Member, toMember } from '../pool/member.ts'
+import { isGolden, type Member, toMember } from '../pool/member.ts'
 import { SPEC_HASH_VERSION } from '../pool/spec-hash.ts'
 import { type Allowance, assign } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
@@ -97,5 +97,5 @@ function membersOf(pool: ClusterPool | undefined, instances: readonly ClusterIns
     hash === undefined
       ? ({ state: 'unreadable', reason: Reason.NotObserved, message: '' } as const)
       : ({ state: 'known', hash, version: SPEC_HASH_VERSION } as const)
-  return instances.map((instance) => toMember(instance, specHash))
+  return instances.filter((instance) => !isGolden(instance)).map((instance) => toMember(instance, specHash))
 }

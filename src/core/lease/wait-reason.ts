@@ -155,6 +155,11 @@ const NO_CAUSE_OF_WAITING: ReadonlySet<string> = new Set([
   Reason.UpgradePaused,
   Reason.FloorNeverSatisfied,
   Reason.AllLeased,
+  Reason.SnapshotSaving,
+  Reason.SnapshotFailed,
+  Reason.SnapshotNoRoom,
+  Reason.SnapshotNotRequested,
+  Reason.SnapshotSlower,
 ])
 
 function withPoolNotice(message: string, { status }: ClusterPool): string {

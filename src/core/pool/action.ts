@@ -4,9 +4,16 @@
  */
 
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { Origin } from '../instance/instance-status.ts'
 
 /** Why a member is recycled: also the `reason` label of `kobe_instance_recycles_total`. */
-export type PoolRecycleReason = 'spec_drift' | 'unhealthy' | 'stuck_creating' | 'scale_down' | 'pool_deleted'
+export type PoolRecycleReason =
+  | 'spec_drift'
+  | 'unhealthy'
+  | 'stuck_creating'
+  | 'scale_down'
+  | 'pool_deleted'
+  | 'snapshot'
 
 export type PoolAction =
   /** Adds Kobe's finalizer to the pool, before any other action. */
@@ -21,6 +28,8 @@ export type PoolAction =
       readonly kind: 'CreateInstance'
       readonly name: string
       readonly index: number
+      /** Part of its stamp. A member whose stamp is lost becomes an ordinary fresh one. */
+      readonly origin?: Origin
       readonly specHash: string
       readonly specHashVersion: number
     }

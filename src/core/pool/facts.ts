@@ -11,16 +11,19 @@ import { phaseOf } from '../lease/lease-state.ts'
 import type { Note } from '../plan.ts'
 import type { PoolAction, PoolRecycleReason } from './action.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
-import { type Bucket, type Member, toMember } from './member.ts'
+import { type Bucket, isGolden, type Member, toMember } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 import { type PoolOptions, resolvePoolOptions } from './resolve-options.ts'
+import { gatherSnapshots, type SnapshotFacts } from './snapshots/gather.ts'
 import { type Unsupported, unsupportedParts } from './unsupported.ts'
 
 export interface PoolFacts {
   readonly observed: PoolObserved
   readonly now: number
   readonly options: PoolOptions
+  /** Without the golden members, which are in `snapshots`. */
   readonly members: readonly Member[]
+  readonly snapshots: SnapshotFacts
   readonly by: Readonly<Record<Bucket, readonly Member[]>>
   /** UIDs of members that a lease has already chosen: neither recycled for drift nor counted as free. */
   readonly claimed: ReadonlySet<string>
@@ -40,9 +43,9 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const { pool, instances, leases, specHash, capabilities } = observed
   const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
   const held = new Set(leases.flatMap((lease) => heldBy(lease) ?? []))
-  const members = instances.map((instance) =>
-    asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held),
-  )
+  const members = instances
+    .filter((instance) => !isGolden(instance))
+    .map((instance) => asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held))
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
   const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
@@ -52,6 +55,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     now,
     options,
     members,
+    snapshots: gatherSnapshots(observed, { members, options, now }),
     by,
     claimed: new Set(by.ready.map((member) => member.uid).filter((uid) => chosen.has(uid))),
     named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
@@ -137,6 +141,13 @@ export function addOutcome(draft: Draft, outcome: RuleOutcome): Draft {
 /** The managed members of a bucket that no earlier rule of this pass recycles. */
 export const remaining = (members: readonly Member[], draft: Draft): Member[] =>
   members.filter((member) => member.unmanaged === undefined && !draft.recycled.has(member.uid))
+
+/** The highest number that a member has had, or gets in this pass. */
+export function highestIndex({ observed, members, snapshots }: PoolFacts, { actions }: Draft): number {
+  const created = actions.map((action) => (action.kind === 'CreateInstance' ? action.index : 0))
+  const existing = [...members, ...snapshots.goldens].map((member) => member.index)
+  return Math.max(observed.pool.status?.highestIndex ?? 0, ...existing, ...created)
+}
 
 /** A note about one member. */
 export const memberNote = (

@@ -2,7 +2,7 @@
  * Counts creation failures. A failure is a member of the current template that became Failed or stayed Creating for longer than
  * `creatingTimeout`; a member that is merely still booting does not count. Each failure is recorded by UID in the pool's status before the
  * member is recycled, so it counts once even if the operator restarts. The count is reset when a member becomes usable after the last
- * failure, or when the template changes.
+ * failure, or when the template changes. A failed restore is counted against its snapshot instead, so a fresh member follows without a pause.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool, CreationFailure } from '../../api/v1alpha1/cluster-pool.ts'
@@ -38,7 +38,9 @@ export function accountFailures(input: FailureInput): FailureAccount {
   const { status, members, options, now } = input
   const before = status?.failures ?? []
   const known = new Set(before.map((record) => record.uid))
-  const fresh = members.filter((member) => !known.has(member.uid)).flatMap((member) => failureOf(member, input))
+  const fresh = members
+    .filter((member) => !known.has(member.uid) && member.restore === undefined)
+    .flatMap((member) => failureOf(member, input))
   const base = isReset(input, before) ? 0 : (status?.consecutiveFailures ?? 0)
   const consecutive = base + fresh.length
   const records = keepRecords([...before, ...fresh], members, consecutive)
@@ -55,7 +57,10 @@ export function accountFailures(input: FailureInput): FailureAccount {
 export const isStuckCreating = (member: Member, options: PoolOptions, now: number): boolean =>
   member.bucket === 'creating' && !member.unschedulable && now - member.since > options.creatingTimeoutMs
 
-function failureOf(member: Member, { options, specHash, now }: FailureInput): CreationFailure[] {
+export function failureOf(
+  member: Member,
+  { options, specHash, now }: Pick<FailureInput, 'options' | 'specHash' | 'now'>,
+): CreationFailure[] {
   const stuck = isStuckCreating(member, options, now)
   const failed = member.bucket === 'unhealthy' && member.failed
   // A member of a superseded template says nothing about the present one.

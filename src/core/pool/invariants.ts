@@ -4,6 +4,7 @@
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { isGolden } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 
 interface BrokenInvariant {
@@ -15,7 +16,8 @@ interface BrokenInvariant {
 export const CHECKED_INVARIANTS = ['I1', 'I3'] as const
 
 export function brokenInvariants({ instances }: PoolObserved, status: PoolStatus): BrokenInvariant[] {
-  return [...oneMemberEach(instances), ...bucketsAddUp(instances, status)]
+  const members = instances.filter((instance) => !isGolden(instance))
+  return [...oneMemberEach(instances), ...bucketsAddUp(members, status)]
 }
 
 /** I1: a lease holds at most one member. */

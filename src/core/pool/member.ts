@@ -1,7 +1,7 @@
 /** One instance as the pool planner sees it: in exactly one bucket, so that the buckets always add up. */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
-import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -43,7 +43,13 @@ export interface Member {
   readonly recycleCause?: string
   readonly activeBootstrap?: string
   readonly message?: string
+  /** The snapshot that the member is, or was, restored from. */
+  readonly restore?: InstanceStatus['restore']
+  readonly readyAfterMillis?: number
 }
+
+/** A golden member is in no bucket of its pool, and never counts towards the target. */
+export const isGolden = ({ status }: ClusterInstance): boolean => status?.golden !== undefined
 
 /** Large pools are planned many times a second with few changes, so results are cached for frozen objects. */
 const kept = new WeakMap<ClusterInstance, { readonly member: Member; readonly specHash: SpecHashState }>()
@@ -78,6 +84,8 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     since,
     readySince,
     idleSince: parseTimestamp(status?.idleSince) ?? since,
+    restore: status?.restore,
+    readyAfterMillis: status?.readyAfterMillis,
     ...detailsOf(instance),
   })
 }

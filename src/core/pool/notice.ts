@@ -15,6 +15,8 @@ import type { Draft, PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
+import { isStaying } from './snapshots/gather.ts'
+import { snapshotNotice, snapshotsIgnored } from './snapshots/report.ts'
 import { targetOf } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
 import { unsupportedMessage } from './unsupported.ts'
@@ -33,6 +35,7 @@ const CAUSES: readonly CauseFinder[] = [
   pausedUpgrade,
   overCeiling,
   atCeiling,
+  snapshotNotice,
   ignoredSettings,
 ]
 
@@ -79,10 +82,11 @@ function outdatedCrd({ observed: { crdProblem } }: PoolFacts): Note | undefined 
 function deleting(facts: PoolFacts): Note | undefined {
   const { deletionTimestamp, finalizers = [] } = facts.observed.pool.metadata
   if (deletionTimestamp === undefined) return undefined
-  const { members, by } = facts
+  const { members, by, snapshots } = facts
   const parts = [
     `the pool is being deleted and has ${plural(members.length, 'member')} left`,
     by.leased.length > 0 && `waiting for ${plural(by.leased.length, 'lease')} to be released or to expire`,
+    snapshots.goldens.length > 0 && `waiting for the removal of ${plural(snapshots.goldens.length, 'snapshot')}`,
     blockedMember(facts)?.message,
     ...finalizers.filter((name) => name !== Finalizer.poolCleanup).map((name) => `waiting for finalizer ${name}`),
   ]
@@ -129,7 +133,8 @@ function creationFailures(facts: PoolFacts, draft: Draft): Note | undefined {
 /** A member that takes up a place under the ceiling and will not go away by itself. */
 function blockedMember(facts: PoolFacts): Note | undefined {
   const { quarantined, unhealthy, recycling, leased } = facts.by
-  for (const bucket of [quarantined, unhealthy, recycling, leased]) {
+  const goldens = facts.snapshots.goldens.filter((golden) => !isStaying(golden))
+  for (const bucket of [quarantined, unhealthy, recycling, leased, goldens]) {
     for (const member of bucket) {
       const cause = blockerOf(member, facts)
       if (cause !== undefined) return warning(cause.reason, `${member.name}: ${cause.message}`)
@@ -201,7 +206,7 @@ function atCeiling(facts: PoolFacts): Note | undefined {
 /** Accepted, because published manifests must keep working. */
 export function ignoredSettings({ observed, options }: PoolFacts): Note | undefined {
   const { spec } = observed.pool
-  const parts = [...(observed.ignoredSettings ?? [])]
+  const parts = [...(observed.ignoredSettings ?? []), ...snapshotsIgnored(observed)]
   if (options.warm > options.ceiling) {
     const warm = options.scales ? 'spec.scaling.minReady' : 'spec.size'
     parts.push(`${warm} is ${options.warm}, but ${ceilingField(spec)} limits the pool to ${options.ceiling}`)

@@ -6,11 +6,13 @@ import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { PoolFacts, RuleOutcome } from './facts.ts'
 import { recycle } from './recycle.ts'
+import { isStaying } from './snapshots/gather.ts'
 
-export function deletionOutcome({ by, members, claimed, observed }: PoolFacts): RuleOutcome {
+export function deletionOutcome({ by, members, claimed, observed, snapshots }: PoolFacts): RuleOutcome {
   const ours = observed.pool.metadata.finalizers?.includes(Finalizer.poolCleanup) ?? false
-  if (members.length === 0) return { actions: ours && observed.expectationsMet ? [{ kind: 'RemoveFinalizer' }] : [] }
-  const idle = [...by.ready, ...by.creating, ...by.unhealthy].filter(
+  if (members.length + snapshots.goldens.length === 0)
+    return { actions: ours && observed.expectationsMet ? [{ kind: 'RemoveFinalizer' }] : [] }
+  const idle = [...by.ready, ...by.creating, ...by.unhealthy, ...snapshots.goldens.filter(isStaying)].filter(
     (member) => !claimed.has(member.uid) && member.unmanaged === undefined,
   )
   return recycle(idle, () => ({

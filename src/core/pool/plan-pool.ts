@@ -1,8 +1,8 @@
 /**
  * `planPool`: what one pass over a ClusterPool does, decided from what is observed. Rules in this order, each seeing what those
  * before it decided:
- * 0 own writes unseen · 1 unhealthy · 2 backoff · 3 drifted Creating · 4 drifted Ready · 5 stuck Creating · 6 scale up ·
- * 7 scale down. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
+ * 0 own writes unseen · 1 unhealthy · 2 backoff · 3 drifted Creating · golden members · 4 drifted Ready · 5 stuck Creating ·
+ * 6 scale up · 7 scale down. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
  * that is being deleted has a plan of its own.
  */
 
@@ -34,6 +34,7 @@ import { driftedReadyRule } from './rules/rule-4-drifted-ready.ts'
 import { stuckCreatingRule } from './rules/rule-5-stuck-creating.ts'
 import { scaleUpRule } from './rules/rule-6-scale-up.ts'
 import { scaleDownRule } from './rules/rule-7-scale-down.ts'
+import { goldenRule } from './snapshots/golden-rule.ts'
 import { specChangedNotes } from './spec-change.ts'
 import { poolStatus } from './status.ts'
 import { demandEnds } from './target.ts'
@@ -42,6 +43,7 @@ import { whyFloorUnreachable } from './unreachable-floor.ts'
 const RULES: readonly PoolRule[] = [
   unhealthyRule,
   driftedCreatingRule,
+  goldenRule,
   driftedReadyRule,
   stuckCreatingRule,
   scaleUpRule,
@@ -105,18 +107,10 @@ function gates(facts: PoolFacts): RuleOutcome {
 
 /** Warns about settings that are accepted for compatibility but cannot have the intended effect. */
 function ineffectiveSettingNotes(facts: PoolFacts): Note[] {
-  const { backend, snapshot } = facts.observed.pool.spec
   const never = whyFloorUnreachable(facts)
-  const notes: Note[] = []
-  if (never !== undefined) {
-    const message = `No upgrade can ever replace a member: ${never}`
-    notes.push({ reason: Reason.FloorNeverSatisfied, message, level: 'Warning' })
-  }
-  if (snapshot?.enabled === true) {
-    const message = `spec.snapshot has no effect: backend ${backend.type} restores no member from a backup, each is made fresh`
-    notes.push({ reason: Reason.Unsupported, message, level: 'Warning' })
-  }
-  return notes
+  if (never === undefined) return []
+  const message = `No upgrade can ever replace a member: ${never}`
+  return [{ reason: Reason.FloorNeverSatisfied, message, level: 'Warning' }]
 }
 
 /** A stuck deletion counts against the ceiling, so it is reported. */

@@ -5,8 +5,9 @@ import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { poolConditions } from './conditions.ts'
-import type { Draft, PoolFacts } from './facts.ts'
+import { type Draft, highestIndex, type PoolFacts } from './facts.ts'
 import { poolPhase } from './phase.ts'
+import { snapshotStatus } from './snapshots/report.ts'
 import { type Target, targetOf } from './target.ts'
 import { driftedCount, upgradeOf } from './upgrade.ts'
 
@@ -36,7 +37,8 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
     upgrade,
     ...indexes(facts, draft),
     ...failureStatus(facts),
-    goldenBackup: before?.goldenBackup,
+    snapshot: snapshotStatus(facts, draft),
+    goldenBackup: facts.snapshots.usable?.name,
     goldenTemplateDb: before?.goldenTemplateDb,
     goldenGeneration: before?.goldenGeneration,
     conditions: poolConditions(omitUndefined({ facts, draft, notice, phase, target, upgrade })),
@@ -52,14 +54,14 @@ function effectiveSurge({ members, options }: PoolFacts, { surge, warm, have }: 
 type Indexes = Pick<PoolStatus, 'highestIndex' | 'maxAttemptedIndex' | 'lastReadyMaxIndex'>
 
 /** High-water marks: they include what this pass is about to create, as the status is written first. */
-function indexes({ observed, members, by }: PoolFacts, { actions }: Draft): Indexes {
+function indexes(facts: PoolFacts, draft: Draft): Indexes {
+  const { observed, by } = facts
   const before = observed.pool.status
-  const created = actions.map((action) => (action.kind === 'CreateInstance' ? action.index : 0))
-  const highestIndex = Math.max(before?.highestIndex ?? 0, ...members.map((member) => member.index), ...created)
+  const highest = highestIndex(facts, draft)
   const usable = [...by.ready, ...by.leased].map((member) => member.index)
   return {
-    highestIndex,
-    maxAttemptedIndex: highestIndex,
+    highestIndex: highest,
+    maxAttemptedIndex: highest,
     lastReadyMaxIndex: Math.max(before?.lastReadyMaxIndex ?? 0, ...usable),
   }
 }

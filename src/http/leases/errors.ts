@@ -59,6 +59,11 @@ export const LEASE_ERRORS = {
     'The pool does not support the cleanup mode',
     'VerifiedDestroy requires a backend that can prove that everything it created is gone.',
   ),
+  fork_refused: define(
+    422,
+    'The lease cannot be forked',
+    "The lease in `from` is not Bound, is of another pool or needs VerifiedDestroy, or the pool's backend cannot copy a cluster.",
+  ),
   quota_exhausted: define(
     429,
     'Concurrent lease limit reached',

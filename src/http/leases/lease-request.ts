@@ -1,6 +1,7 @@
 /** Parses and validates `POST /v1/leases`, using only the request and the policy. */
 import { hash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -18,8 +19,9 @@ export function parseLeaseRequest(
   principal: Principal,
   body: CreateLeaseBody,
   keyHeader: string | undefined,
+  source?: ClusterLease,
 ): LeaseRequest {
-  const pool = poolOf(body)
+  const pool = poolOf(body, source)
   if (!mayUsePool(principal.rule, pool)) {
     const error = `Profile '${pool}' not allowed for your identity type`
     throw new ApiError('pool_forbidden', {
@@ -48,6 +50,7 @@ export function parseLeaseRequest(
     metadata: metadataOf(body),
     idleTimeout,
     diagnostics: body.diagnostics ?? undefined,
+    source,
     idempotency: idempotencyOf(principal, pool, { body, keyHeader }),
   })
 }
@@ -63,14 +66,14 @@ function metadataOf({ metadata }: CreateLeaseBody): Record<string, unknown> | un
   throw new ApiError('invalid_request', { detail, field: 'metadata' })
 }
 
-function poolOf(body: CreateLeaseBody): string {
+function poolOf(body: CreateLeaseBody, source: ClusterLease | undefined): string {
   if (body.profile !== undefined && body.pool !== undefined && body.profile !== body.pool) {
     throw new ApiError('invalid_profile', {
       detail: '`profile` and `pool` are two names of one field; send one of them',
       field: 'profile',
     })
   }
-  const pool = body.profile ?? body.pool
+  const pool = body.profile ?? body.pool ?? source?.spec.poolRef
   if (pool === undefined) {
     throw new ApiError('invalid_request', {
       detail: 'profile is required: the name of the pool to lease from',
@@ -136,7 +139,7 @@ function keyHash(principal: Principal, key: string): string {
 function requestHash(pool: string, body: CreateLeaseBody): string {
   const parts = [body.ttl, body.alias, body.metadata, body.cleanup_mode, body.allow_stale, body.idle_timeout]
   // Appended only when present, so that stored hashes stay valid.
-  const later = body.diagnostics === undefined || body.diagnostics === null ? [] : [body.diagnostics]
+  const later = [body.diagnostics, body.from].filter((part) => part !== undefined && part !== null)
   return hash('sha256', JSON.stringify([pool, ...parts.map((part) => sorted(part) ?? null), ...later]))
 }
 

@@ -11,8 +11,11 @@ import { array, ConditionView, count } from '../server/schema.ts'
 const nullable = <T extends TSchema>(schema: T) => optional(Type.Union([schema, Type.Null()]))
 
 export const CreateLeaseBody = object('A request for a cluster. Unknown fields are named in a `Warning` header.', {
-  profile: optional(text('Name of the pool to lease from. Required, here or as `pool`.')),
+  profile: optional(text('Name of the pool to lease from. Required, here or as `pool`, unless `from` is given.')),
   pool: optional(text('Alias of `profile`.')),
+  from: nullable(
+    text('Id of a Bound lease of yours. The new cluster starts as a copy of its cluster. Backend `embedded` only.'),
+  ),
   ttl: nullable(
     text("Lease duration once bound, such as `30m`. Default: the pool's `ttl`. Capped by the policy's `maxTtl`."),
   ),
@@ -45,6 +48,7 @@ const summaryFields = {
   id: text('Id of the lease.'),
   phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
   profile: text('Name of the pool.'),
+  from: optional(text('Id of the lease that this one is a fork of.')),
   cluster_name: optional(text('Name of the cluster, once bound.')),
   expires_at: optional(text('When the lease ends unless it is extended (RFC 3339).')),
   idle_timeout: optional(text('The lease ends early after this much idle time.')),

@@ -13,6 +13,7 @@ export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waiting
     id: lease.metadata.name,
     phase: phaseOf(lease),
     profile: spec.poolRef,
+    from: spec.from?.name,
     cluster_name: status?.clusterName,
     expires_at: status?.expiresAt,
     idle_timeout: spec.idleTimeout,

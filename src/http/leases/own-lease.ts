@@ -14,6 +14,11 @@ export async function ownLease(store: LeaseStore, principal: Principal, id: stri
   return requireOwn(await find(store, id), principal)
 }
 
+/** The caller's own lease as the source of a fork. It is read, because another replica may just have reported it Bound. */
+export async function sourceLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
+  return requireOwn(OBJECT_NAME.test(id) ? await store.read(id) : undefined, principal, 'from')
+}
+
 /** Returns the caller's own lease, from the cache only. */
 export function ownLeaseNow(store: LeaseStore, principal: Principal, id: string): ClusterLease {
   return requireOwn(store.peek(id), principal)
@@ -46,8 +51,8 @@ function requireVerb({ rule }: Principal, verb: LeaseVerb): void {
 const find = async (store: LeaseStore, id: string): Promise<ClusterLease | undefined> =>
   OBJECT_NAME.test(id) ? await store.find(id) : undefined
 
-function requireOwn(lease: ClusterLease | undefined, principal: Principal): ClusterLease {
+function requireOwn(lease: ClusterLease | undefined, principal: Principal, field = 'id'): ClusterLease {
   if (lease !== undefined && isOwn(lease, principal)) return lease
   const detail = 'You have no such lease; GET /v1/leases lists yours'
-  throw new ApiError('lease_not_found', { detail, field: 'id', hidden: lease !== undefined })
+  throw new ApiError('lease_not_found', { detail, field, hidden: lease !== undefined })
 }

@@ -38,7 +38,7 @@ function actionView(action: PoolAction): ActionView {
     case 'RemoveFinalizer':
       return { kind, message: 'no members are left: remove the finalizer' }
     case 'CreateInstance':
-      return { kind, member: action.name, message: `create a member with spec hash ${action.specHash}` }
+      return { kind, member: action.name, message: `create ${whatIsCreated(action)} with spec hash ${action.specHash}` }
     case 'RecycleInstance':
       return { kind, member: action.name, reason: action.reason, message: action.message }
     case 'StampInstance':
@@ -46,6 +46,11 @@ function actionView(action: PoolAction): ActionView {
     default:
       return assertNever(action)
   }
+}
+
+function whatIsCreated({ origin }: Extract<PoolAction, { kind: 'CreateInstance' }>): string {
+  if (origin?.golden !== undefined) return 'a golden member'
+  return origin?.restore === undefined ? 'a member' : `a member from the snapshot of ${origin.restore.from.name}`
 }
 
 function upgradeView(

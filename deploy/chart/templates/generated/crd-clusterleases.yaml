@@ -121,6 +121,20 @@ spec:
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   type: string
+                from:
+                  description: A bound lease of the same requester and pool. The new cluster starts as a copy of that lease's cluster.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the object.
+                      minLength: 1
+                      type: string
+                    uid:
+                      description: UID of the object; distinguishes it from a recreated one with the same name.
+                      minLength: 1
+                      type: string
+                  required:
+                    - name
                 idempotency:
                   description: Lets a retried request find this lease.
                   type: object
@@ -167,6 +181,10 @@ spec:
                   message: "alias is immutable: release this lease and request another"
                   reason: FieldValueForbidden
                   fieldPath: .alias
+                - rule: has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
+                  message: "from is immutable: release this lease and request another"
+                  reason: FieldValueForbidden
+                  fieldPath: .from
                 - rule: has(self.idempotency) == has(oldSelf.idempotency) && (!has(self.idempotency) || self.idempotency == oldSelf.idempotency)
                   message: "idempotency is immutable: it belongs to the request that created the lease"
                   reason: FieldValueForbidden

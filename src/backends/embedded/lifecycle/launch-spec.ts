@@ -21,6 +21,8 @@ export interface LaunchSpec {
   readonly tokens?: readonly TokenRecord[]
   /** See `MemberRecord`. */
   readonly simulatedNodes?: number
+  /** A new member starts with this copy, if the file exists. */
+  readonly copy?: { readonly id: string; readonly path: string }
   /** Further names and addresses in the serving certificate, beside `host`, 127.0.0.1, ::1 and localhost. */
   readonly extraSans?: readonly string[]
 }

@@ -1,14 +1,15 @@
 /** Carries out what `planMember` decides. The caller runs the calls on one member one after another. */
 import { randomBytes } from 'node:crypto'
-import { mkdir, readdir } from 'node:fs/promises'
+import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Pki } from '../../../control-plane/index.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { createKeyedQueue, type KeyedQueue } from '../../../kube/controller/keyed-queue.ts'
 import type { Log } from '../../../kube/log.ts'
+import { systemErrorCode } from '../records/atomic-file.ts'
 import { type MemberFolder, openMemberFolder } from '../records/member-folder.ts'
-import { CorruptRecordError, type Isolation, type MemberRecord } from '../records/member-record.ts'
+import { CorruptRecordError, type Isolation, type MemberRecord, memberFile } from '../records/member-record.ts'
 import type { LaunchSpec } from './launch-spec.ts'
 import { describeLaunchError, type LaunchState, memberUrl } from './launch-state.ts'
 import { type MemberObservation, type MemberStep, planMember, withCrash } from './member-plan.ts'
@@ -150,6 +151,7 @@ async function createMember(
     host: spec.host ?? '127.0.0.1',
     port: spec.port ?? 0,
     tokens: spec.tokens ?? [],
+    copyOf: await placeCopy(folder, spec),
     desired: 'Running',
     everReady: false,
     crashes: 0,
@@ -157,6 +159,18 @@ async function createMember(
   })
   // The first launch follows at once and is written with it.
   return record
+}
+
+/** Without the file the member starts empty, and the `load` that follows reports it. */
+async function placeCopy(folder: MemberFolder, { copy }: LaunchSpec): Promise<string | undefined> {
+  if (copy === undefined) return undefined
+  try {
+    await copyFile(copy.path, join(folder.path, memberFile.copy))
+    return copy.id
+  } catch (error) {
+    if (systemErrorCode(error) === 'ENOENT') return undefined
+    throw error
+  }
 }
 
 /** Creating the folder reserves the slot, because the next creation counts folders. */

@@ -16,6 +16,7 @@ import {
   parseMemberRecord,
   pkiFile,
   type ReadyRecord,
+  STORAGE_LIMIT_BYTES,
 } from '../records/member-record.ts'
 import { memberNodes } from './member-nodes.ts'
 import { describeStartFailure } from './start-failure.ts'
@@ -34,9 +35,6 @@ interface MemberServerOptions {
   readonly process: ProcessIdentity
   readonly onError: (error: unknown, context: string) => void
 }
-
-/** Objects are held in memory with either storage, and a shared process that runs out of it loses all its members. */
-const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20 } as const
 
 /** The member's record names another launch, or none. */
 export class SupersededError extends Error {
@@ -117,6 +115,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
   const path = join(options.folder, memberFile.data)
   // The member may be in use, so starting with an empty store would silently lose its data.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
+  const loadsCopy = record.copyOf !== undefined && !record.everReady
   const nodes = memberNodes(record.simulatedNodes ?? 0, record.version)
   return omitUndefined({
     host: record.host,
@@ -128,6 +127,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
     clientCa: pki('caCert'),
     tokens: record.tokens,
     initialObjects: nodes.length === 0 ? undefined : () => initialObjects(nodes, Date.now()),
+    copy: loadsCopy ? readFileSync(join(options.folder, memberFile.copy)) : undefined,
     onError: options.onError,
   })
 }

@@ -8,6 +8,7 @@
  * | `ready.json` | the member | it answers: process and port. Valid only for the launch that it names |
  * | `failure.json` | the member | why the launch that it names could not start |
  * | `data.sqlite*` | the member | its objects, storage `sqlite` |
+ * | `copy.txt` | launcher | the objects that it starts with, until it has answered |
  * | `log.txt`, `log.1.txt` | the member | what it printed; bounded |
  *
  * This file is loaded by the members too: it imports nothing heavy.
@@ -41,6 +42,8 @@ export interface MemberRecord {
   readonly tokens: readonly TokenRecord[]
   /** Nodes that simulate its workloads. 0: a workload only gets an Event. Absent: workloads are left alone, as on the host. */
   readonly simulatedNodes?: number
+  /** Names the copy that its objects came from. Until `everReady`, each start loads that copy again. */
+  readonly copyOf?: string
   readonly desired: 'Running' | 'Stopped' | 'Destroyed'
   readonly launch?: Launch
   /** The member has been ready, so it may be in use and hold data. */
@@ -82,10 +85,14 @@ export const memberFile = {
   ready: 'ready.json',
   failure: 'failure.json',
   data: 'data.sqlite',
+  copy: 'copy.txt',
   log: 'log.txt',
   previousLog: 'log.1.txt',
   pki: 'pki',
 } as const
+
+/** Objects are held in memory with either storage, and a shared process that runs out of it loses all its members. */
+export const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20 } as const
 
 export const pkiFile = {
   caCert: 'ca.crt.pem',

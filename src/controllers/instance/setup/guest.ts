@@ -15,6 +15,8 @@ export interface Guest {
   readonly done: Set<string>
   /** Texts of URLs, kept until they are applied. */
   readonly downloads: Map<string, string>
+  /** The Secrets that were applied, as `namespace/name`. */
+  readonly secrets: Set<string>
   /** False once the member has shown that it does not support server-side apply. */
   serverSideApply: boolean
 }
@@ -45,6 +47,7 @@ export function createGuestSession(): GuestSession {
       kinds: createGuestKinds(client),
       done: new Set(),
       downloads: new Map(),
+      secrets: new Set(),
       serverSideApply: true,
     },
     connect(kubeconfig) {

@@ -47,7 +47,9 @@ export interface MemberSetupDeps {
 /** The time limit for one check, in milliseconds. It is well below the time after which the operator would appear to hang. */
 const CHECK_BUDGET_MS = 5_000
 
-type Outcome = { readonly state: 'done' } | (UnfinishedStep & { readonly bootstrap?: string })
+type Outcome =
+  | { readonly state: 'done'; readonly secrets: readonly string[] }
+  | (UnfinishedStep & { readonly bootstrap?: string })
 
 interface Member {
   readonly session: GuestSession
@@ -127,12 +129,13 @@ async function runSetup(
     const result = await stage(context)
     if (result.state !== 'done') return result
   }
-  return { state: 'done' }
+  return { state: 'done', secrets: [...session.guest.secrets] }
 }
 
 function evidenceOf(outcome: Outcome, clock: Clock): GateEvidence {
   const at = clock.now()
-  if (outcome.state === 'done') return { passed: true, at }
+  if (outcome.state === 'done')
+    return omitUndefined({ passed: true, secrets: outcome.secrets.length > 0 ? outcome.secrets : undefined, at })
   const { state, message, bootstrap } = outcome
   return omitUndefined({
     passed: false,

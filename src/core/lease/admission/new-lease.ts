@@ -26,7 +26,7 @@ export interface NewLease {
  * left to the operator; a lease without one is Pending.
  */
 export function newLease({ request, pool, name, namespace, admissionId }: NewLease): ClusterLeaseInput {
-  const { principal, alias, metadata, idleTimeout, diagnostics, idempotency } = request
+  const { principal, alias, metadata, idleTimeout, diagnostics, idempotency, source } = request
   return {
     metadata: omitUndefined({
       name,
@@ -50,6 +50,7 @@ export function newLease({ request, pool, name, namespace, admissionId }: NewLea
       diagnostics,
       alias,
       metadata,
+      from: source && { name: source.metadata.name, uid: source.metadata.uid },
       idempotency,
     }),
   }

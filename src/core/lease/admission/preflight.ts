@@ -2,8 +2,10 @@
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { closest } from '../../../base/closest.ts'
+import { requesterOf } from '../../access/principal.ts'
 import { whyIneligible } from '../../cleanup/eligibility.ts'
 import { poolCeiling } from '../../pool/resolve-options.ts'
+import { whyBackendCannotFork, whyNoFork } from '../fork-rules.ts'
 import { grantedTtlMs } from './new-lease.ts'
 import type { LeaseRefusal, LeaseRequest } from './request.ts'
 
@@ -16,6 +18,7 @@ interface Preflight {
   usablePools(): readonly string[]
   readonly now: number
   supportsVerifiedDestroy(pool: ClusterPool): boolean
+  readonly supportsFork?: ((pool: ClusterPool) => boolean) | undefined
 }
 
 /** The pool, or why it cannot serve. */
@@ -40,7 +43,17 @@ export function checkPool(preflight: Preflight): ClusterPool | LeaseRefusal {
     const detail = `VerifiedDestroy is refused in pool ${request.pool}: ${ineligible}`
     return { reason: 'cleanup_mode_unsupported', detail, field: 'cleanup_mode' }
   }
-  return cannotServe(pool, now) ?? ttlTooShort(request, pool) ?? pool
+  return cannotFork(preflight, pool) ?? cannotServe(pool, now) ?? ttlTooShort(request, pool) ?? pool
+}
+
+function cannotFork({ request, supportsFork }: Preflight, pool: ClusterPool): LeaseRefusal | undefined {
+  const { source, principal, cleanupMode } = request
+  if (source === undefined) return undefined
+  const why =
+    whyNoFork({ requester: requesterOf(principal), poolRef: request.pool, cleanupMode }, source) ??
+    (supportsFork?.(pool) ? undefined : whyBackendCannotFork(pool.spec.backend.type))
+  if (why === undefined) return undefined
+  return { reason: 'fork_refused', detail: `Lease ${source.metadata.name} cannot be forked: ${why}`, field: 'from' }
 }
 
 function ttlTooShort(request: LeaseRequest, pool: ClusterPool): LeaseRefusal | undefined {

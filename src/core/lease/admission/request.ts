@@ -1,5 +1,5 @@
 /** A validated request for a lease, and why it can be refused. */
-import type { CleanupMode } from '../../../api/v1alpha1/cluster-lease.ts'
+import type { CleanupMode, ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { Principal } from '../../access/principal.ts'
 
 export interface LeaseRequest {
@@ -13,6 +13,8 @@ export interface LeaseRequest {
   readonly allowStale: boolean
   readonly idleTimeout?: string
   readonly diagnostics?: boolean
+  /** The caller's own lease that is to be forked. */
+  readonly source?: ClusterLease
   readonly idempotency?: { readonly keyHash: string; readonly requestHash: string }
 }
 
@@ -25,6 +27,7 @@ export interface LeaseRefusal {
     | 'pool_not_found'
     | 'pool_deleting'
     | 'cleanup_mode_unsupported'
+    | 'fork_refused'
     | 'pool_exhausted'
     | 'capacity_blocked'
     | 'ttl_too_short'

@@ -13,6 +13,7 @@ import { spend } from '../budget.ts'
 import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
 import { recycle } from '../recycle.ts'
+import { awaitsSnapshot } from '../snapshots/room.ts'
 
 /** Documented log lines. */
 const DRIFTED_READY = 'Drifted Ready: rolling recycle'
@@ -29,6 +30,8 @@ export const driftedReadyRule: PoolRule = {
     if (first === undefined) return {}
     // Their replacement could never become Ready.
     if (facts.unsupported.length > 0) return {}
+    // The golden member is the first member of the new template, and their replacements wait for it.
+    if (awaitsSnapshot(facts, draft)) return {}
     const { allowed, hold } = decide(facts, draft, candidates.length)
     const cause = { reason: 'spec_drift', cause: Reason.DriftedReady, message: DRIFTED_READY } as const
     const { actions, notes } = recycle(candidates.slice(0, allowed), () => cause)

@@ -1,16 +1,18 @@
 /**
  * Rule 6. Creates members until Ready + clean Creating reaches the target, in the same pass that ships a delete.
  * Bounds, first match named in the note: a template that is not known or not supported; a full host; the ceiling over members
- * in *every* state (dying and quarantined ones hold their place until they are gone); `maxConcurrentCreates` (twenty clusters
- * booting at once on one host are all late).
+ * in *every* state (dying and quarantined ones hold their place until they are gone); a first snapshot that is being made;
+ * `maxConcurrentCreates` (twenty clusters booting at once on one host are all late).
  */
 
 import { instanceName } from '../../../api/v1alpha1/labels.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import type { Origin } from '../../instance/instance-status.ts'
 import type { Note } from '../../plan.ts'
 import type { PoolAction } from '../action.ts'
-import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { type Draft, highestIndex, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { awaitsSnapshot, placesTaken, unservedLeases } from '../snapshots/room.ts'
 import { type Target, targetOf } from '../target.ts'
 
 export const scaleUpRule: PoolRule = {
@@ -22,7 +24,7 @@ export const scaleUpRule: PoolRule = {
     const missing = target.total - target.have
     if (missing <= 0) return {}
     const limit = limits(facts, draft, missing).reduce((least, next) => (next.room < least.room ? next : least))
-    const actions = creates(facts, Math.max(0, Math.min(missing, limit.room)))
+    const actions = creates(facts, draft, Math.max(0, Math.min(missing, limit.room)))
     const notes = actions.length < missing ? [held(limit, missing - actions.length)] : []
     if (actions.length > 0) notes.unshift(scalingUp(target, actions.length))
     return { actions, notes, wakeAt: actions.length > 0 ? [facts.now + facts.options.creatingTimeoutMs + 1] : [] }
@@ -38,7 +40,8 @@ interface Limit {
 
 /** Returns the limits on the creates of this pass. If two are equal, the first one is reported. */
 function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Limit[]] {
-  const { observed, options, members, by, unsupported } = facts
+  const { observed, options, by, unsupported } = facts
+  const taken = placesTaken(facts, draft)
   const creating = remaining(by.creating, draft)
   const known = observed.specHash.state === 'known'
   const template = known ? Reason.Unsupported : Reason.BootstrapUnreadable
@@ -57,10 +60,16 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
       level: 'Warning',
     },
     {
-      room: options.ceiling - members.length,
+      room: options.ceiling - taken,
       reason: Reason.AtCeiling,
-      why: `${plural(members.length, 'member')} in all, the limit is ${options.ceiling}`,
+      why: `${plural(taken, 'member')} in all, the limit is ${options.ceiling}`,
       level: 'Info',
+    },
+    {
+      room: awaitsSnapshot(facts, draft) ? unservedLeases(facts, draft) : missing,
+      reason: Reason.SnapshotSaving,
+      why: 'members that no lease waits for are restored from the snapshot once it is saved',
+      level: 'Debug',
     },
     {
       room: options.maxConcurrentCreates - creating.length,
@@ -71,14 +80,27 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
   ]
 }
 
-function creates({ observed, members }: PoolFacts, count: number): PoolAction[] {
-  const { pool, specHash } = observed
+function creates(facts: PoolFacts, draft: Draft, count: number): PoolAction[] {
+  const { usable } = facts.snapshots
+  const from = usable && { from: { name: usable.name, uid: usable.uid }, settings: usable.settings }
+  return createMembers(facts, draft, count, from && { restore: from })
+}
+
+export function createMembers(facts: PoolFacts, draft: Draft, count: number, origin: Origin | undefined): PoolAction[] {
+  const { pool, specHash } = facts.observed
   if (specHash.state !== 'known') return []
-  const highest = Math.max(pool.status?.highestIndex ?? 0, ...members.map((member) => member.index))
+  const highest = highestIndex(facts, draft)
   return Array.from({ length: count }, (_unused, offset) => {
     const index = highest + 1 + offset
     const name = instanceName(pool.metadata.name, index)
-    return { kind: 'CreateInstance', name, index, specHash: specHash.hash, specHashVersion: specHash.version }
+    return {
+      kind: 'CreateInstance',
+      name,
+      index,
+      specHash: specHash.hash,
+      specHashVersion: specHash.version,
+      ...(origin && { origin }),
+    }
   })
 }
 

@@ -49,7 +49,10 @@ interface Line {
   running: boolean
 }
 
-type Deps = Pick<HttpDeps, 'client' | 'clock' | 'log' | 'namespace' | 'random' | 'supportsVerifiedDestroy'> & {
+type Deps = Pick<
+  HttpDeps,
+  'client' | 'clock' | 'log' | 'namespace' | 'random' | 'supportsVerifiedDestroy' | 'supportsFork'
+> & {
   readonly store: LeaseStore
   readonly findPolicy?: PolicyFinder
   /** For suggesting a name when the requested pool does not exist. */
@@ -162,7 +165,15 @@ function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | unde
     request,
     nameHex: deps.random.hex(6),
     entryId: deps.random.hex(6),
-    checkPool: () => checkPool({ request, pool, now: deps.clock.now(), usablePools, supportsVerifiedDestroy }),
+    checkPool: () =>
+      checkPool({
+        request,
+        pool,
+        now: deps.clock.now(),
+        usablePools,
+        supportsVerifiedDestroy,
+        supportsFork: deps.supportsFork,
+      }),
   }
 }
 

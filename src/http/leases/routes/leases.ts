@@ -1,14 +1,17 @@
 /** `/v1/leases`: create and list. */
 
 import { type Static, Type } from '@sinclair/typebox'
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { choice, object, optional, text } from '../../../api/field.ts'
+import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerKey, splitType } from '../../../core/access/owner.ts'
 import { isClamped } from '../../../core/lease/admission/new-lease.ts'
+import type { LeaseRequest } from '../../../core/lease/admission/request.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { byAge } from '../../../core/lease/lease-state.ts'
+import { ApiError } from '../../errors.ts'
 import { auditCall } from '../../server/audit-call.ts'
 import { routeSchemas } from '../../server/openapi.ts'
 import { findPool } from '../../server/read-object.ts'
@@ -18,7 +21,7 @@ import { parseLeaseRequest } from '../lease-request.ts'
 import { CreateLeaseBody, LeaseCreated, LeaseSummary } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { leaseSummary } from '../lease-view.ts'
-import { allVisibleLeases, isOwn } from '../own-lease.ts'
+import { allVisibleLeases, isOwn, sourceLease } from '../own-lease.ts'
 import { waitingView } from '../waiting-view.ts'
 
 const ListQuery = Type.Object({
@@ -41,7 +44,7 @@ const collectionRoute = routeSchemas({ tags: ['leases'] })
 const CREATE_SCHEMA = collectionRoute('createLease', {
   summary: 'Request a cluster',
   description:
-    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
+    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `from`, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
   headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateLeaseBody,
@@ -56,7 +59,9 @@ const CREATE_SCHEMA = collectionRoute('createLease', {
     'pool_not_found',
     'alias_in_use',
     'idempotency_mismatch',
+    'lease_not_found',
     'cleanup_mode_unsupported',
+    'fork_refused',
     'quota_exhausted',
     'receipts_unacknowledged',
     'rate_limited',
@@ -76,22 +81,42 @@ const LIST_SCHEMA = collectionRoute('listLeases', {
   errors: ['leases_forbidden', 'invalid_request'],
 })
 
+interface CreateRoute {
+  Body: CreateLeaseBody
+  Headers: Static<typeof IdempotencyHeaders>
+}
+
+async function readRequest(
+  { sessions, store }: LeaseServices,
+  request: FastifyRequest<CreateRoute>,
+): Promise<LeaseRequest> {
+  const principal = sessions.principalOf(request)
+  const from = request.body.from ?? undefined
+  const source = from === undefined ? undefined : await sourceLease(store, principal, from)
+  return parseLeaseRequest(principal, request.body, request.headers['idempotency-key'], source)
+}
+
+/** An older CRD drops `spec.from`, and the caller would get an empty cluster. */
+async function requireStoredSource({ writes }: LeaseServices, lease: ClusterLease): Promise<void> {
+  if (lease.spec.from !== undefined) return
+  await writes.release(lease)
+  const detail = 'The CRD of ClusterLease has no spec.from; ask an administrator to upgrade the CRDs'
+  throw new ApiError('fork_refused', { detail, field: 'from' })
+}
+
 export function leasesRoutes(app: FastifyInstance, services: LeaseServices): void {
-  app.post<{ Body: CreateLeaseBody; Headers: Static<typeof IdempotencyHeaders> }>(
+  app.post<CreateRoute>(
     '/v1/leases',
     { schema: CREATE_SCHEMA, onRequest: services.sessions.requireCounted },
     async (request, reply) => {
-      const leaseRequest = parseLeaseRequest(
-        services.sessions.principalOf(request),
-        request.body,
-        request.headers['idempotency-key'],
-      )
+      const leaseRequest = await readRequest(services, request)
       const pool = await findPool(services.deps, leaseRequest.pool)
       const { lease, created } = await services.admission.admit(leaseRequest, pool)
+      if (leaseRequest.source !== undefined) await requireStoredSource(services, lease)
       if (created) {
-        const { ttl, cleanupMode } = lease.spec
+        const { ttl, cleanupMode, from } = lease.spec
         services.metrics.claims.inc({ profile: leaseRequest.pool, event: 'created' })
-        auditCall(services, request, 'lease.create', { ...leaseAuditFields(lease), ttl, cleanupMode })
+        auditCall(services, request, 'lease.create', { ...leaseAuditFields(lease), ttl, cleanupMode, from: from?.name })
       }
       const body: LeaseCreated = omitUndefined({
         ...leaseSummary(lease, waitingView(services, lease)),

@@ -27,6 +27,7 @@ export async function applyObject(
   const where = `${owner}: ${position} (${kind} ${nameOf(object)})`
   try {
     await write(guest, type, object, { fieldManager: 'kobe-operator', onWarning: (text) => warn(`${where}: ${text}`) })
+    if (apiVersion === 'v1' && kind === 'Secret') guest.secrets.add(nameOf(object))
     return DONE
   } catch (error) {
     if (isKubeError(error)) return refused(error, where)

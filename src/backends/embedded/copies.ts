@@ -1,0 +1,101 @@
+/**
+ * Snapshots and forks of embedded members. A snapshot is one file beside the members' folders, named after the UID of its golden
+ * member. A fork is written straight into the folder of its new member, so no other copy of a lease's data ever exists.
+ */
+import { once } from 'node:events'
+import { createWriteStream } from 'node:fs'
+import { copyFile, readdir, rename, rm } from 'node:fs/promises'
+import type { IncomingMessage } from 'node:http'
+import { request } from 'node:https'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { errorMessage } from '../../base/error-message.ts'
+import { isRecord } from '../../base/is-record.ts'
+import { parseJson } from '../../base/parse-json.ts'
+import type { Backend, CopyState, MemberTarget, SnapshotRef } from '../backend.ts'
+import type { Launcher } from './launcher.ts'
+import type { Load } from './lifecycle/member-load.ts'
+import { systemErrorCode } from './records/atomic-file.ts'
+
+const DOWNLOAD_TIMEOUT_MS = 60_000
+const SNAPSHOT_FILE = /^(?<name>[^_]+)_(?<uid>[^_]+)\.snapshot(?:\.tmp)?$/
+
+type Named = Pick<SnapshotRef, 'name' | 'uid'>
+
+/** Encoded, because a member's status names its snapshot, and must not be able to name any other file. */
+export const snapshotPath = (membersDir: string, { name, uid }: Named): string =>
+  join(membersDir, `${encodeURIComponent(`${name}_${uid}`)}.snapshot`)
+
+export function createCopies(launcher: Launcher, membersDir: string): Required<Pick<Backend, 'snapshots' | 'fork'>> {
+  const load = ({ name, uid }: MemberTarget, id: string, write: Load['write']): Promise<CopyState> =>
+    orFailure(async () => {
+      const loaded = await launcher.load({ name, uid, id, write })
+      if (loaded === undefined) return { state: 'Failed', message: `there is no member ${name}` }
+      const { state, message } = loaded
+      return { state: state === 'Running' ? 'Done' : state === 'Failed' ? state : 'Copying', message }
+    })
+  return {
+    snapshots: {
+      save: (golden, snapshot, secrets) =>
+        orFailure(async () => {
+          const path = snapshotPath(membersDir, snapshot)
+          await download(launcher, golden, { path: `${path}.tmp`, secrets })
+          await rename(`${path}.tmp`, path)
+          return { state: 'Done', message: `saved in ${path}` }
+        }),
+      restore: (member, snapshot) =>
+        load(member, snapshot.uid, (path) => copyFile(snapshotPath(membersDir, snapshot), path)),
+      async remove(snapshot) {
+        await removeSnapshot(membersDir, snapshot)
+        return { gone: true, remaining: [] }
+      },
+    },
+    fork: (member, source) => load(member, source.uid, (path) => download(launcher, source, { path })),
+  }
+}
+
+/** Everything is on this machine, so a second attempt would fail in the same way. */
+const orFailure = (work: () => Promise<CopyState>): Promise<CopyState> =>
+  work().catch((error: unknown) => ({ state: 'Failed', message: errorMessage(error) }))
+
+async function download(
+  launcher: Launcher,
+  { name, uid }: Named,
+  { path, secrets }: { readonly path: string; readonly secrets?: readonly string[] },
+): Promise<void> {
+  const credentials = await launcher.credentials(name, uid)
+  if (credentials === undefined) throw new Error(`there is no running member ${name}`)
+  const { caCert: ca, adminCert: cert, adminKey: key } = credentials.pki
+  const signal = AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS)
+  const sent = request(new URL('/copy', credentials.url), { method: 'POST', agent: false, ca, cert, key, signal })
+  sent.end(JSON.stringify({ secrets }))
+  const [response] = (await once(sent, 'response')) as [IncomingMessage]
+  // A later error of the request also ends the response, which reports it.
+  sent.on('error', (error) => response.destroy(error))
+  if (response.statusCode !== 200) throw new Error(`${name} cannot be copied: ${await refusalOf(response)}`)
+  await pipeline(response, createWriteStream(path, { mode: 0o600, flush: true }))
+}
+
+async function refusalOf(response: IncomingMessage): Promise<string> {
+  const status = parseJson(await text(response))
+  if (response.statusCode === 404) return 'its process is of an earlier release of Kobe; lease a new cluster'
+  return isRecord(status) ? String(status['message']) : `it answers ${response.statusCode}`
+}
+
+export async function removeSnapshot(membersDir: string, snapshot: Named): Promise<void> {
+  const path = snapshotPath(membersDir, snapshot)
+  await Promise.all([path, `${path}.tmp`].map((file) => rm(file, { force: true })))
+}
+
+/** The golden members that have a complete or partial snapshot. */
+export async function listSnapshots(membersDir: string): Promise<Named[]> {
+  const files = await readdir(membersDir).catch((error: unknown) => {
+    if (systemErrorCode(error) === 'ENOENT') return []
+    throw error
+  })
+  return files.flatMap((file) => {
+    const { name, uid } = SNAPSHOT_FILE.exec(file)?.groups ?? {}
+    return name === undefined || uid === undefined ? [] : [{ name, uid }]
+  })
+}

@@ -1,0 +1,83 @@
+/**
+ * The stages of a member that have to do with snapshots. A golden member is saved instead of becoming Ready. Its cluster is then
+ * destroyed, and its object stays in phase Snapshot: the finalizer guards the snapshot, and recycling the object removes it.
+ */
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { type Cause, settle, statusOf } from './instance-status.ts'
+import type { InstanceObserved } from './observed.ts'
+import { note, pollCopy, type Step, toFailed, toRecycling } from './step.ts'
+
+/** Returns undefined for a fresh member, and once the restore is recorded. */
+export function planRestore(observed: InstanceObserved, now: number): Step | undefined {
+  const { instance, evidence } = observed
+  const before = statusOf(instance)
+  const { restore } = before
+  if (restore === undefined || restore.restoredAt !== undefined) return undefined
+  const { copy } = evidence
+  const action = { kind: 'RestoreSnapshot' } as const
+  if (copy === undefined) return { actions: [action] }
+  const from = `from the snapshot of ${restore.from.name}`
+  if (copy.state === 'Failed')
+    return toFailed(
+      observed,
+      { reason: Reason.SnapshotFailed, message: `cannot restore ${from}: ${copy.message}` },
+      now,
+    )
+  if (copy.state === 'Copying') {
+    const cause = { reason: Reason.Restoring, message: `restoring ${from}: ${copy.message}` }
+    return { ...pollCopy(action, copy, now), status: settle(instance, before, cause, now) }
+  }
+  // With `provisioned`, a cluster that is lost from here on is not created again without its content.
+  const status = { ...before, provisioned: true, restore: { ...restore, restoredAt: formatTimestamp(now) } }
+  const cause = { reason: Reason.Restoring, message: `restored ${from}` }
+  return { status: settle(instance, status, cause, now), notes: [note(cause)] }
+}
+
+const SAVED: Cause = { reason: Reason.SnapshotSaved, message: 'holds the snapshot that members are restored from' }
+
+/** For a golden member that has passed its gates. */
+export function planSave(observed: InstanceObserved, golden: NonNullable<InstanceStatus['golden']>, now: number): Step {
+  const { instance, evidence } = observed
+  const { activeBootstrap: _done, ...before } = statusOf(instance)
+  const { copy } = evidence
+  if (copy?.state === 'Failed')
+    return toFailed(observed, { reason: Reason.SnapshotFailed, message: `cannot be saved: ${copy.message}` }, now)
+  const status = { ...readyAfter(observed, now), ...before, provisioned: true, bootstrapped: true }
+  if (copy?.state === 'Done') {
+    const at = formatTimestamp(now)
+    const saved = { ...status, phase: InstancePhase.Snapshot, stateSince: at, golden: { ...golden, savedAt: at } }
+    return { status: settle(instance, saved, SAVED, now), notes: [note(SAVED)] }
+  }
+  const message = copy === undefined ? 'saving the snapshot' : `saving the snapshot: ${copy.message}`
+  return {
+    ...pollCopy({ kind: 'SaveSnapshot' }, copy, now),
+    status: settle(instance, status, { reason: Reason.SnapshotSaving, message }, now),
+  }
+}
+
+/** Plans the Snapshot phase. `provisioned` turns false when the cluster is gone, which frees its place under the pool's limit. */
+export function planSaved(observed: InstanceObserved, now: number): Step {
+  const { instance, evidence } = observed
+  const before = statusOf(instance)
+  if (before.phase !== InstancePhase.Snapshot || before.golden?.savedAt === undefined) {
+    const message = `its phase was changed to ${before.phase}: recycling`
+    return toRecycling(observed, { reason: Reason.StatusChanged, message }, now)
+  }
+  if (!before.provisioned) return {}
+  const { shutdown } = evidence
+  if (shutdown?.gone) return { status: settle(instance, { ...before, provisioned: false }, SAVED, now) }
+  const message = `the cluster of the golden member cannot be destroyed; retrying: ${shutdown?.error}`
+  const notes = shutdown?.error === undefined ? [] : [note({ reason: Reason.DestroyFailed, message }, 'Warning')]
+  return { ...pollCopy({ kind: 'ShutDownGolden' }, shutdown, now), notes }
+}
+
+/** Timestamps have whole seconds. The moment at which the operator first saw the member is exact, unless it has restarted since. */
+export function readyAfter(observed: InstanceObserved, now: number): Pick<InstanceStatus, 'readyAfterMillis'> {
+  const { instance, pool, watchingSince } = observed
+  if (pool.state !== 'found' || pool.pool.status?.snapshot === undefined) return {}
+  const created = parseTimestamp(instance.metadata.creationTimestamp) ?? watchingSince
+  return { readyAfterMillis: Math.max(0, Math.round(now - Math.min(watchingSince, created + 1000))) }
+}

@@ -1,0 +1,141 @@
+/**
+ * What a pool knows about its golden members. A snapshot is usable if it is saved, of the current template, younger than `ttl`,
+ * and no member has failed to be restored from it. Failures are recorded by UID in the pool's status before anything is recycled,
+ * so each counts once, and a failed snapshot stays unusable, even if the operator restarts.
+ */
+import { parseDuration } from '../../../api/duration.ts'
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
+import type { SnapshotStatus } from '../../../api/v1alpha1/cluster-pool.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { SnapshotSettings } from '../../../api/v1alpha1/pool-policy.ts'
+import { backoffMs } from '../../../base/backoff.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { whyUnmanaged } from '../../instance/unmanaged.ts'
+import { failureOf } from '../failures.ts'
+import { type Member, toMember } from '../member.ts'
+import type { PoolObserved } from '../observed.ts'
+import type { PoolOptions } from '../resolve-options.ts'
+
+const TTL_MS = { least: 60_000, most: 365 * 86_400_000 }
+/** The rest of `ttl` is the time for the successor to be saved. */
+const RENEW_AFTER = 0.8
+/** Every attempt costs a whole member, and the pool works without a snapshot. */
+const RETRY = { baseMs: 10_000, multiplier: 4, maxMs: 3_600_000 }
+
+export interface Golden extends Member {
+  readonly settings: SnapshotSettings
+  /** Epoch milliseconds, like `renewAt` and `expiresAt`. All are absent until it is saved. */
+  readonly savedAt?: number
+  readonly renewAt?: number
+  readonly expiresAt?: number
+  /** It has a cluster, or will have one, so it takes a place under the pool's limit. */
+  readonly takesPlace: boolean
+}
+
+export interface SnapshotFailures {
+  readonly total: number
+  readonly consecutive: number
+  readonly uids: ReadonlySet<string>
+  /** The failures that are first seen in this pass. */
+  readonly fresh: readonly { readonly member: Member; readonly message: string }[]
+  readonly nextAttemptAt: number | undefined
+}
+
+export interface SnapshotFacts {
+  /** Undefined if snapshots are off, or the backend has none. */
+  readonly settings: SnapshotSettings | undefined
+  /** All golden members, newest first. */
+  readonly goldens: readonly Golden[]
+  readonly usable: Golden | undefined
+  /** The golden member of the current template that is being set up or saved. */
+  readonly coming: Golden | undefined
+  readonly failures: SnapshotFailures
+  readonly request: Pick<SnapshotStatus, 'request' | 'requestedAfter'>
+}
+
+interface Context {
+  readonly members: readonly Member[]
+  readonly options: PoolOptions
+  readonly now: number
+}
+
+/** Whether it is neither being removed nor left to somebody else. */
+export const isStaying = ({ bucket, unmanaged }: Golden): boolean =>
+  unmanaged === undefined && (bucket === 'creating' || bucket === 'unhealthy')
+
+export function gatherSnapshots(observed: PoolObserved, context: Context): SnapshotFacts {
+  const { pool, instances, capabilities } = observed
+  const settings = pool.spec.snapshot?.enabled && capabilities.hasSnapshots ? pool.spec.snapshot : undefined
+  const goldens = instances.flatMap((one) => toGolden(one, observed) ?? []).sort((a, b) => b.index - a.index)
+  const failures = countFailures(observed, goldens, context)
+  const sound = goldens.filter(
+    (one) => settings !== undefined && isStaying(one) && isCurrent(one, observed) && !failures.uids.has(one.uid),
+  )
+  const usable = sound.find(({ expiresAt = 0 }) => context.now < expiresAt)
+  const coming = sound.find(({ savedAt, bucket }) => savedAt === undefined && bucket === 'creating')
+  return { settings, goldens, usable, coming, failures, request: requestOf(observed, usable) }
+}
+
+/** While the hash cannot be computed, no member is created, and the last known hash keeps its snapshot. */
+export const isCurrent = (member: Member, { specHash, pool }: PoolObserved): boolean =>
+  member.specHash !== undefined &&
+  member.specHash === (specHash.state === 'known' ? specHash.hash : pool.status?.currentSpecHash)
+
+function toGolden(instance: ClusterInstance, { pool, specHash, backends }: PoolObserved): Golden | undefined {
+  const { golden, provisioned } = instance.status ?? {}
+  if (golden === undefined) return undefined
+  const savedAt = parseTimestamp(golden.savedAt)
+  const ttlMs = Math.max(TTL_MS.least, parseDuration((pool.spec.snapshot ?? golden.settings).ttl) ?? TTL_MS.most)
+  return omitUndefined({
+    ...toMember(instance, specHash),
+    unmanaged: whyUnmanaged(instance, backends),
+    settings: golden.settings,
+    savedAt,
+    renewAt: savedAt && savedAt + Math.round(ttlMs * RENEW_AFTER),
+    expiresAt: savedAt && savedAt + ttlMs,
+    takesPlace: savedAt === undefined || provisioned === true,
+  })
+}
+
+function countFailures(observed: PoolObserved, goldens: readonly Golden[], context: Context): SnapshotFailures {
+  const { members, now } = context
+  const { failed = [], failures = 0, consecutiveFailures = 0, nextAttemptAt } = observed.pool.status?.snapshot ?? {}
+  const restored = members.filter(({ restore }) => restore !== undefined)
+  const fresh = [...goldens.filter(({ savedAt }) => savedAt === undefined), ...restored]
+    .filter(({ uid }) => !failed.includes(uid))
+    .flatMap((member) =>
+      failureOf(member, { ...context, specHash: observed.specHash }).map(({ message, reason }) => ({
+        member,
+        message: `${member.name}: ${message ?? reason}`.slice(0, 4096),
+      })),
+    )
+  const named = new Set([...failed, ...fresh.flatMap(({ member }) => [member.uid, member.restore?.from.uid])])
+  const uids = new Set([...goldens, ...restored].map(({ uid }) => uid).filter((uid) => named.has(uid)))
+  const consecutive = (hasRecovered(observed, goldens, { restored, uids }) ? 0 : consecutiveFailures) + fresh.length
+  const pausedUntil = Math.ceil((now + backoffMs(consecutive, RETRY)) / 1000) * 1000
+  const next = fresh.length > 0 ? pausedUntil : parseTimestamp(nextAttemptAt)
+  return { total: failures + fresh.length, consecutive, uids, fresh, nextAttemptAt: consecutive > 0 ? next : undefined }
+}
+
+/** A saved snapshot proves nothing yet: one that is saved again and again may never restore. */
+function hasRecovered(
+  { pool, specHash }: PoolObserved,
+  goldens: readonly Golden[],
+  { restored, uids }: { readonly restored: readonly Member[]; readonly uids: ReadonlySet<string> },
+): boolean {
+  if (specHash.state === 'known' && specHash.hash !== pool.status?.currentSpecHash) return true
+  // Only a snapshot from after the pause counts. An older one still restores while its successors fail.
+  const pausedUntil = parseTimestamp(pool.status?.snapshot?.nextAttemptAt) ?? 0
+  const later = goldens.filter(({ uid, savedAt = 0 }) => savedAt >= pausedUntil && !uids.has(uid))
+  return later.some(({ uid }) => restored.some(({ restore, readySince }) => restore?.from.uid === uid && readySince))
+}
+
+/** The operator never changes the annotation, so that GitOps tools have nothing to undo. */
+function requestOf({ pool }: PoolObserved, usable: Golden | undefined): SnapshotFacts['request'] {
+  const request = pool.metadata.annotations?.[Annotation.refreshSnapshot]
+  const { snapshot, highestIndex = 0 } = pool.status ?? {}
+  const after = request !== undefined && request !== snapshot?.request ? highestIndex : snapshot?.requestedAfter
+  const isFulfilled = after !== undefined && usable !== undefined && usable.index > after
+  return omitUndefined({ request, requestedAfter: isFulfilled ? undefined : after })
+}

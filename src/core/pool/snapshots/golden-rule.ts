@@ -1,0 +1,84 @@
+/**
+ * The rule for golden members, for every backend. It recycles those that failed, are no longer needed or are in the way, and
+ * creates one when the current template needs a snapshot and there is spare room.
+ */
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { type Draft, memberNote, type PoolFacts, type PoolRule, type RuleOutcome } from '../facts.ts'
+import { recycle } from '../recycle.ts'
+import { createMembers } from '../rules/rule-6-scale-up.ts'
+import { type Golden, isCurrent, isStaying } from './gather.ts'
+import { hasSpareRoom, missingMembers, placesTaken, unservedLeases } from './room.ts'
+
+export const goldenRule: PoolRule = {
+  name: 'golden',
+  inBackoff: true,
+  unseenWrites: false,
+  apply(facts, draft) {
+    const { goldens, failures, usable, coming, settings } = facts.snapshots
+    if (settings === undefined && goldens.length === 0) return {}
+    const removals = goldens.filter(isStaying).flatMap((golden) => {
+      const why = whyRemoved(golden, facts, draft)
+      return why === undefined ? [] : [recycle([golden], () => ({ reason: 'snapshot', ...why }))]
+    })
+    const outcomes = [...removals, createGolden(facts, draft)]
+    const failed = failures.fresh.map(({ member, message }) =>
+      memberNote(member, { reason: Reason.SnapshotFailed, message, level: 'Warning' }),
+    )
+    const overdueAt = coming && coming.since + facts.options.creatingTimeoutMs + 1
+    return {
+      actions: outcomes.flatMap(({ actions = [] }) => actions),
+      notes: [...failed, ...outcomes.flatMap(({ notes = [] }) => notes)],
+      wakeAt: [usable?.renewAt, usable?.expiresAt, failures.nextAttemptAt, overdueAt],
+    }
+  },
+}
+
+interface Removal {
+  readonly cause: Reason
+  readonly message: string
+}
+
+function whyRemoved(golden: Golden, facts: PoolFacts, draft: Draft): Removal | undefined {
+  const { failures, usable, coming } = facts.snapshots
+  if (failures.uids.has(golden.uid))
+    return { cause: Reason.SnapshotFailed, message: 'The snapshot could not be saved or restored: removing it' }
+  if (golden === coming && isInTheWay(facts, draft))
+    return { cause: Reason.SnapshotNoRoom, message: 'The pool needs the place of the golden member: recycling' }
+  if (golden === usable || golden === coming || isBeingRead(golden, facts)) return undefined
+  return { cause: Reason.SnapshotObsolete, message: `${whyObsolete(golden, facts)}: removing the snapshot` }
+}
+
+/** A lease does not wait for a recycling member to make room. */
+const isInTheWay = (facts: PoolFacts, draft: Draft): boolean =>
+  !hasSpareRoom(facts, draft) ||
+  unservedLeases(facts, draft) > Math.max(0, facts.options.ceiling - placesTaken(facts, draft))
+
+const isBeingRead = ({ uid }: Golden, { by }: PoolFacts): boolean =>
+  by.creating.some(({ restore }) => restore?.from.uid === uid && restore.restoredAt === undefined)
+
+function whyObsolete(golden: Golden, { snapshots, observed, now }: PoolFacts): string {
+  if (snapshots.settings === undefined) return 'Snapshots are switched off'
+  if (!isCurrent(golden, observed)) return 'The template has changed'
+  return now >= (golden.expiresAt ?? Number.POSITIVE_INFINITY) ? 'Its ttl has ended' : 'It has been replaced'
+}
+
+/** Whether the current template needs a new snapshot, and none is on its way. */
+export function needsGolden({ snapshots, now }: PoolFacts): boolean {
+  const { settings, usable, coming, request } = snapshots
+  if (settings === undefined || coming !== undefined) return false
+  if (request.requestedAfter !== undefined) return true
+  return settings.refreshOn !== 'Manual' && now >= (usable?.renewAt ?? 0)
+}
+
+function createGolden(facts: PoolFacts, draft: Draft): RuleOutcome {
+  const { snapshots, failures, unsupported, options, now } = facts
+  const { settings } = snapshots
+  // A template whose members fail would make a golden member fail too.
+  const mayTry =
+    failures.consecutive === 0 && unsupported.length === 0 && now >= (snapshots.failures.nextAttemptAt ?? 0)
+  if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, draft)) return {}
+  if (placesTaken(facts, draft) + missingMembers(facts, draft) >= options.ceiling) return {}
+  const actions = createMembers(facts, draft, 1, { golden: { settings } })
+  const message = 'Creating a golden member for a snapshot of the template'
+  return { actions, notes: actions.map(() => ({ reason: Reason.SnapshotSaving, message, level: 'Info' })) }
+}
