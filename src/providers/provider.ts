@@ -109,6 +109,15 @@ export interface Footprint {
   remove(): Promise<void>
 }
 
+/** What a provider sets on machines so that nobody else takes them down. Unlike a footprint, it lies outside of the cluster. */
+export interface Hooks extends Footprint {
+  /**
+   * Sets the missing hooks, and lets go of machines that need not wait. Only the leader calls it, while the ManagedCluster has its
+   * finalizer. Returns what is waiting for Kobe, if anything.
+   */
+  keep(): Promise<string | undefined>
+}
+
 export interface Provider {
   readonly type: string
   capabilities(config: ClusterTarget['config']): ProviderCapabilities
@@ -175,6 +184,8 @@ export interface Provider {
   clusterSettings?(cluster: ClusterTarget): Promise<MachineSettings | undefined>
   /** Returns what the provider keeps in the cluster between operations, if anything. It is removed before the ManagedCluster is gone. */
   footprint?(cluster: ClusterTarget): Footprint | undefined
+  /** The ManagedCluster is not gone before these are removed, however long that takes. */
+  hooks?(cluster: ClusterTarget): Hooks | undefined
   /** Returns the problems with these settings for machines of this type, or an empty list if they are valid. */
   validateSettings(
     cluster: ClusterTarget,

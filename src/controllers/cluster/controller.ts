@@ -16,6 +16,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { reconcileFinalizer } from './finalizer.ts'
 import { forgetOrphans, trimHistory } from './history.ts'
+import { keepHooks } from './hooks.ts'
 import { observeCluster } from './observe-cluster.ts'
 import { clusterKeys, operationsOf } from './operations-of.ts'
 import { createStatusThrottle } from './status-throttle.ts'
@@ -46,7 +47,7 @@ export function createClusterController(deps: ControllerDeps): Controller {
     const deletion = await reconcileFinalizer(deps, observed, seen)
     if (deletion === 'changed') return {}
     const plan = await planCluster(deps, observed, deletion?.message)
-    notes.publish(cluster, plan.notes)
+    notes.publish(cluster, [...plan.notes, ...(await keepHooks(cluster, seen))])
     await trimHistory(deps, operations)
     const writeInMs = await writeStatusThrottled(key, cluster, plan)
     return {

@@ -22,6 +22,7 @@ import { isProviderError } from '../../providers/provider.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { recordEvent } from '../note-publisher.ts'
 import { getOutboxMap, parseOutbox } from '../notifications/outbox-store.ts'
+import { hooksOf, removeHooks } from './hooks.ts'
 import type { ObservedCluster } from './observe-cluster.ts'
 import { changeOf, patchNode } from './write-node.ts'
 
@@ -46,7 +47,8 @@ export async function reconcileFinalizer(
   const { cluster } = observed
   const isHeld = hasFinalizer(cluster, Finalizer.managedCluster)
   if (cluster.metadata.deletionTimestamp !== undefined) return isHeld ? await finalize(deps, observed, seen) : undefined
-  const needed = needsFinalizer(observed, seen.link?.provider.footprint?.(seen.target) !== undefined) ?? isHeld
+  const footprint = seen.link?.provider.footprint?.(seen.target) ?? hooksOf(cluster, seen)
+  const needed = needsFinalizer(observed, footprint !== undefined) ?? isHeld
   if (needed === isHeld) return undefined
   await (needed ? holdCluster(deps, cluster) : releaseCluster(deps, cluster))
   return 'changed'
@@ -63,10 +65,10 @@ async function finalize(
   const obstacle = isDestroyed(observed)
     ? undefined
     : (cleanUpObstacle(observed) ?? (await cleanUp(deps, observed, seen)))
-  if (obstacle !== undefined) {
-    if (deps.clock.now() < (obstacle.giveUpAt ?? Number.POSITIVE_INFINITY)) return obstacle
-    reportLeftovers(deps, observed.cluster, seen)
-  }
+  if (obstacle !== undefined && deps.clock.now() < (obstacle.giveUpAt ?? Number.POSITIVE_INFINITY)) return obstacle
+  const hooked = await removeHooks(observed.cluster, seen)
+  if (hooked !== undefined) return hooked
+  if (obstacle !== undefined) reportLeftovers(deps, observed.cluster, seen)
   await releaseCluster(deps, observed.cluster)
   return 'changed'
 }

@@ -81,7 +81,7 @@ function assignGroups(
       groups.find(({ name }) => name === one.machine?.group && reportedGroup(cluster, one) !== undefined)?.name ??
       groupBySelector(cluster, one, replacements.get(one.machine?.name)) ??
       groupBeforeJoining(cluster, one)
-    if (group === undefined) rest.push(one)
+    if (group === undefined || one.machine?.unmanaged) rest.push(one)
     else members.push({ ...one, group })
   }
   return {

@@ -3,6 +3,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
+import { withGroupImage } from '../../core/nodes/replace/ledger.ts'
 import { requestedRestart } from '../../core/nodes/run/restart.ts'
 import { replacementReasons } from '../../core/nodes/settings/out-of-date.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -14,12 +15,14 @@ export async function nodeRows(
   cluster: ManagedCluster,
   options: ObserveOptions,
 ): Promise<readonly NodeRow[]> {
-  const { members } = (await observeMembers(deps, cluster, options)).facts
+  const { facts } = await observeMembers(deps, cluster, options)
   const version = cluster.status?.upgrade?.version
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
-    members
+    facts.members
       .filter(({ group }) => group === name)
-      .map((member) => rowOf(member, replacementReasons(member, { settings, version }))),
+      .map((member) =>
+        rowOf(member, replacementReasons(member, { settings: withGroupImage(facts, name, settings), version })),
+      ),
   )
 }
 

@@ -29,6 +29,8 @@ export interface ListedMachine {
   readonly type: NodeType
   /** Name of the node group; absent when the provider does not know groups. */
   readonly group?: string
+  /** The machine is in the cluster, but the provider was not told to manage it. It belongs to no node group. */
+  readonly unmanaged?: boolean
   /** Name of its Node; absent for machines without one, such as those of an external etcd. */
   readonly nodeName?: string
   /** As in `Node.spec.providerID`. */
@@ -112,6 +114,11 @@ export interface ScalingGroupFacts {
   readonly maxSize?: number
   /** What the next machine is launched with. */
   readonly settings: Settings
+  /**
+   * Set while the group rolls out new settings by itself: the number of machines that it keeps above its size. They are the surge of a
+   * rotation, which therefore leaves the size alone.
+   */
+  readonly ownSurge?: number
   /** Why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
   readonly failure?: MachineFailure
 }
@@ -135,6 +142,8 @@ export interface Capabilities {
   readonly etcdMembership?: boolean
   /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent if they can be rolled. */
   readonly controlPlaneSkipped?: string
+  /** The system that owns the cluster and its control plane, such as Cluster API. Kobe does not destroy such a cluster. */
+  readonly ownedBy?: string
   /** Settings that `applySettings` can change on a stopped machine. */
   readonly changes: ReadonlySet<keyof Settings>
   /** `upgradeMachine` and `clusterUpgradeStep` work. */

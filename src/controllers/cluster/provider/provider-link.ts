@@ -7,7 +7,7 @@ import { requeueAt } from '../../../core/requeue.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { objectKey } from '../../../kube/object-key.ts'
-import type { ClusterTarget, Machine, Provider, ScalingGroup } from '../../../providers/provider.ts'
+import type { ClusterTarget, Hooks, Machine, Provider, ScalingGroup } from '../../../providers/provider.ts'
 import type { ReadPolicy } from './cached-read.ts'
 import { CachedRead } from './cached-read.ts'
 import { MachineRequests } from './machine-requests.ts'
@@ -19,6 +19,8 @@ const MACHINES: ReadPolicy = { name: 'listMachines', stableMs: 20_000, changingM
 const ETCD: ReadPolicy = { name: 'etcdHealth', stableMs: 30_000, changingMs: 20_000 }
 /** Not polled while all serve: it matters only before a control node goes down, and is read fresh then. */
 const SERVING: ReadPolicy = { name: 'serves', stableMs: Number.POSITIVE_INFINITY, changingMs: 30_000 }
+/** A machine that is new gets its hook, and one that need not wait is let go, with the first poll of the machines after this time. */
+const HOOKS: ReadPolicy = { name: 'keepHooks', stableMs: 10_000, changingMs: 10_000 }
 
 interface Inventory {
   readonly machines: readonly Machine[]
@@ -27,7 +29,9 @@ interface Inventory {
 
 const isAtRest = ({ machines, groups }: Inventory): boolean =>
   machines.every(({ state, restartUnknown }) => state === 'Running' && restartUnknown === undefined) &&
-  groups.every(({ name, size }) => machines.filter(({ group }) => group === name).length === size)
+  groups.every(
+    ({ name, size, ownSurge = 0 }) => machines.filter(({ group }) => group === name).length === size + ownSurge,
+  )
 
 export class ProviderLink {
   readonly provider: Provider
@@ -36,6 +40,7 @@ export class ProviderLink {
   readonly #machines: CachedRead<Inventory>
   readonly #etcd: CachedRead<EtcdFacts>
   readonly #serving: CachedRead<ReadonlySet<string>>
+  readonly #hooks: CachedRead<string | undefined>
   #hadApi = false
   #inventory: Inventory = { machines: [], groups: [] }
 
@@ -45,6 +50,7 @@ export class ProviderLink {
     this.#machines = new CachedRead(calls, MACHINES)
     this.#etcd = new CachedRead(calls, ETCD)
     this.#serving = new CachedRead(calls, SERVING)
+    this.#hooks = new CachedRead(calls, HOOKS)
     this.requests = new MachineRequests(calls, ({ kind }) => {
       this.#machines.invalidate()
       if (kind === 'RemoveEtcdMember') this.#etcd.invalidate()
@@ -82,6 +88,10 @@ export class ProviderLink {
     return {
       value: result.value.machines.map((machine) => this.requests.describe(scope, machine, this.#machines.readAt)),
     }
+  }
+
+  keepHooks(hooks: Hooks): Promise<CallResult<string | undefined>> {
+    return this.#hooks.get({ load: () => hooks.keep(), isStable: () => true, freshWithinMs: undefined })
   }
 
   /** As of the last call of `machines`. */

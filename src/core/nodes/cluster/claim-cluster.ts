@@ -136,6 +136,8 @@ function unsupported(observed: NodesObserved): string | undefined {
 }
 
 function beyondProvider({ operation: { spec }, cluster, capabilities }: NodesObserved): string | undefined {
+  if (spec.type === 'Destroy' && capabilities.ownedBy !== undefined)
+    return `${capabilities.ownedBy} owns this cluster: unregister it, and delete it there`
   if (spec.type === 'Destroy') return capabilities.replace ? undefined : 'the provider cannot terminate machines'
   if (capabilities.restart) return undefined
   if (!capabilities.reboot) return 'the provider cannot stop and start machines'

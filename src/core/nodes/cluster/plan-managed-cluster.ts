@@ -20,7 +20,7 @@ import { sameStatus } from '../../status-equality.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { named, type Problem } from '../limits/problem.ts'
 import type { ManagedClusterObserved, Member } from '../model.ts'
-import { settledLedger } from '../replace/ledger.ts'
+import { settledLedger, withGroupImage } from '../replace/ledger.ts'
 import { rotationState } from '../rotation/freeze.ts'
 import type { NodeAction } from '../run/action.ts'
 import { isHeld } from '../run/node-step.ts'
@@ -188,13 +188,13 @@ const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, '
     capacity: observed.machinesKnown ? capacityOf(observed.members) : undefined,
   })
 
-function groupsOf({ cluster, members }: ManagedClusterObserved): GroupStatus[] {
+function groupsOf(observed: ManagedClusterObserved): GroupStatus[] {
+  const { cluster, members } = observed
   return cluster.spec.nodeGroups.map(({ name, type, settings }) => {
     const own = members.filter(({ group }) => group === name)
     const ready = own.filter(isServing).length
-    const differing = own.filter(
-      (member: Member) => settingsDrift(member.machine?.settings, settings).length > 0,
-    ).length
+    const wanted = withGroupImage(observed, name, settings)
+    const differing = own.filter((member: Member) => settingsDrift(member.machine?.settings, wanted).length > 0).length
     return { name, type, nodes: own.length, ready, outOfDate: differing, unavailable: own.length - ready }
   })
 }

@@ -26,6 +26,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
     ),
     ...overrideNotes(facts.observed),
+    ...controlPlaneNotes(facts),
     ...imageNotes(facts),
     ...unreportedNotes(facts),
     ...inheritanceNotes(facts, planned),
@@ -45,6 +46,13 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]
+}
+
+function controlPlaneNotes({ observed }: RunFacts): Note[] {
+  const { ownedBy, controlPlaneSkipped } = observed.capabilities
+  return ownedBy === undefined || controlPlaneSkipped === undefined
+    ? []
+    : [note(NodeReason.Unsupported, controlPlaneSkipped)]
 }
 
 function unreportedNotes({ observed, spec }: RunFacts): Note[] {

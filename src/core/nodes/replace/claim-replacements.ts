@@ -19,6 +19,7 @@ import { leavesOut } from '../run/left-out.ts'
 import { differs, hasMachine, type RunFacts } from '../run/run-facts.ts'
 import { report, type Step } from '../run/step.ts'
 import { needsRepair } from '../run/work.ts'
+import { createdAtOf } from '../settings/out-of-date.ts'
 import { withExpectations } from '../successors/expectations.ts'
 import {
   aliveIn,
@@ -101,18 +102,30 @@ const entryFor = (facts: RunFacts, member: Member): BatchNode =>
 const isSurplus = (facts: RunFacts, member: Member): boolean =>
   hasMachine(member) && !differs(facts, member) && (isInLedger(facts.observed, member) || !needsRepair(facts, member))
 
-function withSurge({ observed }: RunFacts, { group, surge, nodes, startedAt }: Batch): Ledger {
+function withSurge(facts: RunFacts, { group, surge, nodes, startedAt }: Batch): Ledger {
+  const { observed } = facts
   const ledger = settledLedger(observed)
   const scaling = scalingGroupOf(observed, group)
   if (scaling === undefined) return ledger
   const size = baseSize(observed, scaling)
-  const peak = Math.max(scaling.size, size + (surge ? nodes.length : 0))
+  const surgesItself = scaling.ownSurge !== undefined
+  const peak = Math.max(scaling.size, size + (surge && !surgesItself ? nodes.length : 0))
+  const since = (surgesItself && firstLaunchedAhead(facts, group)) || startedAt
   const open = ledger.surges?.find((one) => one.group === group)
   const others = (ledger.surges ?? []).filter((one) => one !== open)
   return {
     ...ledger,
-    surges: [...others, { group, size, peak, startedAt: open?.startedAt ?? startedAt }],
+    surges: [...others, { group, size, peak, startedAt: open?.startedAt ?? since }],
   }
+}
+
+/** When the group launched the first machine that is newer than all outdated ones. The ledger begins there, so it must go into service too. */
+function firstLaunchedAhead(facts: RunFacts, group: string): string | undefined {
+  const alive = aliveIn(facts.observed, group)
+  const lastOutdated = newestOf(alive.filter((member) => differs(facts, member)))
+  const after = (lastOutdated && createdAtOf(lastOutdated)) ?? facts.now
+  const times = alive.map((member) => createdAtOf(member) ?? 0).filter((time) => time > after)
+  return times.length === 0 ? undefined : formatTimestamp(Math.min(...times))
 }
 
 function withReplacements(facts: RunFacts, members: readonly Member[]): Ledger {

@@ -15,15 +15,23 @@ import { missingDaemons } from '../../placement/daemons.ts'
 import { someOf } from '../../some-of.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import type { ClusterFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
-import type { ScalingGroupFacts } from '../provider-facts.ts'
+import type { ScalingGroupFacts, Settings } from '../provider-facts.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
 import { carryOver, sameTaint } from '../successors/inheritance.ts'
 import { allowsSurge } from './strategy.ts'
 
 export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
 
-export const scalingGroupOf = ({ scalingGroups }: ClusterFacts, group: string): ScalingGroupFacts | undefined =>
-  scalingGroups?.find(({ name }) => name === group)
+export const scalingGroupOf = (
+  { scalingGroups }: Pick<ClusterFacts, 'scalingGroups'>,
+  group: string,
+): ScalingGroupFacts | undefined => scalingGroups?.find(({ name }) => name === group)
+
+/** Where the node group names no image, the one that its scaling group launches is the target. */
+export function withGroupImage(facts: Pick<ClusterFacts, 'scalingGroups'>, group: string, wanted: Settings): Settings {
+  const image = scalingGroupOf(facts, group)?.settings.image
+  return image === undefined ? wanted : { image, ...wanted }
+}
 
 export const replacementsOf = ({ cluster }: Pick<ClusterView, 'cluster'>): readonly Replacement[] =>
   cluster.status?.replacements ?? []
@@ -59,6 +67,7 @@ export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): 
 export function surgeRoom(observed: NodesObserved, group: string): number {
   if (!allowsSurge(observed.operation.spec)) return 0
   const scaling = scalingGroupOf(observed, group)
+  if (scaling?.ownSurge !== undefined) return scaling.ownSurge
   return scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
 }
 

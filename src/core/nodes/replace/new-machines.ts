@@ -169,7 +169,7 @@ function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts
   const base = surgeOf(facts.observed, group.name)?.size ?? group.size
   const size = base + batch.nodes.filter((entry) => !isStaying(entry) && isAlive(oldMemberOf(facts, entry))).length
   // Terminations shrink the group again, which must not be undone.
-  if (batch.surge && batch.drainStartedAt === undefined && group.size < size)
+  if (batch.surge && batch.drainStartedAt === undefined && group.size < size && group.ownSurge === undefined)
     return requestSupply(
       facts,
       { kind: 'UpdateGroup', group: group.name, update: { size } },

@@ -17,7 +17,7 @@ import type { Problem } from '../limits/problem.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
-import { isFailedReplacement, replacementRecordOf, scalingGroupOf } from '../replace/ledger.ts'
+import { isFailedReplacement, replacementRecordOf, withGroupImage } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { createdAtOf, outOfDate, type ReplacementTarget, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
@@ -79,13 +79,10 @@ export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cor
 /** The settings are pinned when the work starts, so a group that appears later waits for the next run. */
 export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
 
-/** Where the group names no image, the one that its scaling group launches is the target. */
 export function replacementTarget(facts: RunFacts, member: Member): ReplacementTarget {
   const { version, createdBefore } = facts.observed.operation.spec
-  const wanted = wantedOf(facts, member)
-  const image = scalingGroupOf(facts.observed, member.group)?.settings.image
   return {
-    settings: image === undefined ? wanted : { image, ...wanted },
+    settings: withGroupImage(facts.observed, member.group, wantedOf(facts, member)),
     version,
     // An instant in the future would make the replacements outdated too.
     createdBefore:

@@ -8,6 +8,7 @@ import { newMachineName } from '../cluster/machine-name.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
 import type { Member, NodesObserved } from '../model.ts'
+import type { ScalingGroupFacts } from '../provider-facts.ts'
 import { hasMachine, isServing, type RunFacts } from '../run/run-facts.ts'
 import { pickForRemoval, whyItStays } from './placement.ts'
 
@@ -113,10 +114,20 @@ function exceededLimit(
   if (!capabilities.scalingGroups) return undefined
   const scalingGroup = scalingGroups?.find(({ name }) => name === group)
   if (scalingGroup === undefined) return `the provider has no scaling group for ${group}`
-  const { size, minSize = 0, maxSize = Number.POSITIVE_INFINITY } = scalingGroup
-  if (size !== from) return `the scaling group of ${group} is already resizing from ${from} to ${size}; wait for that`
+  const { minSize = 0, maxSize = Number.POSITIVE_INFINITY } = scalingGroup
+  const changing = whileChanging(scalingGroup, from, to)
+  if (changing !== undefined) return changing
   if (to < minSize) return `the scaling group of ${group} has a minimum size of ${minSize}`
   return to > maxSize ? `the scaling group of ${group} has a maximum size of ${maxSize}` : undefined
+}
+
+function whileChanging({ name, size, ownSurge }: ScalingGroupFacts, from: number, to: number): string | undefined {
+  if (ownSurge !== undefined && to <= from)
+    return `the scaling group of ${name} is rolling out a new template, so it can only grow; finish that with \`kobe node rotate\``
+  const isSettled = from >= size && from <= size + (ownSurge ?? 0)
+  return isSettled
+    ? undefined
+    : `the scaling group of ${name} is already resizing from ${from} to ${size}; wait for that`
 }
 
 function growth(observed: NodesObserved, group: NodeGroup, target: ScaleTarget): ScaleTarget | string {

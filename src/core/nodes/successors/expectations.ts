@@ -2,6 +2,7 @@
 
 import type { Taint } from '../../../api/builtin/node.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { healthyDaemonSets } from '../../placement/daemons.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../replace/ledger.ts'
@@ -19,14 +20,17 @@ export function withExpectations(facts: RunFacts, members: readonly Member[], { 
       return { ...replacement, ...(labels && { labels }), ...(taints && { taints }) }
     }),
     surges: surges?.map((surge) =>
-      surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge.group) } : surge,
+      surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge) } : surge,
     ),
     daemonSets: daemonSetsBefore(facts),
   }
 }
 
-function taintsOfGroup(observed: NodesObserved, group: string): Taint[] {
-  const established = observed.members.filter((member) => member.group === group && !isInLedger(observed, member))
+function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
+  const { group } = surge
+  // A group with a surge of its own has new nodes before the first claim.
+  const cluster = { ...observed.cluster, status: { ...observed.cluster.status, surges: [surge] } }
+  const established = observed.members.filter((member) => member.group === group && !isInLedger({ cluster }, member))
   const taints = [
     ...(surgeOf(observed, group)?.taints ?? []),
     ...established.flatMap(({ node }) => lastingTaints(node)),
