@@ -80,7 +80,7 @@ spec:
                         - cloudstack
                         - awsAutoScaling
                         - clusterApi
-                      description: Provider type. `clusterApi` is not implemented.
+                      description: Provider type.
                     reboot:
                       description: Nodes restart themselves through a privileged Job; no cloud API is needed.
                       type: object
@@ -421,9 +421,23 @@ spec:
                           description: One URL for both the Auto Scaling and the EC2 API, such as that of an emulator.
                           type: string
                     clusterApi:
-                      type: object
-                      description: "Not implemented: no operation runs with this provider. Settings of the Cluster API provider."
+                      description: "Machines of a Cluster API cluster whose objects are in the host cluster: docs/guides/cluster-api.md."
                       x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                      properties:
+                        clusterName:
+                          description: Required. Name of the Cluster. It cannot be changed.
+                          maxLength: 63
+                          type: string
+                        clusterNamespace:
+                          description: Required. Namespace of the Cluster. It cannot be changed.
+                          maxLength: 63
+                          type: string
+                        machineDeployments:
+                          type: object
+                          description: Required. The name of the MachineDeployment, by the name of its node group. Under a ClusterClass, its name in the Cluster's topology works too.
+                          additionalProperties:
+                            type: string
                   x-kubernetes-validations:
                     - rule: self.type == 'reboot' || !has(self.reboot)
                       message: provider.reboot is only for type reboot
@@ -453,6 +467,9 @@ spec:
                       message: type webhook needs provider.webhook with url and secretRef
                       reason: FieldValueRequired
                       fieldPath: .webhook
+                    - rule: "!(has(oldSelf.clusterApi) && has(oldSelf.clusterApi.clusterName) && has(oldSelf.clusterApi.clusterNamespace)) || (has(self.clusterApi) && has(self.clusterApi.clusterName) && has(self.clusterApi.clusterNamespace) && self.clusterApi.clusterName == oldSelf.clusterApi.clusterName && self.clusterApi.clusterNamespace == oldSelf.clusterApi.clusterNamespace)"
+                      message: "the Cluster of provider clusterApi cannot be changed: delete the ManagedCluster, which takes its hooks off the Machines, and create it again"
+                      reason: FieldValueForbidden
                   required:
                     - type
                 nodeGroups:

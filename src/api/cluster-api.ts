@@ -72,7 +72,12 @@ interface MachineSpec {
 
 export interface CapiMachine extends KubeObject {
   spec: MachineSpec
-  status?: Conditions & Failure & { nodeRef?: { name: string }; addresses?: { type: string; address: string }[] }
+  status?: Conditions &
+    Failure & {
+      deprecated?: { v1beta1?: Failure }
+      nodeRef?: { name: string }
+      addresses?: { type: string; address: string }[]
+    }
 }
 
 interface MachineGroupSpec {
@@ -93,8 +98,13 @@ export interface MachineSet extends KubeObject {
 }
 
 export interface MachineDeployment extends KubeObject {
-  /** v1beta2 has `rollout.strategy`, and v1beta1 has `strategy`. */
-  spec: MachineGroupSpec & { paused?: boolean; rollout?: { strategy?: RolloutStrategy }; strategy?: RolloutStrategy }
+  /** v1beta2 has `rollout`, and v1beta1 has `rolloutAfter` and `strategy`. */
+  spec: MachineGroupSpec & {
+    paused?: boolean
+    rollout?: { after?: string; strategy?: RolloutStrategy }
+    rolloutAfter?: string
+    strategy?: RolloutStrategy
+  }
   status?: Conditions & { replicas?: number }
 }
 

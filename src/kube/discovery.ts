@@ -1,5 +1,10 @@
 /** Reads the discovery documents of an API server. Nothing is cached. */
-import { CLUSTER_API_GROUP, type ClusterApiKinds, chooseClusterApiKinds } from '../api/cluster-api.ts'
+import {
+  CLUSTER_API_GROUP,
+  type ClusterApiKinds,
+  chooseClusterApiKinds,
+  type ProviderReference,
+} from '../api/cluster-api.ts'
 import type { ResourceType } from '../api/resource.ts'
 import type { KubeClient } from './client/client.ts'
 import { ignoreNotFound } from './get-if-present.ts'
@@ -21,6 +26,19 @@ export async function discoverKind(
   // A name with a slash is a subresource, which may carry the kind of another resource.
   const resource = list.resources?.find((entry) => entry.kind === kind && !entry.name.includes('/'))
   return resource && { group, version, plural: resource.name, kind, namespaced: resource.namespaced }
+}
+
+/** A v1beta2 reference of Cluster API names no version, so the first one that serves the kind is taken. */
+export async function discoverReferencedKind(
+  client: KubeClient,
+  { apiVersion, apiGroup, kind }: ProviderReference,
+): Promise<ResourceType | undefined> {
+  if (apiVersion !== undefined) return await discoverKind(client, apiVersion, kind)
+  for (const { version } of (await read(client, `/apis/${apiGroup}`)).versions ?? []) {
+    const type = await discoverKind(client, `${apiGroup}/${version}`, kind)
+    if (type !== undefined) return type
+  }
+  return undefined
 }
 
 /** Returns undefined if Cluster API is not installed. */

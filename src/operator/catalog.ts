@@ -13,6 +13,7 @@ import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import { createAwsProvider } from '../providers/aws-autoscaling/aws-provider.ts'
 import { createCloudStackProvider } from '../providers/cloudstack/cloudstack-provider.ts'
+import { createClusterApiProvider } from '../providers/cluster-api/cluster-api-provider.ts'
 import type { Provider } from '../providers/provider.ts'
 import { createRebootProvider } from '../providers/reboot/reboot-provider.ts'
 import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
@@ -91,7 +92,7 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
     create: createCloudStackProvider,
   },
   awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.', create: createAwsProvider },
-  clusterApi: { summary: 'Machines of Cluster API.' },
+  clusterApi: { summary: 'Machines in the MachineDeployments of Cluster API.', create: createClusterApiProvider },
 }
 
 export async function createBackends(host: { readonly real: boolean }, context: BackendContext): Promise<Backend[]> {

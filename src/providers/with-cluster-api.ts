@@ -1,4 +1,4 @@
-import { isKubeError } from '../kube/errors.ts'
+import { isKubeError, type KubeError } from '../kube/errors.ts'
 import { type ClusterApi, type ClusterTarget, ProviderError } from './provider.ts'
 
 /** Runs `call` against the cluster's own API. @throws ProviderError for every failure of that API */
@@ -10,12 +10,15 @@ export async function withClusterApi<T>(
   try {
     return await call(api)
   } catch (cause) {
-    if (!isKubeError(cause)) throw cause
-    const { message, details } = cause
-    if (cause.code === 'TooManyRequests')
-      throw new ProviderError('Throttled', message, { cause, retryAfterMs: (details.retryAfterSeconds ?? 1) * 1000 })
-    // NotFound is a missing namespace here, never a missing machine.
-    const isRefusal = isKubeError(cause, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')
-    throw new ProviderError(isRefusal ? 'Refused' : 'Transient', message, { cause })
+    throw isKubeError(cause) ? asProviderError(cause) : cause
   }
+}
+
+export function asProviderError(cause: KubeError): ProviderError {
+  const { message, details } = cause
+  if (cause.code === 'TooManyRequests')
+    return new ProviderError('Throttled', message, { cause, retryAfterMs: (details.retryAfterSeconds ?? 1) * 1000 })
+  // NotFound is a missing namespace here, never a missing machine.
+  const isRefusal = isKubeError(cause, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')
+  return new ProviderError(isRefusal ? 'Refused' : 'Transient', message, { cause })
 }

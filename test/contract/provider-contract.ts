@@ -27,7 +27,7 @@ export interface ProviderHarness {
   close(): Promise<void>
 }
 
-const CAPABILITIES = ['restart', 'replace', 'upgrade', 'reboot', 'etcdMembership'] as const
+const CAPABILITIES = ['restart', 'replace', 'upgrade', 'reboot', 'etcdMembership', 'scalingGroups'] as const
 type Capability = (typeof CAPABILITIES)[number]
 
 const deadlineMs = 55_000
@@ -51,6 +51,10 @@ export function providerContract(
   const can = (capability: Capability): boolean => capabilities.includes(capability)
   const testWith = (capability: Capability, name: string, body: () => Promise<void>): void => {
     if (can(capability)) test(name, body)
+  }
+  /** Scaling groups name their own machines: `scaling-group-contract.ts` covers how. */
+  const testByName = (name: string, body: () => Promise<void>): void => {
+    if (!can('scalingGroups')) testWith('replace', name, body)
   }
   describe(`contract of a provider: ${title}`, () => {
     let harness: ProviderHarness
@@ -141,7 +145,7 @@ export function providerContract(
       },
     )
 
-    testWith('replace', 'a machine is made once for a name, as it was asked for', async () => {
+    testByName('a machine is made once for a name, as it was asked for', async () => {
       const machine = await running('w1')
       expect(machine).toMatchObject({ name: 'w1', type: 'worker', group: 'workers', zone: 'z1', nodeName: 'w1' })
       expect(machine.settings).toMatchObject({ offering: 'small', rootDiskSizeGB: 20, affinityGroups: ['a'] })
@@ -151,7 +155,7 @@ export function providerContract(
       expect(await all()).toHaveLength(1)
     })
 
-    testWith('replace', 'a machine without room fails with the reason, and its name can be used again', async () => {
+    testByName('a machine without room fails with the reason, and its name can be used again', async () => {
       await harness.full(cluster, 'small', true)
       const thrown = await codeOf(provider.createMachines(cluster, [request('w1')]))
       const code = thrown === 'no error' ? (await until((await all())[0]!.id, 'Error')).failure?.code : thrown
@@ -261,7 +265,8 @@ export function providerContract(
     test('a throttled call reports a retry delay and has no effect', async () => {
       const { id } = await running('w1')
       await harness.throttle(cluster, true)
-      const call = can('restart') ? provider.stop(cluster, id) : reboot(id)
+      const withoutRestart = () => (can('reboot') ? reboot(id) : provider.terminate(cluster, id))
+      const call = can('restart') ? provider.stop(cluster, id) : withoutRestart()
       const error: unknown = await call.catch((thrown: unknown) => thrown)
       expect(isProviderError(error, 'Throttled') && error.retryAfterMs).toBeGreaterThan(0)
       await harness.throttle(cluster, false)

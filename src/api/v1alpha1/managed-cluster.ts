@@ -2,7 +2,6 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import {
-  anyObject,
   choice,
   count,
   defaulted,
@@ -10,7 +9,6 @@ import {
   flag,
   list,
   name,
-  notImplemented,
   object,
   optional,
   stringMap,
@@ -20,6 +18,7 @@ import {
 import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { AwsSettingsSchema } from './aws-settings.ts'
 import { StoredCloudStackSchema } from './cloudstack-settings.ts'
+import { ClusterApiSettingsSchema, SAME_CLUSTER_RULE } from './cluster-api-settings.ts'
 import { HealthChecksSchema } from './health-check.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema, RepairSchema } from './node-group.ts'
@@ -72,7 +71,7 @@ const ConnectionSchema = withRules(
 /** Each provider's block is named after its type, and is parsed by that provider. */
 const ProviderSchema = withRules(
   object('The machine provider.', {
-    type: choice(PROVIDER_TYPES, 'Provider type. `clusterApi` is not implemented.'),
+    type: choice(PROVIDER_TYPES, 'Provider type.'),
     reboot: optional(RebootSettingsSchema),
     webhook: optional(WebhookSettingsSchema),
     simulated: optional(
@@ -83,9 +82,7 @@ const ProviderSchema = withRules(
     ),
     cloudstack: optional(StoredCloudStackSchema),
     awsAutoScaling: optional(AwsSettingsSchema),
-    clusterApi: optional(
-      notImplemented(anyObject('Settings of the Cluster API provider.'), 'no operation runs with this provider'),
-    ),
+    clusterApi: optional(ClusterApiSettingsSchema),
   }),
   [
     ...PROVIDER_TYPES.map((type) => ({
@@ -100,6 +97,7 @@ const ProviderSchema = withRules(
       reason: 'FieldValueRequired',
       fieldPath: '.webhook',
     },
+    SAME_CLUSTER_RULE,
   ],
 )
 

@@ -39,7 +39,15 @@ export const PROVIDER_OPTIONS = [
     description: "awsAutoScaling: a Secret with an access key; default: the operator's own credentials",
   },
   { flags: '--aws-endpoint <url>', description: 'awsAutoScaling: the URL of an emulator' },
+  { flags: '--capi-cluster <namespace/name>', description: 'clusterApi: its Cluster in the host cluster' },
+  {
+    flags: '--capi-group <group=name>',
+    description: 'clusterApi: a node group and its MachineDeployment; may be repeated',
+    repeatable: true,
+  },
 ] as const
+
+const prefixOf = (type: string): string => ({ awsAutoScaling: 'aws', clusterApi: 'capi' })[type] ?? type
 
 export function providerOf(input: CommandInput, described: Provider | undefined): Provider {
   const type = PROVIDERS.find((known) => known === stringOption(input, 'provider')) ?? described?.type
@@ -55,15 +63,13 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
     cloudstack: cloudStackFields(input, provider['cloudstack']),
     webhook: { url: stringOption(input, 'webhookUrl') },
     awsAutoScaling: awsSettings(input),
+    clusterApi: clusterApiSettings(input),
   }
   for (const [block, fields] of Object.entries(blocks)) {
     const given = Object.entries(fields).filter(([, value]) => value !== undefined)
     if (given.length === 0) continue
     if (block !== type)
-      throw usageError(
-        `the --${block.replace('AutoScaling', '')}-* options are not for provider ${type}`,
-        `use --provider ${block}`,
-      )
+      throw usageError(`the --${prefixOf(block)}-* options are not for provider ${type}`, `use --provider ${block}`)
     provider[block] = Object.assign({}, provider[block], Object.fromEntries(given))
   }
   if (type === 'webhook' && !isRecord(provider['webhook']))
@@ -73,24 +79,36 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
 
 function awsSettings(input: CommandInput) {
   const secret = stringOption(input, 'awsCredentialsSecret')
-  const groups = new Map<string, string>()
-  for (const text of listOption(input, 'awsGroup')) {
-    const [, group, name] = /^([^=]+)=(.+)$/.exec(text) ?? []
-    if (group === undefined || name === undefined)
-      throw usageError(
-        `--aws-group ${text} is not a node group and a name`,
-        'write it like --aws-group workers=prod-workers',
-      )
-    if (groups.has(group))
-      throw usageError(`--aws-group names ${group} twice`, 'give each Auto Scaling group its own node group')
-    groups.set(group, name)
-  }
   return {
     region: stringOption(input, 'awsRegion'),
-    groupNames: groups.size === 0 ? undefined : Object.fromEntries(groups),
+    groupNames: namesByGroup(listOption(input, 'awsGroup'), '--aws-group', 'Auto Scaling group'),
     credentialsSecretRef: secret === undefined ? undefined : { name: secret },
     endpoint: stringOption(input, 'awsEndpoint'),
   }
+}
+
+function clusterApiSettings(input: CommandInput) {
+  const cluster = stringOption(input, 'capiCluster')
+  const [, clusterNamespace, clusterName] = /^([^/]+)\/([^/]+)$/.exec(cluster ?? '') ?? []
+  if (cluster !== undefined && clusterName === undefined)
+    throw usageError(
+      `--capi-cluster ${cluster} is not a namespace and a name`,
+      'write it like --capi-cluster fleet/prod',
+    )
+  const machineDeployments = namesByGroup(listOption(input, 'capiGroup'), '--capi-group', 'MachineDeployment')
+  return { clusterName, clusterNamespace, machineDeployments }
+}
+
+function namesByGroup(values: readonly string[], flag: string, kind: string): Record<string, string> | undefined {
+  const groups = new Map<string, string>()
+  for (const text of values) {
+    const [, group, name] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    if (group === undefined || name === undefined)
+      throw usageError(`${flag} ${text} is not a node group and a name`, `write it like ${flag} workers=prod-workers`)
+    if (groups.has(group)) throw usageError(`${flag} names ${group} twice`, `give each ${kind} its own node group`)
+    groups.set(group, name)
+  }
+  return groups.size === 0 ? undefined : Object.fromEntries(groups)
 }
 
 function cloudStackFields(input: CommandInput, described: unknown) {

@@ -50,7 +50,7 @@ export const DECISIONS: Readonly<Record<string, Decision>> = {
     ...administrator("is a ConfigMap in Kobe's namespace other than <cluster>-machines"),
     appliesTo: (name, cluster) => name !== ownMachines(cluster),
   },
-  'provider.clusterApi': administrator("acts with the operator's access"),
+  'provider.clusterApi': administrator("names Machines that are drained and deleted with the operator's access"),
   webhookSecret: UPLOAD,
   webhookCa: UPLOAD,
   'provider.webhook.url': ADDRESS,

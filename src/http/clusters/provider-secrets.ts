@@ -2,6 +2,7 @@
 
 import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
+import { parseClusterApiSettings } from '../../api/v1alpha1/cluster-api-settings.ts'
 import type { ManagedClusterSpec } from '../../api/v1alpha1/managed-cluster.ts'
 import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
 import { invalidRequest } from '../errors.ts'
@@ -21,6 +22,10 @@ const uses = (field: string, ref: { name: string; key?: string } | undefined, ..
 export function providerSecrets(spec: ManagedClusterSpec): SecretUse[] {
   const { type, webhook, cloudstack } = spec.provider
   if (type === 'awsAutoScaling') return awsSecrets(parseAwsSettings(spec))
+  if (type === 'clusterApi') {
+    const { machineDeployments } = parseClusterApiSettings(spec.provider.clusterApi, invalidRequest)
+    requireGroups(spec, 'provider.clusterApi.machineDeployments', machineDeployments)
+  }
   if (type === 'cloudstack')
     return cloudStackSecrets(parseCloudStackSettings(cloudstack, (why) => invalidRequest('provider.cloudstack', why)))
   return [...uses('webhook.secretRef', webhook?.secretRef), ...uses('webhook.caSecretRef', webhook?.caSecretRef)]
@@ -42,14 +47,17 @@ const awsSecrets = ({ credentialsSecretRef }: AwsSettings): SecretUse[] =>
     AWS_SECRET_KEYS.secretAccessKey,
   )
 
-function parseAwsSettings({ provider, nodeGroups }: ManagedClusterSpec): AwsSettings {
+function parseAwsSettings(spec: ManagedClusterSpec): AwsSettings {
+  const { provider } = spec
   const problem = awsSettingsProblem(provider.awsAutoScaling)
   if (problem !== undefined) throw invalidRequest(problem.field, problem.message)
   const settings = provider.awsAutoScaling as AwsSettings
-  const stray = Object.keys(settings.groupNames).find((group) => !nodeGroups.some(({ name }) => name === group))
-  if (stray === undefined) return settings
-  throw invalidRequest(
-    'provider.awsAutoScaling.groupNames',
-    `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`,
-  )
+  requireGroups(spec, 'provider.awsAutoScaling.groupNames', settings.groupNames)
+  return settings
+}
+
+function requireGroups({ nodeGroups }: ManagedClusterSpec, field: string, byGroup: object): void {
+  const stray = Object.keys(byGroup).find((group) => !nodeGroups.some(({ name }) => name === group))
+  if (stray !== undefined)
+    throw invalidRequest(field, `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`)
 }

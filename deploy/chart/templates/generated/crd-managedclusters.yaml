@@ -84,11 +84,11 @@ spec:
                         - cloudstack
                         - awsAutoScaling
                         - clusterApi
-                      description: Provider type. `clusterApi` is not implemented.
+                      description: Provider type.
                       x-kubernetes-validations:
-                        - rule: self in ["reboot","webhook","simulated","cloudstack","awsAutoScaling"] || (oldSelf.hasValue() && oldSelf.value() == self)
+                        - rule: self in ["reboot","webhook","simulated","cloudstack","awsAutoScaling","clusterApi"] || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
-                          message: "the operator cannot run this provider; it can run: reboot, webhook, simulated, cloudstack, awsAutoScaling"
+                          message: "the operator cannot run this provider; it can run: reboot, webhook, simulated, cloudstack, awsAutoScaling, clusterApi"
                     reboot:
                       description: Nodes restart themselves through a privileged Job; no cloud API is needed.
                       type: object
@@ -429,9 +429,23 @@ spec:
                           description: One URL for both the Auto Scaling and the EC2 API, such as that of an emulator.
                           type: string
                     clusterApi:
-                      type: object
-                      description: "Not implemented: no operation runs with this provider. Settings of the Cluster API provider."
+                      description: "Machines of a Cluster API cluster whose objects are in the host cluster: docs/guides/cluster-api.md."
                       x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                      properties:
+                        clusterName:
+                          description: Required. Name of the Cluster. It cannot be changed.
+                          maxLength: 63
+                          type: string
+                        clusterNamespace:
+                          description: Required. Namespace of the Cluster. It cannot be changed.
+                          maxLength: 63
+                          type: string
+                        machineDeployments:
+                          type: object
+                          description: Required. The name of the MachineDeployment, by the name of its node group. Under a ClusterClass, its name in the Cluster's topology works too.
+                          additionalProperties:
+                            type: string
                   x-kubernetes-validations:
                     - rule: self.type == 'reboot' || !has(self.reboot)
                       message: provider.reboot is only for type reboot
@@ -461,6 +475,9 @@ spec:
                       message: type webhook needs provider.webhook with url and secretRef
                       reason: FieldValueRequired
                       fieldPath: .webhook
+                    - rule: "!(has(oldSelf.clusterApi) && has(oldSelf.clusterApi.clusterName) && has(oldSelf.clusterApi.clusterNamespace)) || (has(self.clusterApi) && has(self.clusterApi.clusterName) && has(self.clusterApi.clusterNamespace) && self.clusterApi.clusterName == oldSelf.clusterApi.clusterName && self.clusterApi.clusterNamespace == oldSelf.clusterApi.clusterNamespace)"
+                      message: "the Cluster of provider clusterApi cannot be changed: delete the ManagedCluster, which takes its hooks off the Machines, and create it again"
+                      reason: FieldValueForbidden
                   required:
                     - type
                 nodeGroups:

@@ -7,7 +7,6 @@ import {
   CAN_RESTART,
   type HeldOptions,
   heldNodes,
-  type MemberOptions,
   observedNodes,
 } from '../../../../test/support/objects/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
@@ -19,12 +18,12 @@ const over = {
   scalingGroups: [{ name: 'worker', size: 3, ownSurge: 1, settings: { image: 'b' } }],
 }
 const TAINTED = { labels: { [Label.rotation]: 'old' }, taints: [{ key: Label.rotation, effect: 'PreferNoSchedule' }] }
-const worker = (name: string, image: string, createdAt: number, node: MemberOptions['node']) => ({
+const worker = (name: string, image: string, createdAt: number, node: object) => ({
   ...aMember(name, { machine: { settings: { offering: 'v2', image }, createdAt }, node }),
   workload: { longJobs: [], tier: 0, stateful: false },
 })
 const OLD = ['w1', 'w2', 'w3'].map((name) => worker(name, 'a', T0 - 60 * MINUTE, TAINTED))
-const ahead = (node: MemberOptions['node'] = {}) =>
+const ahead = (node: object = {}) =>
   worker('w4', 'b', T0 - MINUTE, { labels: { [Label.rotation]: 'updated' }, ...node })
 
 /** Claims a batch, and returns the stored status and the pass that follows. */

@@ -1,0 +1,71 @@
+/** `spec.provider.clusterApi` of a ManagedCluster. */
+import { isRecord } from '../../base/is-record.ts'
+import { object, optional, type Rule, stringMap, text } from '../field.ts'
+
+/** Stored blocks may have any shape, so the schema requires and prunes nothing: `parseClusterApiSettings` does the checking. */
+export const ClusterApiSettingsSchema = object(
+  'Machines of a Cluster API cluster whose objects are in the host cluster: docs/guides/cluster-api.md.',
+  {
+    clusterName: optional(text('Required. Name of the Cluster. It cannot be changed.', { maxLength: 63 })),
+    clusterNamespace: optional(text('Required. Namespace of the Cluster. It cannot be changed.', { maxLength: 63 })),
+    machineDeployments: optional(
+      stringMap(
+        "Required. The name of the MachineDeployment, by the name of its node group. Under a ClusterClass, its name in the Cluster's topology works too.",
+      ),
+    ),
+  },
+  { 'x-kubernetes-preserve-unknown-fields': true },
+)
+
+const namesCluster = (provider: string): string =>
+  `has(${provider}.clusterApi) && has(${provider}.clusterApi.clusterName) && has(${provider}.clusterApi.clusterNamespace)`
+const keeps = (field: string): string => `self.clusterApi.${field} == oldSelf.clusterApi.${field}`
+
+/** For `spec.provider`. After such a change, Kobe would no longer find the Machines that carry its hook. */
+export const SAME_CLUSTER_RULE: Rule = {
+  rule: `!(${namesCluster('oldSelf')}) || (${namesCluster('self')} && ${keeps('clusterName')} && ${keeps('clusterNamespace')})`,
+  message:
+    'the Cluster of provider clusterApi cannot be changed: delete the ManagedCluster, which takes its hooks off the Machines, and create it again',
+  reason: 'FieldValueForbidden',
+}
+
+export interface ClusterPlace {
+  readonly name: string
+  readonly namespace: string
+}
+
+type Invalid = (field: string, message: string) => Error
+
+export const isObjectName = (value: unknown): value is string =>
+  typeof value === 'string' && /^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(value)
+
+/** Returns undefined unless the block names a Cluster. The rest of it need not be valid. */
+export function clusterPlaceOf(block: unknown): ClusterPlace | undefined {
+  const { clusterName: name, clusterNamespace: namespace } = isRecord(block) ? block : {}
+  return isObjectName(name) && isObjectName(namespace) ? { name, namespace } : undefined
+}
+
+/** @throws what `invalid` returns for the first problem */
+export function parseClusterApiSettings(
+  block: unknown,
+  invalid: Invalid,
+): ClusterPlace & { readonly machineDeployments: Readonly<Record<string, string>> } {
+  const refuse = (key: string, why: string): Error => {
+    const field = `provider.clusterApi.${key.slice(0, 80)}`
+    return invalid(field, `${field} ${why}`)
+  }
+  const { clusterName, clusterNamespace: _checkedBelow, machineDeployments, ...rest } = isRecord(block) ? block : {}
+  const [unknown] = Object.keys(rest)
+  if (unknown !== undefined) throw refuse(unknown, 'is not a known field')
+  const place = clusterPlaceOf(block)
+  if (place === undefined)
+    throw refuse(
+      isObjectName(clusterName) ? 'clusterNamespace' : 'clusterName',
+      'must be a Kubernetes name (--capi-cluster NAMESPACE/NAME)',
+    )
+  const names = isRecord(machineDeployments) ? Object.values(machineDeployments) : []
+  if (names.length === 0 || !names.every(isObjectName))
+    throw refuse('machineDeployments', 'must name the MachineDeployment of a node group (--capi-group workers=NAME)')
+  if (new Set(names).size < names.length) throw refuse('machineDeployments', 'names a MachineDeployment twice')
+  return { ...place, machineDeployments: machineDeployments as Record<string, string> }
+}
