@@ -21,7 +21,8 @@ import { type HostMember, MemberProblemError, recorded } from '../host/member.ts
 import { describeVolume } from '../host/teardown.ts'
 import type { Manifest } from '../render/manifest.ts'
 import { guestNamespaceOf, MEMBER_NAMESPACE_LABEL, type VkobeInput } from './render/input.ts'
-import { guestAccess, guestLimits } from './render/manifests.ts'
+import { guestIsolation } from './render/isolation.ts'
+import { guestAccess } from './render/manifests.ts'
 
 /** The host's authorizer learns of a new RoleBinding a moment after it is stored. */
 const BINDING_DELAY_MS = 30_000
@@ -37,7 +38,7 @@ export async function createGuestNamespace({ host, clock }: HostMember, input: V
     await createIfMissing(host.client, { ...binding, metadata: { ...binding.metadata, ownerReferences } })
   }
   try {
-    for (const limit of guestLimits(input)) await createIfMissing(host.client, limit)
+    for (const limit of guestIsolation(input)) await createIfMissing(host.client, limit)
   } catch (error) {
     const isNew = clock.now() - Date.parse(metadata.creationTimestamp ?? '') < BINDING_DELAY_MS
     if (!isNew || !isKubeError(error, 'Forbidden')) throw error

@@ -10,6 +10,7 @@ import {
   selectorOf,
 } from '../../render/manifest.ts'
 import { isEphemeral, MEMBER_NAMESPACE_LABEL, PORTS, settingsOf, type VkobeInput } from './input.ts'
+import { guestIsolation, memberPolicy } from './isolation.ts'
 import { serverStatefulSet, syncerAccountOf, syncerConfigMap } from './server.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
@@ -57,9 +58,6 @@ export function guestAccess(input: VkobeInput): [Manifest, ...Manifest[]] {
   ]
 }
 
-/** What confines the guest's pods. It exists before the syncer does. */
-export const guestLimits = (_input: VkobeInput): Manifest[] => []
-
 export const memberWorkload = (input: VkobeInput): Manifest[] => [
   {
     apiVersion: 'v1',
@@ -67,6 +65,7 @@ export const memberWorkload = (input: VkobeInput): Manifest[] => [
     metadata: { ...metadataOf(input, 'syncer'), name: syncerAccountOf(input) },
     automountServiceAccountToken: false,
   },
+  ...memberPolicy(input),
   syncerConfigMap(input),
   disruptionBudget(input, SERVER_ROLE, minAvailable(input)),
   serverStatefulSet(input),
@@ -78,6 +77,6 @@ export const minAvailable = (input: VkobeInput): number => (input.leased && isEp
 export const allManifests = (input: VkobeInput): Manifest[] => [
   ...Object.values(services(input)),
   ...guestAccess(input),
-  ...guestLimits(input),
+  ...guestIsolation(input),
   ...memberWorkload(input),
 ]

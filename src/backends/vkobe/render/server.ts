@@ -17,6 +17,7 @@ import {
   STORE_TLS_DIR,
 } from './control-plane.ts'
 import { isEphemeral, PORTS, settingsOf, usesStore, type VkobeInput } from './input.ts'
+import { serviceTypesOf } from './isolation.ts'
 
 interface Mounted {
   readonly name: string
@@ -209,7 +210,7 @@ export function syncerConfigMap(input: VkobeInput): Manifest {
     syncerHost: 'localhost',
     ports: { health: metricsPort, kubelet: PORTS.kubelet, webhook: PORTS.webhook, dns: PORTS.dns },
     tls: { certFile: path('certFile'), keyFile: path('keyFile'), caFile: path('caFile') },
-    policy: { ...guests },
+    policy: { ...guests, serviceTypes: serviceTypesOf(input) },
   }
   return {
     apiVersion: 'v1',
