@@ -12,6 +12,7 @@ import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import type { Frame, Part } from '../frame.ts'
 import { createLoopbackServer, listenOnLoopback } from '../loopback-server.ts'
 import { executeWrites } from './execute.ts'
+import { reportNotCopied } from './not-copied.ts'
 import { createServiceController } from './service-controller.ts'
 import { createSliceController } from './slice-controller.ts'
 import { serveReview } from './webhook.ts'
@@ -21,6 +22,7 @@ const KEY = 'built-in'
 export function createServicesPart(frame: Frame): Part {
   const server = createLoopbackServer(frame.settings)
   server.on('request', (incoming, outgoing) => serveReview(frame, incoming, outgoing))
+  reportNotCopied(frame)
   const complete = Promise.withResolvers<void>()
   return {
     controllers: [
