@@ -2,7 +2,7 @@
  * Stand-ins for the images that vkobe members run, packed from conda-forge's builds under the names and paths of upstream's
  * images. Like those, they have no shell. conda-forge has no etcd newer than 3.4, so that one serves under every tag.
  */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { sharedCache } from './cache.ts'
 import { ensureConda } from './conda.ts'
@@ -13,6 +13,7 @@ const PREVIOUS = '1.33.4'
 const PREVIOUS_SHA256 = 'a961963d4f91b4763933e3ca79fe67572a9a3a3826b1dfea4e159d0aca2f4cb9'
 const CURRENT = '1.34.3'
 const ETCD_TAGS = ['3.5.24-0', '3.6.5-0']
+const LOADER = '/lib64/ld-linux-x86-64.so.2'
 const PROGRAMS = ['kube-apiserver', 'kube-controller-manager']
 
 const archiveOf = (program: string, tag: string): string =>
@@ -50,6 +51,8 @@ function pack(path: string, tags: readonly string[]): void {
   try {
     const files = join(work, 'root')
     cpSync(path, join(files, 'usr', 'local', 'bin', program))
+    // Unlike upstream's builds, these name the dynamic loader, although they need no library.
+    cpSync(realpathSync(LOADER), join(files, LOADER))
     packImage({ files, archive, name: tags.map((tag) => `registry.k8s.io/${program}:${tag}`), config: {} })
   } finally {
     rmSync(work, { recursive: true, force: true })

@@ -1,5 +1,5 @@
 /** The backend contract for k3s, on a real cluster, as the account of deploy/rbac. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe } from 'vitest'
 import { parse, stringify } from 'yaml'
@@ -7,9 +7,9 @@ import { K3S_DEFAULTS } from '../../src/api/v1alpha1/backend-k3s.ts'
 import { createK3sBackend } from '../../src/backends/k3s/k3s-backend.ts'
 import { createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../src/kube/clock.ts'
-import { isKubeError } from '../../src/kube/errors.ts'
 import { silentLog } from '../../src/kube/log.ts'
 import { type BackendHarness, backendContract } from '../contract/backend-contract.ts'
+import { guestRequest, processesOf } from '../contract/pod-servers.ts'
 import { API_ONLY, K3S_STEP_MS, K3S_TEST_MS, k3sImage } from '../support/k3s-world.ts'
 import { needs } from '../support/needs.ts'
 import { startRealCluster } from '../support/real-cluster.ts'
@@ -34,14 +34,14 @@ async function createHarness(): Promise<BackendHarness> {
   const podUids = new Map<string, string>()
   const processes = async (name: string) => {
     podUids.set(name, podUids.get(name) ?? (await get('pod', `${name}-server-0`, '-o=jsonpath={.metadata.uid}')))
-    return k3sProcesses(podUids.get(name)!)
+    return processesOf(podUids.get(name)!, 'k3s')
   }
   return {
     spec: { type: 'k3s', k3s: { ...K3S_DEFAULTS, image: repository, imagePullPolicy: 'Never', namespace } },
     cluster: { version: versions[0], servers: 1, ...API_ONLY.cluster },
     open: async () => createK3sBackend({ client, inCluster: true, clock: systemClock, log: silentLog }),
     servers: {
-      request,
+      request: guestRequest,
       pid: async (name) => (await processes(name))[0]!,
       async leftovers(name) {
         const objects = (await get('all,cm,secret,pvc,pdb,netpol', '-o=name')).split('\n')
@@ -53,30 +53,4 @@ async function createHarness(): Promise<BackendHarness> {
       await cluster.dispose()
     },
   }
-}
-
-async function request(kubeconfig: string, method: string, path: string, body?: unknown) {
-  const guest = createKubeClient({ kubeconfig })
-  try {
-    return { body: await guest.raw(method, path, body), status: method === 'POST' ? 201 : 200 }
-  } catch (error) {
-    if (!isKubeError(error) || error.details.status === undefined) throw error
-    return { status: error.details.status, body: error.message }
-  } finally {
-    guest.close()
-  }
-}
-
-/** Nodes of the test cluster share this machine's kernel, so a pod's processes can be found by its cgroup. */
-function k3sProcesses(podUid: string): number[] {
-  if (podUid === '') throw new Error('the member has no server pod')
-  const read = (pid: number, file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8')
-  const isOfPod = (pid: number): boolean => {
-    try {
-      return read(pid, 'comm').startsWith('k3s') && read(pid, 'cgroup').includes(`/pod${podUid}/`)
-    } catch {
-      return false // It has ended since it was listed.
-    }
-  }
-  return readdirSync('/proc').map(Number).filter(Number.isInteger).filter(isOfPod)
 }

@@ -1,6 +1,9 @@
-/** Requests to the JSON gateway that etcd serves on its client port. */
+/**
+ * The two gRPC calls that Kobe makes to etcd. Its JSON gateway would be simpler, but that is often turned off, and it fails
+ * when the server's certificate is not also a client certificate.
+ */
+import { connect, type IncomingHttpHeaders } from 'node:http2'
 import { errorMessage } from '../../base/error-message.ts'
-import { request } from '../../net/request.ts'
 
 export interface EtcdAccess {
   readonly endpoints: readonly string[]
@@ -8,40 +11,63 @@ export interface EtcdAccess {
   readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string } | undefined
 }
 
-const TIMEOUT_MS = 5000
+const TIMEOUT_MS = 10_000
+/** Field 9 of a RangeRequest. */
+const COUNT_ONLY = [0x48, 1]
+
+/** Proves that the store has a quorum and admits the client. `prefix` ends with a slash. @throws Error with the reason of each endpoint */
+export const checkAccess = (access: EtcdAccess, prefix: string): Promise<void> =>
+  callAny(access, 'Range', [...rangeOf(prefix), ...COUNT_ONLY])
 
 /** `prefix` ends with a slash. @throws Error with the reason of each endpoint */
-export async function countKeys(access: EtcdAccess, prefix: string): Promise<number> {
-  const { count = 0 } = await send(access, 'range', { ...rangeOf(prefix), count_only: true })
-  return Number(count)
-}
+export const deleteKeys = (access: EtcdAccess, prefix: string): Promise<void> =>
+  callAny(access, 'DeleteRange', rangeOf(prefix))
 
-/** `prefix` ends with a slash. @throws Error with the reason of each endpoint */
-export async function deleteKeys(access: EtcdAccess, prefix: string): Promise<void> {
-  await send(access, 'deleterange', rangeOf(prefix))
-}
+/** Fields 1 and 2 of both requests: the first key, and the first one after the range. `0` follows the slash. */
+const rangeOf = (prefix: string): number[] => [...bytesField(1, prefix), ...bytesField(2, `${prefix.slice(0, -1)}0`)]
 
-/** The character after the slash is `0`. */
-const rangeOf = (prefix: string): object => ({ key: btoa(prefix), range_end: btoa(`${prefix.slice(0, -1)}0`) })
+const bytesField = (field: number, text: string): number[] => [
+  field * 8 + 2,
+  ...varint(Buffer.byteLength(text)),
+  ...Buffer.from(text),
+]
 
-async function send({ endpoints, tls }: EtcdAccess, verb: string, body: object): Promise<{ count?: string }> {
+const varint = (value: number): number[] => (value < 128 ? [value] : [128 + (value % 128), ...varint(value >> 7)])
+
+async function callAny({ endpoints, tls }: EtcdAccess, method: string, message: readonly number[]): Promise<void> {
+  const frame = Buffer.from([0, 0, 0, 0, 0, ...message])
+  frame.writeUInt32BE(message.length, 1)
   const failures: string[] = []
   for (const endpoint of endpoints) {
     try {
-      const { status, text } = await request(new URL(`/v3/kv/${verb}`, endpoint).href, {
-        body: JSON.stringify(body),
-        signal: AbortSignal.timeout(TIMEOUT_MS),
-        maxResponseBytes: 65_536,
-        // The members' API servers connect directly too.
-        proxy: undefined,
-        ...(tls && { ca: tls.ca, clientCertificate: { cert: tls.cert, key: tls.key } }),
-      })
-      const answer = status === 200 ? JSON.parse(text) : undefined
-      if (answer?.header?.revision !== undefined) return answer
-      failures.push(`${endpoint} answers HTTP ${status} ${text.trim().slice(0, 200)}`)
+      return await call(endpoint, tls, method, frame)
     } catch (error) {
-      failures.push(`${endpoint}: ${errorMessage(error)}`)
+      failures.push(`${endpoint}: ${errorMessage(error).trim()}`)
     }
   }
   throw new Error(failures.join('; '))
+}
+
+async function call(endpoint: string, tls: EtcdAccess['tls'], method: string, frame: Buffer): Promise<void> {
+  const session = connect(endpoint, { ...tls })
+  const timer = setTimeout(() => session.destroy(new Error(`no answer within ${TIMEOUT_MS / 1000} s`)), TIMEOUT_MS)
+  try {
+    const answer = await new Promise<IncomingHttpHeaders>((resolve, reject) => {
+      const headers: IncomingHttpHeaders = {}
+      const collect = (more: IncomingHttpHeaders): unknown => Object.assign(headers, more)
+      session.on('error', reject)
+      session
+        .request({ ':method': 'POST', ':path': `/etcdserverpb.KV/${method}`, 'content-type': 'application/grpc', te: 'trailers' })
+        .on('response', collect)
+        .on('trailers', collect)
+        .on('error', (error: Error) => reject(error.cause ?? error))
+        .on('close', () => resolve(headers))
+        .resume()
+        .end(frame)
+    })
+    if (answer['grpc-status'] !== '0') throw new Error(String(answer['grpc-message'] || 'it does not answer as etcd does'))
+  } finally {
+    clearTimeout(timer)
+    session.destroy()
+  }
 }

@@ -17,7 +17,7 @@ import { held } from '../host/causes.ts'
 import { findOwn, type HostMember, MemberProblemError, secretValue } from '../host/member.ts'
 import { ensureSecret } from '../host/provision.ts'
 import type { RenderTarget } from '../render/manifest.ts'
-import { countKeys, deleteKeys, type EtcdAccess } from './etcd.ts'
+import { checkAccess, deleteKeys, type EtcdAccess } from './etcd.ts'
 import { type HostFacts, storePrefixOf } from './render/input.ts'
 
 type StoreAddress = Pick<HostFacts, 'storeEndpoints' | 'storeTlsSecret'>
@@ -81,7 +81,7 @@ export async function reportStoreHealth(member: HostMember): Promise<void> {
 async function troubleOf(member: HostMember, { spec }: KobeStore): Promise<string | undefined> {
   try {
     const access = await accessTo(member, { storeEndpoints: spec.endpoints, storeTlsSecret: spec.tls?.secretRef })
-    await countKeys(access, storePrefixOf(member.target))
+    await checkAccess(access, storePrefixOf(member.target))
     return undefined
   } catch (error) {
     return errorMessage(error)

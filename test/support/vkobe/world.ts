@@ -21,12 +21,16 @@ export { K3S_STEP_MS as STEP_MS, K3S_TEST_MS as TEST_MS, NAMESPACE } from '../k3
 
 /** The operator and every member's own pod run here, so the other nodes may be drained and switched off. */
 export const CONTROL_NODE = 'node1'
+export const ON_CONTROL_NODE = { node: { selector: { matchLabels: { 'kubernetes.io/hostname': CONTROL_NODE } }, tolerations: [] } }
 
 const STANDING = process.env['KOBE_TEST_CLUSTER']
 const SHARED_POOL = process.env['KOBE_TEST_POOL'] ?? 'shared'
 
 /** Members are created only when a lease asks, because each start keeps a core busy for a while. */
-export const ON_DEMAND = { scaling: { minReady: 0, maxClusters: 2, queueTimeout: '10m' } }
+export const ON_DEMAND = { scaling: { minReady: 0, maxClusters: 1, queueTimeout: '10m' } }
+
+/** A member with few controllers starts sooner, for tests that run no workload in it. */
+export const LIGHT = { kcm: { controllers: ['job'] } }
 
 /** A pool spec. `vkobe` (for `backend.vkobe`) and `cluster` are merged over version 1.34 on the control node. */
 export interface VkobePoolSpec {
@@ -108,7 +112,6 @@ export class VkobeWorld extends K3sWorld {
 
   /** Creates or changes a pool, of size 1 by default. Does not wait for members. */
   override async makePool(name: string, { vkobe, cluster, ...rest }: VkobePoolSpec = {}): Promise<void> {
-    const placement = { node: { selector: { matchLabels: { 'kubernetes.io/hostname': CONTROL_NODE } } } }
     await this.apply({
       apiVersion: 'kobe.kunobi.ninja/v1alpha1',
       kind: 'ClusterPool',
@@ -116,7 +119,7 @@ export class VkobeWorld extends K3sWorld {
       spec: {
         ...(!('scaling' in rest) && { size: 1 }),
         backend: { type: 'vkobe', vkobe: { ...vkobe } },
-        cluster: { version: '1.34', placement, ...cluster },
+        cluster: { version: '1.34', placement: ON_CONTROL_NODE, ...cluster },
         ...rest,
       },
     })

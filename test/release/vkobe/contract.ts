@@ -1,0 +1,48 @@
+/** The backend contract for vkobe, as the account that the chart creates. */
+import { readFileSync } from 'node:fs'
+import { parse, stringify } from 'yaml'
+import { VKOBE_DEFAULTS } from '../../../src/api/v1alpha1/backend-vkobe.ts'
+import type { Backend } from '../../../src/backends/backend.ts'
+import { createVkobeBackend } from '../../../src/backends/vkobe/vkobe-backend.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
+import { systemClock } from '../../../src/kube/clock.ts'
+import { silentLog } from '../../../src/kube/log.ts'
+import { type BackendHarness, backendContract } from '../../contract/backend-contract.ts'
+import { guestRequest, processesOf } from '../../contract/pod-servers.ts'
+import { KOBE_IMAGE } from '../../support/vkobe/images.ts'
+import { LIGHT, ON_CONTROL_NODE, STEP_MS, type VkobeWorld } from '../../support/vkobe/world.ts'
+
+export function contractTests(world: () => VkobeWorld): void {
+  backendContract('vkobe', () => createHarness(world()), { deadlineMs: STEP_MS })
+}
+
+async function createHarness(world: VkobeWorld): Promise<BackendHarness> {
+  const config = parse(readFileSync(world.cluster.kubeconfigPath, 'utf8'))
+  config.users[0].user = { token: (await world.host('create', 'token', 'kobe-operator')).trim() }
+  const client = createKubeClient({ kubeconfig: stringify(config) })
+  const podUids = new Map<string, string>()
+  const processes = async (name: string): Promise<number[]> => {
+    const uid = podUids.get(name) ?? (await world.host('get', `pod/${name}-server-0`, '-o=jsonpath={.metadata.uid}'))
+    podUids.set(name, uid)
+    return processesOf(uid, 'kube-apiserver')
+  }
+  return {
+    spec: { type: 'vkobe', vkobe: { ...VKOBE_DEFAULTS, ...LIGHT } },
+    cluster: { version: 'v1.34.3', servers: 1, serverArgs: [], placement: ON_CONTROL_NODE },
+    async open(): Promise<Backend> {
+      const backend = createVkobeBackend({ client, inCluster: true, clock: systemClock, log: silentLog, syncImage: KOBE_IMAGE })
+      // These members have no ClusterInstance, and the garbage collector would delete what names one as its owner.
+      return { ...backend, ensure: (target) => backend.ensure({ ...target, leased: true }) }
+    },
+    servers: {
+      request: guestRequest,
+      pid: async (name) => (await processes(name))[0]!,
+      async leftovers(name) {
+        const kinds = 'all,cm,secret,sa,pvc,pdb,netpol,namespaces,clusterrolebindings'
+        const objects = (await world.host('get', kinds, '-o=name')).split('\n')
+        return [...objects.filter((object) => object.includes(`${name}-`)), ...(await processes(name)).map(String)]
+      },
+    },
+    close: async () => client.close(),
+  }
+}
