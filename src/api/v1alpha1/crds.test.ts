@@ -15,6 +15,7 @@ describe('customResourceDefinitions', () => {
       ['accesspolicies.kobe.kunobi.ninja', 'ap'],
       ['managedclusters.kobe.kunobi.ninja', 'mc'],
       ['nodeoperations.kobe.kunobi.ninja', 'nop'],
+      ['kobestores.kobe.kunobi.ninja', 'ks'],
     ])
     expect(crds.map((crd) => crd.spec.names.plural)).toEqual(
       Object.values(KINDS).map(({ resource }) => resource.plural),
@@ -29,7 +30,16 @@ describe('customResourceDefinitions', () => {
 
   it('serves status where there is one, and scale for pools', () => {
     const subresources = crds.map((crd) => Object.keys(crd.spec.versions[0]?.subresources ?? {}))
-    expect(subresources).toEqual([['status', 'scale'], ['status'], ['status'], [], [], ['status'], ['status']])
+    expect(subresources).toEqual([
+      ['status', 'scale'],
+      ['status'],
+      ['status'],
+      [],
+      [],
+      ['status'],
+      ['status'],
+      ['status'],
+    ])
   })
 
   it('shows the documented columns', () => {

@@ -1,4 +1,6 @@
 /** The keys and certificates of a member, by file name. They last as long as their authority: ten years. */
+import { generateKeyPair } from 'node:crypto'
+import { promisify } from 'node:util'
 import {
   createPki,
   type IssuedCertificate,
@@ -10,10 +12,16 @@ import {
 import { settingsOf, type VkobeInput } from './render/input.ts'
 
 export async function newAuthorities(input: VkobeInput): Promise<Record<string, string>> {
-  const [cluster, frontProxy, etcd] = await Promise.all([
+  const [cluster, frontProxy, etcd, signing] = await Promise.all([
     createPki({ hosts: apiHosts(input) }),
     createPki({ commonName: 'front-proxy-ca', hosts: [] }),
     createPki({ commonName: 'etcd-ca', hosts: [] }),
+    // Services that verify the tokens of a cluster often know only RS256.
+    promisify(generateKeyPair)('rsa', {
+      modulusLength: 2048,
+      privateKeyEncoding: { type: 'pkcs1', format: 'pem' },
+      publicKeyEncoding: { type: 'spki', format: 'pem' },
+    }),
   ])
   const server = `https://127.0.0.1:${settingsOf(input).proxyPort}`
   const kubeconfig = async (user: string, groups?: string[]): Promise<string> => {
@@ -26,7 +34,8 @@ export async function newAuthorities(input: VkobeInput): Promise<Record<string, 
     ...files('apiserver', { cert: cluster.servingCert, key: cluster.servingKey }),
     ...files('kubelet-client', await client(cluster, 'kube-apiserver-kubelet-client')),
     ...files('syncer', await issueServingCertificate({ ...cluster, hosts: [] })),
-    'sa.key': cluster.serviceAccountKey ?? '',
+    'sa.key': signing.privateKey,
+    'sa.pub': signing.publicKey,
     'controller-manager.conf': await kubeconfig('system:kube-controller-manager'),
     // A guest's admin cannot take the rights of this group away.
     'syncer.conf': await kubeconfig('kobe-syncer', ['system:masters']),

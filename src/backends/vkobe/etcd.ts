@@ -57,7 +57,12 @@ async function call(endpoint: string, tls: EtcdAccess['tls'], method: string, fr
       const collect = (more: IncomingHttpHeaders): unknown => Object.assign(headers, more)
       session.on('error', reject)
       session
-        .request({ ':method': 'POST', ':path': `/etcdserverpb.KV/${method}`, 'content-type': 'application/grpc', te: 'trailers' })
+        .request({
+          ':method': 'POST',
+          ':path': `/etcdserverpb.KV/${method}`,
+          'content-type': 'application/grpc',
+          te: 'trailers',
+        })
         .on('response', collect)
         .on('trailers', collect)
         .on('error', (error: Error) => reject(error.cause ?? error))
@@ -65,7 +70,8 @@ async function call(endpoint: string, tls: EtcdAccess['tls'], method: string, fr
         .resume()
         .end(frame)
     })
-    if (answer['grpc-status'] !== '0') throw new Error(String(answer['grpc-message'] || 'it does not answer as etcd does'))
+    if (answer['grpc-status'] !== '0')
+      throw new Error(String(answer['grpc-message'] || 'it does not answer as etcd does'))
   } finally {
     clearTimeout(timer)
     session.destroy()

@@ -30,7 +30,13 @@ async function createHarness(world: VkobeWorld): Promise<BackendHarness> {
     spec: { type: 'vkobe', vkobe: { ...VKOBE_DEFAULTS, ...LIGHT } },
     cluster: { version: 'v1.34.3', servers: 1, serverArgs: [], placement: ON_CONTROL_NODE },
     async open(): Promise<Backend> {
-      const backend = createVkobeBackend({ client, inCluster: true, clock: systemClock, log: silentLog, syncImage: KOBE_IMAGE })
+      const backend = createVkobeBackend({
+        client,
+        inCluster: true,
+        clock: systemClock,
+        log: silentLog,
+        syncImage: KOBE_IMAGE,
+      })
       // These members have no ClusterInstance, and the garbage collector would delete what names one as its owner.
       return { ...backend, ensure: (target) => backend.ensure({ ...target, leased: true }) }
     },

@@ -7,7 +7,16 @@ import { storePrefixOf } from '../../../src/backends/vkobe/render/input.ts'
 import { CHART, helm } from '../../support/helm.ts'
 import { eventually, ok } from '../../support/run.ts'
 import { OTHER_KOBE_IMAGE } from '../../support/vkobe/images.ts'
-import { CONTROL_NODE, LIGHT, NAMESPACE, ON_DEMAND, STEP_MS, TEST_MS, type VkobeLease, type VkobeWorld } from '../../support/vkobe/world.ts'
+import {
+  CONTROL_NODE,
+  LIGHT,
+  NAMESPACE,
+  ON_DEMAND,
+  STEP_MS,
+  TEST_MS,
+  type VkobeLease,
+  type VkobeWorld,
+} from '../../support/vkobe/world.ts'
 import { startStore } from './store.ts'
 
 const serverVersion = async (lease: VkobeLease): Promise<string> =>
@@ -22,8 +31,16 @@ export function poolTests(world: () => VkobeWorld): void {
 
   describe('a pool says why its member does not start', () => {
     test.each([
-      ['image', { vkobe: { imagePullPolicy: 'Never', imageRepository: 'localhost/none' } }, 'cannot pull image localhost/none/etcd:3'],
-      ['crash', { cluster: { serverArgs: ['--no-such-flag'] } }, /container kube-apiserver of pod .* unknown flag: --no-such-flag/],
+      [
+        'image',
+        { vkobe: { imagePullPolicy: 'Never', imageRepository: 'localhost/none' } },
+        'cannot pull image localhost/none/etcd:3',
+      ],
+      [
+        'crash',
+        { cluster: { serverArgs: ['--no-such-flag'] } },
+        /container kube-apiserver of pod .* unknown flag: --no-such-flag/,
+      ],
       ['room', { resources: { requests: { memory: '9Ti' } } }, /no room on the host .*Insufficient memory/],
       ['version', { cluster: { version: '1.20' } }, 'cannot provide version 1.20'],
       ['store', { vkobe: { dataStoreRef: { name: 'none' } } }, 'KobeStore none does not exist'],
@@ -31,7 +48,9 @@ export function poolTests(world: () => VkobeWorld): void {
       await world().makePool(name, spec)
       await says(name, cause)
       await world().removePool(name)
-      expect(await world().host('get', 'namespaces,clusterrolebindings', '-o=name')).not.toContain(`vkobe-pool-${name}-`)
+      expect(await world().host('get', 'namespaces,clusterrolebindings', '-o=name')).not.toContain(
+        `vkobe-pool-${name}-`,
+      )
     })
   })
 
@@ -48,7 +67,9 @@ export function poolTests(world: () => VkobeWorld): void {
           local: { path: '/var/tmp' },
           nodeAffinity: {
             required: {
-              nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [CONTROL_NODE] }] }],
+              nodeSelectorTerms: [
+                { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [CONTROL_NODE] }] },
+              ],
             },
           },
         },
@@ -63,13 +84,17 @@ export function poolTests(world: () => VkobeWorld): void {
       const pod = `pod/${lease.cluster_name}-server-0`
       await world().host('delete', pod)
       await eventually('the pod is back', STEP_MS, () => world().host('wait', pod, '--for=condition=Ready'))
-      expect(await eventually('the guest answers', STEP_MS, () => lease.kubectl(['get', 'pod/work']))).toContain('Running')
+      expect(await eventually('the guest answers', STEP_MS, () => lease.kubectl(['get', 'pod/work']))).toContain(
+        'Running',
+      )
       expect(await hostPods()).toBe(before)
 
       await world().host('delete', 'namespace', lease.hostNamespace, '--wait=false')
       await world().until('the lease has ended with its cause', async () => {
         const { status } = await world().client.get(CLUSTER_LEASES, { namespace: NAMESPACE, name: lease.id })
-        return status?.phase !== 'Bound' && JSON.stringify(status).includes(`namespace ${lease.hostNamespace} was deleted`)
+        return (
+          status?.phase !== 'Bound' && JSON.stringify(status).includes(`namespace ${lease.hostNamespace} was deleted`)
+        )
       })
       await world().removePool('kept')
       await world().host('delete', 'persistentvolume/etcd')
@@ -83,11 +108,21 @@ export function poolTests(world: () => VkobeWorld): void {
       await world().patchPool('stored', { size: 0 })
       const refused = await world().kobe.cli('lease', 'stored', '--verified')
       expect(refused.stderr).toContain('a KobeStore (spec.backend.vkobe.dataStoreRef) keeps deleted keys')
-      for (const lease of [one, two]) await lease.kubectl(['create', 'configmap', 'work', `--from-literal=of=${lease.id}`])
-      const prefixOf = async ({ cluster_name }: VkobeLease) => storePrefixOf((await world().member(cluster_name)).metadata)
+      for (const lease of [one, two])
+        await lease.kubectl(['create', 'configmap', 'work', `--from-literal=of=${lease.id}`])
+      const prefixOf = async ({ cluster_name }: VkobeLease) =>
+        storePrefixOf((await world().member(cluster_name)).metadata)
       const [first, second] = [await prefixOf(one), await prefixOf(two)]
       const keys = async (prefix: string) =>
-        (await ok(join(kubernetesDir() ?? '', 'bin', 'etcdctl'), [...etcdctl, 'get', prefix, '--prefix', '--keys-only']))
+        (
+          await ok(join(kubernetesDir() ?? '', 'bin', 'etcdctl'), [
+            ...etcdctl,
+            'get',
+            prefix,
+            '--prefix',
+            '--keys-only',
+          ])
+        )
           .split('\n')
           // These expire, or come and go with the readiness probe.
           .filter((key) => key !== '' && !/\/(events|leases|pods)\//.test(key))
@@ -112,7 +147,10 @@ export function poolTests(world: () => VkobeWorld): void {
       for (const pool of ['rolled', 'other']) await world().removePool(pool)
     }, TEST_MS)
     const idleAfter = async (earlier: string): Promise<string> => {
-      const names = () => world().members('rolled', 'Ready').map(({ metadata }) => metadata.name)
+      const names = () =>
+        world()
+          .members('rolled', 'Ready')
+          .map(({ metadata }) => metadata.name)
       await world().until(`${earlier} is replaced`, () => names().length === 1 && !names().includes(earlier))
       return names().join()
     }
@@ -138,7 +176,12 @@ export function poolTests(world: () => VkobeWorld): void {
       // Pod Security holds its member back, which costs nothing. A member that is being created would be rolled too.
       await world().makePool('other', { backend, cluster: { version: 'v1.34.3+k3s1' } })
       await says('other', 'PodSecurity')
-      const other = async () => [(await world().pool('other')).status?.currentSpecHash, ...world().members('other').map(({ metadata }) => metadata.uid)]
+      const other = async () => [
+        (await world().pool('other')).status?.currentSpecHash,
+        ...world()
+          .members('other')
+          .map(({ metadata }) => metadata.uid),
+      ]
       const before = await other()
       const idle = await idleAfter('none')
       await world().deploy(`vkobe.syncImage=${OTHER_KOBE_IMAGE}`)

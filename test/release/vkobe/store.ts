@@ -5,16 +5,29 @@ import { createPki } from '../../../src/pki/index.ts'
 import { CONTROL_NODE, NAMESPACE, type VkobeWorld } from '../../support/vkobe/world.ts'
 
 /** Returns the flags with which etcdctl reaches it from this machine. */
-export async function startStore(world: VkobeWorld, { name, maxClusters }: { name: string; maxClusters: number }): Promise<string[]> {
+export async function startStore(
+  world: VkobeWorld,
+  { name, maxClusters }: { name: string; maxClusters: number },
+): Promise<string[]> {
   const metadata = { name, namespace: NAMESPACE, labels: { store: name } }
-  await world.apply({ apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: metadata.labels, ports: [{ port: 2379 }] } })
+  await world.apply({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata,
+    spec: { selector: metadata.labels, ports: [{ port: 2379 }] },
+  })
   const ip = await world.host('get', `service/${name}`, '-o=jsonpath={.spec.clusterIP}')
   const host = `${name}.${NAMESPACE}.svc`
   const pki = await createPki({ hosts: [ip, host] })
   const files = { 'ca.crt': pki.caCert, 'tls.crt': pki.adminCert, 'tls.key': pki.adminKey }
   const endpoints = [`https://${host}:2379`]
   await world.apply(
-    { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { ...files, 'server.crt': pki.servingCert, 'server.key': pki.servingKey } },
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata,
+      stringData: { ...files, 'server.crt': pki.servingCert, 'server.key': pki.servingKey },
+    },
     { apiVersion: 'v1', kind: 'Pod', metadata, spec: etcdPod(name) },
     {
       apiVersion: 'kobe.kunobi.ninja/v1alpha1',
@@ -26,7 +39,14 @@ export async function startStore(world: VkobeWorld, { name, maxClusters }: { nam
   await world.host('wait', `pod/${name}`, '--for=condition=Ready', '--timeout=5m')
   const path = (file: string): string => join(world.kobe.dir, `${name}-${file}`)
   for (const [file, text] of Object.entries(files)) writeFileSync(path(file), text)
-  return [`--endpoints=https://${ip}:2379`, `--cacert=${path('ca.crt')}`, `--cert=${path('tls.crt')}`, `--key=${path('tls.key')}`, '--command-timeout=60s', '--dial-timeout=60s']
+  return [
+    `--endpoints=https://${ip}:2379`,
+    `--cacert=${path('ca.crt')}`,
+    `--cert=${path('tls.crt')}`,
+    `--key=${path('tls.key')}`,
+    '--command-timeout=60s',
+    '--dial-timeout=60s',
+  ]
 }
 
 const etcdPod = (secretName: string): object => ({

@@ -3,6 +3,8 @@ import { afterAll, beforeAll, beforeEach, describe } from 'vitest'
 import { needs } from '../../support/needs.ts'
 import { startVkobeWorld, TEST_MS, type VkobeWorld } from '../../support/vkobe/world.ts'
 import { contractTests } from './contract.ts'
+import { isolationTests } from './isolation.ts'
+import { netTests } from './net.ts'
 import { poolTests } from './pools.ts'
 
 describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('vkobe', { timeout: TEST_MS }, () => {
@@ -15,6 +17,8 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('vkobe', { t
   beforeEach(({ onTestFailed }) => onTestFailed(() => started.report()))
   afterAll(() => started?.dispose(), TEST_MS)
 
+  netTests(world)
+  isolationTests(world)
   contractTests(world)
   // These come last, because they upgrade the chart.
   poolTests(world)

@@ -21,7 +21,9 @@ export { K3S_STEP_MS as STEP_MS, K3S_TEST_MS as TEST_MS, NAMESPACE } from '../k3
 
 /** The operator and every member's own pod run here, so the other nodes may be drained and switched off. */
 export const CONTROL_NODE = 'node1'
-export const ON_CONTROL_NODE = { node: { selector: { matchLabels: { 'kubernetes.io/hostname': CONTROL_NODE } }, tolerations: [] } }
+export const ON_CONTROL_NODE = {
+  node: { selector: { matchLabels: { 'kubernetes.io/hostname': CONTROL_NODE } }, tolerations: [] },
+}
 
 const STANDING = process.env['KOBE_TEST_CLUSTER']
 const SHARED_POOL = process.env['KOBE_TEST_POOL'] ?? 'shared'

@@ -93,7 +93,7 @@ export const apiServerCommand = (input: VkobeInput): string[] => [
   `--proxy-client-cert-file=${PKI_DIR}/front-proxy-client.crt`,
   `--proxy-client-key-file=${PKI_DIR}/front-proxy-client.key`,
   '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
-  `--service-account-key-file=${PKI_DIR}/sa.key`,
+  `--service-account-key-file=${PKI_DIR}/sa.pub`,
   `--service-account-signing-key-file=${PKI_DIR}/sa.key`,
   ...input.cluster.serverArgs,
 ]
