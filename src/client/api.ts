@@ -3,8 +3,7 @@ import { isRecord } from '../base/is-record.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
 import { createEventParser, type ServerEvent } from './event-parser.ts'
-import type { Operations } from './generated/api.ts'
-import { ROUTES } from './generated/routes.ts'
+import { type Answer, type Input, type OperationId, requestOf } from './operations.ts'
 import { type Clock, hadNoEffect, isTransient, type RetryOptions, systemClock, withRetry } from './retry.ts'
 import {
   ANSWER_TIMEOUT_MS,
@@ -15,11 +14,7 @@ import {
   exchangeStream,
 } from './transport.ts'
 
-export type OperationId = keyof Operations
-/** An operation's input: path `params`, `query` and `body`, as applicable. */
-export type Input<Id extends OperationId> = Omit<Operations[Id], 'answer'>
-/** An operation's response; undefined if it has no JSON body. */
-export type Answer<Id extends OperationId> = Operations[Id] extends { answer: infer A } ? A : undefined
+export type { Answer, Input, OperationId }
 
 export type LeaseSummary = Answer<'listLeases'>[number]
 export type LeaseDetail = Answer<'getLease'>
@@ -173,26 +168,6 @@ function isIdempotent(id: OperationId, { method, body }: ApiRequest): boolean {
 function withUnknownOutcome(error: KobeError): KobeError {
   const fix = 'the request may have taken effect, so it was not repeated; check before you send it again'
   return new KobeError(error.code, error.message, { ...error, fix, cause: error.cause })
-}
-
-function requestOf(
-  id: OperationId,
-  { params, query, body }: RequestParts,
-): Pick<ApiRequest, 'method' | 'path' | 'body'> {
-  const { method, path } = ROUTES[id]
-  return { method, path: pathOf(path, params, query), body }
-}
-
-interface RequestParts {
-  readonly params?: Readonly<Record<string, string>>
-  readonly query?: Readonly<Record<string, string | undefined>>
-  readonly body?: unknown
-}
-
-function pathOf(template: string, params: RequestParts['params'] = {}, query: RequestParts['query'] = {}): string {
-  const path = template.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? ''))
-  const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined)
-  return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`
 }
 
 /** The API's error body; see docs/reference/errors.md. */
