@@ -117,6 +117,9 @@ module.exports = {
       '^src/api/duration\\.ts$',
       '^src/config\\.ts$',
     ]),
+    only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', [
+      '^src/client/(operations|event-parser)\\.ts$',
+    ]),
     only(
       'cli',
       'the CLI knows only the HTTP API, through src/client/; `up` and `operator` go through src/up/ and src/operator/.',

@@ -13,6 +13,8 @@ export default {
     // These are loaded by a computed path.
     'src/backends/embedded/programs/{member-process,shared-process,workloads}.ts!',
     'src/control-plane/{yaml/yaml-worker,cel/index}.ts!',
+    // The build bundles the web page from here.
+    'src/page/main.tsx!',
     // Generators and the build use parts of src that nothing else does.
     'scripts/*.{ts,js}!',
     'scripts/**/index.ts!',
@@ -24,10 +26,15 @@ export default {
     'test/smoke/*.fixture.mjs',
     'test/**/fake-kobe/{host,operator}.ts',
   ],
-  project: ['{src,scripts}/**/*.ts!', '{bench,test}/**/*.ts'],
+  project: ['{src,scripts}/**/*.{ts,tsx}!', '{bench,test}/**/*.ts'],
   // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
-  // The build bundles the AWS SDK and the Kubernetes client, so src may import these devDependencies.
-  ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser', ...(production ? [/^@(aws-sdk|kubernetes)\//] : [])],
+  // The build bundles the AWS SDK, the Kubernetes client and Preact, so src may import these devDependencies.
+  ignoreDependencies: [
+    'ws',
+    '@swc/core',
+    'dependency-cruiser',
+    ...(production ? [/^(@(aws-sdk|kubernetes|preact)\/|preact$)/] : []),
+  ],
   exclude: ['binaries'],
   ignoreIssues: {
     '**/generated/**': ['exports', 'types'],

@@ -33,6 +33,9 @@ const whySkipped = (result: unknown): string | undefined =>
 
 export const findInitdb = (): string | undefined => globSync('/usr/lib/postgresql/*/bin/initdb').sort().at(-1)
 
+export const findChromium = (): string | undefined =>
+  ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find(existsSync)
+
 const judge = (name: JudgeName): Tool => ({
   whyMissing: () => unless(judgeCommand(name), 'it is not built; `npm run assets -- judges` builds it'),
   fetch: () => buildJudges([name]),
@@ -81,6 +84,7 @@ export const TOOLS = {
   kobectl: { whyMissing: () => unless(kobectlPath(), '`npm run assets -- kobectl` builds it'), fetch: buildKobectl },
   shells: { whyMissing: () => unless(findShells(), 'install zsh and fish'), fetch: ensureShells },
   postgres: { whyMissing: () => unless(findInitdb(), 'install the Debian package postgresql') },
+  chromium: { whyMissing: () => unless(findChromium(), 'install the Debian package chromium') },
   'controller-runtime': judge('controller-runtime'),
   fabric8: judge('fabric8'),
   python: judge('python'),

@@ -119,20 +119,20 @@ export function placedAtItsSource(place: Place): Plugin {
   }
 }
 
-function statesBelow(folder: string): ReadonlyMap<string, FileState> {
+export function statesBelow(folder: string): ReadonlyMap<string, FileState> {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
+    .filter((entry) => entry.isFile() && /\.(tsx?|css|html)$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name))
   return new Map(paths.map((path) => [path, stateOf(path)]))
 }
 
-function stateOf(path: string): FileState {
+export function stateOf(path: string): FileState {
   const state = fileState(path)
   if (state === undefined) throw new Error(`${relative(process.cwd(), path)} was removed while it was bundled`)
   return state
 }
 
-function writeWhole(path: string, text: string): void {
+export function writeWhole(path: string, text: string): void {
   const temporary = `${path}.${process.pid}.tmp`
   writeFileSync(temporary, text)
   renameSync(temporary, path)

@@ -1,6 +1,7 @@
-/** Rebuilds stale bundles. It runs during setup and before each `npm start`. */
+/** Rebuilds stale bundles and the web page. It runs during setup and before each `npm start`. */
 import { join } from 'node:path'
 import { bundleFolder, currentBundle, PROGRAMS } from '../../src/backends/embedded/processes/program-bundle.ts'
+import { errorMessage } from '../../src/base/error-message.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const folder = bundleFolder(root)
@@ -16,6 +17,12 @@ try {
   await main()
 } catch (error) {
   // A failure here only costs speed.
-  const reason = error instanceof Error ? error.message : String(error)
-  process.stderr.write(`kobe: the programs will start from their sources, which takes longer: ${reason}\n`)
+  process.stderr.write(`kobe: the programs will start from their sources, which takes longer: ${errorMessage(error)}\n`)
+}
+
+try {
+  if (currentBundle(folder, 'page') === undefined) await (await import('./bundle-page.ts')).refreshPage(root, folder)
+} catch (error) {
+  // Everything else works without the page.
+  process.stderr.write(`kobe: the web page could not be built, so it is missing or outdated: ${errorMessage(error)}\n`)
 }

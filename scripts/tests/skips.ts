@@ -16,6 +16,7 @@ export const acceptedSkips = (): ToolReasons => ({
   k3s: whyNoCluster(),
   root: TOOLS.root.whyMissing() && 'only root can mount a small disk or change the owner of a file',
   postgres: TOOLS.root.whyMissing() && 'only root can install PostgreSQL',
+  chromium: TOOLS.root.whyMissing() && 'only root can install Chromium',
   'git-history': TOOLS['git-history'].whyMissing() && 'earlier releases are built from the history of a full clone',
 })
 

@@ -9,6 +9,7 @@ const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   'generated files and citations': ['node', 'scripts/generate/index.ts', '--check'],
   'format and lint': ['biome', 'ci', '--colors=off', '--error-on-warnings', '.'],
   types: ['tsc', '-p', '.'],
+  'types of the web page': ['tsc', '-p', 'src/page'],
   layers: ['depcruise', '--no-progress', 'src'],
   'unused code': ['knip', '--no-progress'],
   'code that only tests use': ['knip', '--no-progress', '--production'],

@@ -13,6 +13,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/down.ts')).downCommand,
   },
   {
+    name: 'open',
+    summary: 'Print a link to the web page',
+    load: async () => (await import('./commands/open.ts')).openCommand,
+  },
+  {
     name: 'status',
     summary: 'Show the endpoint, the pools and your leases',
     load: async () => (await import('./commands/status.ts')).statusCommand,

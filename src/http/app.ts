@@ -25,6 +25,9 @@ import { createOperationNotes } from './operations/operation-notes.ts'
 import { operationRoutes } from './operations/routes/operation.ts'
 import { operationEventRoutes } from './operations/routes/operation-events.ts'
 import { operationsRoutes } from './operations/routes/operations.ts'
+import { overviewRoutes } from './overview/routes.ts'
+import { loginLinkRoutes } from './page/login-links.ts'
+import { pageRoute } from './page/page-route.ts'
 import { poolRoutes } from './pools/routes/pools.ts'
 import { quarantineRoutes } from './pools/routes/quarantine.ts'
 import { rotationRoutes } from './rotation/routes.ts'
@@ -105,6 +108,9 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     operationEventRoutes(scope, clusters, notes)
     statusRoutes(scope, route, authenticator)
     oidcRoutes(scope, deps)
+    overviewRoutes(scope, route)
+    loginLinkRoutes(scope, route)
+    pageRoute(scope, route)
     healthRoutes(scope, route)
     done()
   })

@@ -55,6 +55,13 @@ export interface DiagnosticsReader {
   find(leaseName: string, owner: string): Promise<StoredDiagnostics | undefined>
 }
 
+export interface LoginLinks {
+  /** Returns the path of a link that hands this token to a browser. */
+  issue(token: string): string
+  /** Returns the token, once. */
+  redeem(code: string): string | undefined
+}
+
 /** Limits on what is open at a time are for one principal; `server/shares.ts` says how several share them. */
 export interface HttpLimits {
   /** Maximum body size under /v1. Default 1 MiB. */
@@ -137,4 +144,10 @@ export interface HttpDeps {
   /** `/metrics` needs the token in the Secret `kobe-metrics`. Default: it is open. */
   readonly metricsAuth?: boolean
   readonly limits?: Partial<HttpLimits>
+  /** Calls the listener with a cluster's key whenever its nodes may have changed. Returns the unsubscribe function. */
+  readonly onNodesChange?: (listener: (cluster: string) => void) => () => void
+  /** Returns the document of the web page, or undefined if it is not built. */
+  readonly readPage?: () => Promise<string | undefined>
+  /** Absent if there may be several replicas. */
+  readonly loginLinks?: LoginLinks
 }

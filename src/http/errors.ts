@@ -8,10 +8,18 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import { CLUSTER_ERRORS } from './clusters/errors.ts'
 import { LEASE_ERRORS } from './leases/errors.ts'
 import { OPERATION_ERRORS } from './operations/errors.ts'
+import { PAGE_ERRORS } from './page/errors.ts'
 import { POOL_ERRORS } from './pools/errors.ts'
 import { SERVER_ERRORS } from './server/errors.ts'
 
-export const API_ERRORS = { ...SERVER_ERRORS, ...LEASE_ERRORS, ...POOL_ERRORS, ...CLUSTER_ERRORS, ...OPERATION_ERRORS }
+export const API_ERRORS = {
+  ...SERVER_ERRORS,
+  ...LEASE_ERRORS,
+  ...POOL_ERRORS,
+  ...CLUSTER_ERRORS,
+  ...OPERATION_ERRORS,
+  ...PAGE_ERRORS,
+}
 
 export type ApiErrorReason = keyof typeof API_ERRORS
 

@@ -11,7 +11,7 @@ import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { createApp } from '../http/app.ts'
-import type { HttpLimits } from '../http/deps.ts'
+import type { HttpLimits, LoginLinks } from '../http/deps.ts'
 import { type RunningHttp, startHttp } from '../http/listen.ts'
 import { clientEndpoint, type ServingTls } from '../http/serving-tls.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -26,6 +26,7 @@ import { createControllerDeps, runControllers } from './controllers.ts'
 import type { DiagnosticsArchive } from './diagnostics/archive.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
+import { readPage } from './read-page.ts'
 import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
@@ -56,6 +57,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly podName?: string
   /** Called whenever this replica becomes the leader, before its controllers start. */
   readonly onLeading?: () => Promise<void>
+  /** Only for an operator that has no other replicas. */
+  readonly loginLinks?: LoginLinks
   readonly clock: Clock
   readonly log: Log
 }
@@ -210,6 +213,9 @@ async function serve(
       notReady: () => unsyncedCaches(requiredCaches(caches)),
       diagnostics,
       limits: options.limits,
+      loginLinks: options.loginLinks,
+      readPage,
+      onNodesChange: deps.sessions.on,
       metricsAuth: options.metricsAuth,
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
       observeLease: (name) => inspectLease(deps, { namespace, name }),

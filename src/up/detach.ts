@@ -6,11 +6,13 @@ import { join } from 'node:path'
 import type { CommandContext } from '../cli/define-command.ts'
 import { quoted } from '../cli/show-lease.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
+import { createApi } from '../client/api.ts'
+import type { ClientFile } from '../client/target.ts'
 import { processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
 import { markStateDir, openStateDir, type StateDir } from '../operator/start/state-dir.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
-import { NEXT_STEPS, shellSetup } from './screen.ts'
+import { NEXT_STEPS, pageLine, shellSetup } from './screen.ts'
 
 const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'kobe.js')
 const POLL_MS = 25
@@ -60,13 +62,21 @@ async function start(dir: StateDir, flags: readonly string[], context: CommandCo
   }
   const [printed = ''] = readFileSync(log, 'utf8').split(NEXT_STEPS)
   keepLog(log, dir)
-  if (running !== undefined) return reportStarted(running, printed, dir, context)
+  if (running !== undefined) return reportStarted(running, await withLoginLink(printed, dir, context), dir, context)
   const end = child.signalCode === null ? '' : ` (it was ended by ${child.signalCode})`
   context.output.note([
     ...printed.split('\n').filter(Boolean),
     `Kobe did not start${end}; its log is ${dir.detachedLog}`,
   ])
   return child.exitCode || EXIT.failure
+}
+
+/** The background process prints into a log, so the link for a terminal is made here. */
+async function withLoginLink(summary: string, dir: StateDir, { terminal, signal }: CommandContext): Promise<string> {
+  if (terminal === undefined) return summary
+  const { endpoint, token }: ClientFile = JSON.parse(readFileSync(dir.clientFile, 'utf8'))
+  const { path } = await createApi({ endpoint, token, source: dir.clientFile }).call('createLoginLink', {}, { signal })
+  return summary.replace(pageLine(endpoint, undefined), pageLine(endpoint, path))
 }
 
 function keepLog(log: string, dir: StateDir): void {

@@ -16,6 +16,8 @@ interface ScreenFacts {
   readonly hostKubeconfig: string
   readonly httpUrl: string
   readonly httpsUrl: string
+  /** The path of a link that logs in once. Undefined if the output is not a terminal, because it may then be a log. */
+  readonly loginPath: string | undefined
   readonly caFile: string | undefined
   /** Commands to run first in another terminal. */
   readonly shell: readonly string[]
@@ -59,6 +61,8 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
     ],
   )
   output.line()
+  output.line(pageLine(facts.httpUrl, facts.loginPath))
+  output.line()
   output.line(NEXT_STEPS)
   for (const command of facts.shell) output.line(`  ${command}`)
   output.line('  kobe status')
@@ -72,6 +76,11 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
   output.line()
   output.line('Ctrl-C stops everything.')
 }
+
+export const pageLine = (endpoint: string, loginPath: string | undefined): string =>
+  loginPath === undefined
+    ? `Web page: ${endpoint}/ (\`kobe open\` prints a link that logs you in)`
+    : `Web page: ${endpoint}${loginPath} (logs you in once; \`kobe open\` prints another)`
 
 const DEMO_ROWS = [['cluster demo', '3 control nodes, 5 workers', 'simulated: workloads run as objects only']]
 

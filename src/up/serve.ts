@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
 import { writePrivate } from '../client/save-file.ts'
 import { processEnv } from '../config.ts'
+import type { LoginLinks } from '../http/deps.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { RunningOperator } from '../operator/operator.ts'
@@ -25,6 +26,7 @@ export interface RunningServices {
   readonly client: KubeClient
   readonly operator: RunningOperator
   readonly backends: OpenBackends
+  readonly loginLinks: LoginLinks
 }
 
 export async function seedAndServe(up: UpContext, served: RunningServices): Promise<void> {
@@ -52,7 +54,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     onCaChange: writeClientFile,
   })
   try {
-    await Promise.race([refreshing, announceAndWait(up, served, { httpsEndpoint, seedsPool })])
+    await Promise.race([refreshing, announceAndWait(up, served, { httpsEndpoint, seedsPool, token })])
   } finally {
     stopped.abort()
     await refreshing
@@ -63,7 +65,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
 async function announceAndWait(
   up: UpContext,
   served: RunningServices,
-  { httpsEndpoint, seedsPool }: { readonly httpsEndpoint: string; readonly seedsPool: boolean },
+  { httpsEndpoint, seedsPool, token }: Readonly<{ httpsEndpoint: string; seedsPool: boolean; token: string }>,
 ): Promise<void> {
   const { options, context, dir, startedAt } = up
   const { namespace } = options
@@ -80,6 +82,7 @@ async function announceAndWait(
       hostKubeconfig: dir.hostKubeconfig,
       httpUrl: operator.httpUrl,
       httpsUrl: httpsEndpoint,
+      loginPath: context.terminal && served.loginLinks.issue(token),
       caFile: up.tls.initial.caFile,
       shell: shellSetup(processEnv(), context.cwd, dir.path),
       statePath: dir.path,

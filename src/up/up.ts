@@ -6,6 +6,7 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import type { CommandContext } from '../cli/define-command.ts'
 import { writePrivate } from '../client/save-file.ts'
 import { processEnv } from '../config.ts'
+import { createLoginLinks } from '../http/page/login-links.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
 import { systemClock } from '../kube/clock.ts'
 import { startOperator } from '../operator/operator.ts'
@@ -103,6 +104,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     httpsPort: options.httpsPort || settings.httpsPort || (options.httpsPort ?? DEFAULT_HTTPS_PORT),
     httpPort: options.httpPort || settings.httpPort || (options.httpPort ?? DEFAULT_HTTP_PORT),
   }
+  const loginLinks = createLoginLinks(clock)
   const operator = await startOperator(
     omitUndefined({
       client,
@@ -122,6 +124,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
       log,
       publicUrl: options.publicUrl,
       metricsAuth: options.metricsAuth,
+      loginLinks,
       syncImage: options.syncImage,
     }),
   ).catch((error: unknown) => {
@@ -133,7 +136,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
   onStop(() => simulation?.stop())
   await seedAndServe(
     { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal },
-    { host, settings, storage, client, operator, backends },
+    { host, settings, storage, client, operator, backends, loginLinks },
   )
 }
 

@@ -7715,4 +7715,1006 @@ export interface Operations {
       }[]
     }
   }
+  /**
+   * Get the collections that the web page shows.
+   */
+  getOverview: {
+    query: {
+      /**
+       * Comma-separated names out of pools, members, leases, clusters, operations, nodes, events.
+       */
+      collections: string
+      /**
+       * Only the `events` of this cluster. Without it, `nodes` is empty.
+       */
+      cluster?: string
+      /**
+       * Only the `events` of this pool.
+       */
+      pool?: string
+    }
+    /**
+     * The requested collections, limited to what the caller may see. Items are in no order.
+     */
+    answer: {
+      /**
+       * The pools that you may use.
+       *
+       * Items: One pool.
+       */
+      pools?: {
+        /**
+         * Name of the pool.
+         */
+        name: string
+        /**
+         * Summary; absent before the first observation.
+         */
+        phase?: 'Healthy' | 'ScalingUp' | 'ScalingDown' | 'Backoff' | 'Failing' | 'Idle' | 'Quarantined'
+        /**
+         * Members that are warm and free.
+         */
+        ready: number
+        /**
+         * Members that are bound to a lease.
+         */
+        leased: number
+        /**
+         * Members being created.
+         */
+        creating: number
+        /**
+         * Members that are being destroyed.
+         */
+        recycling: number
+        /**
+         * Members that failed.
+         */
+        unhealthy: number
+        /**
+         * Members whose cleanup could not be proven.
+         */
+        quarantined: number
+        /**
+         * Pending leases.
+         */
+        queueDepth: number
+        /**
+         * Members made from an earlier template; absent when there are none.
+         */
+        outdated?: number
+        /**
+         * Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.
+         */
+        notice?: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * The cause, and what to do.
+           */
+          message: string
+        }
+        /**
+         * Why the pool cannot progress by itself; absent while it can.
+         */
+        stalled?: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * What has to be fixed.
+           */
+          message: string
+        }
+        /**
+         * The pool's configuration.
+         */
+        policy: {
+          /**
+           * How the pool is sized.
+           */
+          mode: 'fixed' | 'autoscaled'
+          /**
+           * Default lease TTL.
+           */
+          ttl: string
+          /**
+           * Members kept Ready.
+           */
+          warmTarget: number
+          /**
+           * Most members in any state, for both modes.
+           */
+          ceiling?: number
+          /**
+           * Maximum number of members; autoscaled pools.
+           */
+          maxClusters?: number
+          /**
+           * Ready count at which the pool scales up ahead of demand; autoscaled pools.
+           */
+          scaleUpThreshold?: number
+          /**
+           * How long a surplus member stays idle; autoscaled pools.
+           */
+          scaleDownAfter?: string
+          /**
+           * How long a lease may wait in the queue.
+           */
+          queueTimeout?: string
+        }
+        /**
+         * Ready members that an upgrade must leave.
+         */
+        floor: number
+        /**
+         * The planner's current notes, one for each reason.
+         *
+         * Items: One decision, or one decision not to act, and why.
+         */
+        notes: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * Human-readable explanation.
+           */
+          message: string
+          /**
+           * `Warning` needs attention; `Debug` is detail.
+           */
+          level: 'Info' | 'Warning' | 'Debug'
+          /**
+           * The affected member; absent for the pool itself.
+           */
+          about?: string
+        }[]
+        /**
+         * What the caller may do with it.
+         *
+         * Items: One verb.
+         */
+        may: 'lease'[]
+      }[]
+      /**
+       * Their members.
+       *
+       * Items: One member of a pool.
+       */
+      members?: {
+        /**
+         * Name of the ClusterInstance.
+         */
+        name: string
+        /**
+         * Name of its pool.
+         */
+        pool: string
+        /**
+         * The counter of the pool that includes it.
+         */
+        state: 'creating' | 'ready' | 'leased' | 'recycling' | 'unhealthy' | 'quarantined'
+        /**
+         * It was made from an earlier template.
+         */
+        outdated?: boolean
+        /**
+         * When it entered its phase (RFC 3339).
+         */
+        since: string
+        /**
+         * What delays it, or why it failed.
+         */
+        message?: string
+      }[]
+      /**
+       * Your leases, and with `view` under `leases` everybody's in your pools.
+       *
+       * Items: One lease.
+       */
+      leases?: {
+        /**
+         * Id of the lease.
+         */
+        name: string
+        /**
+         * Name of its pool.
+         */
+        pool: string
+        /**
+         * Lifecycle phase of the lease.
+         */
+        phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
+        /**
+         * Identity of the requester.
+         */
+        holder: string
+        /**
+         * The alias, if there is one.
+         */
+        alias?: string
+        /**
+         * Id of the lease that it was forked from.
+         */
+        from?: string
+        /**
+         * Its cleanup mode is `VerifiedDestroy`.
+         */
+        verified?: boolean
+        /**
+         * Name of the cluster, once bound.
+         */
+        member?: string
+        /**
+         * When it was requested (RFC 3339).
+         */
+        createdAt?: string
+        /**
+         * When it was bound (RFC 3339).
+         */
+        boundAt?: string
+        /**
+         * When it ends unless it is extended (RFC 3339).
+         */
+        expiresAt?: string
+        /**
+         * Place in the queue, 1 being next.
+         */
+        queuePosition?: number
+        /**
+         * While Bound: false when the cluster is down.
+         */
+        ready?: boolean
+        /**
+         * Why it waits, why its cluster is not ready, or why it has ended.
+         */
+        message?: string
+        /**
+         * Whether the caller holds it.
+         */
+        own: boolean
+        /**
+         * What the caller may do with it.
+         *
+         * Items: One verb.
+         */
+        may: ('use' | 'extend' | 'fork' | 'release')[]
+      }[]
+      /**
+       * The clusters that you may view.
+       *
+       * Items: One managed cluster.
+       */
+      clusters?: {
+        /**
+         * Name of the cluster.
+         */
+        name: string
+        /**
+         * UID of the ManagedCluster; distinguishes it from a later one with the same name.
+         */
+        uid: string
+        /**
+         * When it was registered (RFC 3339).
+         */
+        createdAt?: string
+        /**
+         * Lifecycle state of the cluster.
+         */
+        state:
+          | 'Created'
+          | 'Running'
+          | 'Alert'
+          | 'Updating'
+          | 'Upgrading'
+          | 'Scaling'
+          | 'Starting'
+          | 'Stopping'
+          | 'Stopped'
+          | 'Recovering'
+          | 'Error'
+          | 'Destroying'
+        /**
+         * The machine provider.
+         */
+        provider: string
+        /**
+         * The operation that holds the cluster, if any.
+         */
+        operation?: {
+          /**
+           * Name of the operation.
+           */
+          name: string
+          /**
+           * Operation type.
+           */
+          type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+          /**
+           * When it acquired the cluster (RFC 3339).
+           */
+          since: string
+        }
+        /**
+         * The previous operation.
+         */
+        lastOperation?: {
+          /**
+           * Name of the operation.
+           */
+          name: string
+          /**
+           * How it ended.
+           */
+          phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+          /**
+           * When it released the cluster (RFC 3339).
+           */
+          endedAt: string
+        }
+        /**
+         * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
+         */
+        frozen?: string
+        /**
+         * Its freeze objects.
+         *
+         * Items: A freeze object.
+         */
+        freezes?: {
+          /**
+           * Name of the ConfigMap.
+           */
+          name: string
+          /**
+           * Reason for the freeze.
+           */
+          reason: string
+          /**
+           * Who requested it, if the object says so.
+           */
+          requestedBy?: string
+          /**
+           * When it was created (RFC 3339).
+           */
+          since?: string
+        }[]
+        /**
+         * `Rotate` while a rollout runs and nothing freezes it.
+         */
+        rotation?: 'Freeze' | 'Rotate'
+        /**
+         * Present in automatic mode, with `policy.restarts` and in a fleet.
+         */
+        policy?: {
+          /**
+           * Whether drift starts operations.
+           */
+          mode: 'Manual' | 'Automatic'
+          /**
+           * Value of the label `kobe.kunobi.ninja/fleet`.
+           */
+          fleet?: string
+          /**
+           * Its wave in the fleet.
+           */
+          wave: number
+          /**
+           * Stable reason code; absent until the current spec has been evaluated.
+           */
+          reason?: string
+          /**
+           * What is outdated, and what the next operation waits for.
+           */
+          message?: string
+          /**
+           * Since when the cluster has been on target and healthy (RFC 3339).
+           */
+          settledSince?: string
+          /**
+           * When the next maintenance window opens (RFC 3339); absent while one is open.
+           */
+          nextWindow?: string
+          /**
+           * The same for display, also in the time zone of the window.
+           */
+          nextWindowText?: string
+        }
+        /**
+         * The groups, in the order of the ManagedCluster.
+         *
+         * Items: One group.
+         */
+        groups: {
+          /**
+           * Name of the group.
+           */
+          name: string
+          /**
+           * Role of the group's nodes.
+           */
+          type: 'control' | 'worker' | 'etcd'
+          /**
+           * Number of nodes. All counts are absent until the cluster is first observed.
+           */
+          nodes?: number
+          /**
+           * Available nodes.
+           */
+          ready?: number
+          /**
+           * Nodes that differ from the settings of the group.
+           */
+          outOfDate?: number
+          /**
+           * Nodes that are unavailable for any reason.
+           */
+          unavailable?: number
+          /**
+           * Desired settings for every node in the group.
+           */
+          settings: {
+            /**
+             * Machine size, in the provider's terms.
+             */
+            offering?: string
+            /**
+             * Size of the root disk in GB.
+             */
+            rootDiskSizeGB?: number
+            /**
+             * The complete list of the machine's affinity groups.
+             *
+             * @maxItems 64
+             *
+             * Items: One group.
+             */
+            affinityGroups?: string[]
+            /**
+             * Image of the machine. Only a replacement changes it.
+             */
+            image?: string
+          }
+          /**
+           * Maximum number of unavailable nodes.
+           */
+          maxUnavailable: number | string
+        }[]
+        /**
+         * Last results of the health checks.
+         *
+         * Items: The last result of one check.
+         */
+        healthChecks?: {
+          /**
+           * Name of the check.
+           */
+          name: string
+          /**
+           * `Unknown` if the check has no recent result.
+           */
+          result: 'Passing' | 'Failing' | 'Unknown'
+          /**
+           * Why it is not passing.
+           */
+          message?: string
+          /**
+           * When `result` last changed, or when the current leader first reported it.
+           */
+          since: string
+        }[]
+        /**
+         * Kubernetes version of the oldest kubelet.
+         */
+        version?: string
+        /**
+         * Target of an upgrade that is running or unfinished.
+         */
+        upgradingTo?: string
+        /**
+         * Total capacity of the control and worker machines.
+         */
+        capacity?: {
+          /**
+           * CPU cores.
+           */
+          cpu: number
+          /**
+           * Memory as a Kubernetes quantity.
+           */
+          memory: string
+        }
+        /**
+         * Why the last operation stopped and which nodes failed; absent after a success.
+         */
+        lastError?: string
+        /**
+         * The first few nodes and machines that match no group.
+         *
+         * Items: Name.
+         */
+        ungrouped?: string[]
+        /**
+         * Other registrations of the same Kubernetes cluster that you may view.
+         *
+         * Items: Name.
+         */
+        sameClusterAs?: string[]
+        /**
+         * Absent when there are none.
+         *
+         * Items: One aspect of the state of the object.
+         */
+        conditions?: {
+          /**
+           * Aspect.
+           */
+          type: string
+          /**
+           * True, False or Unknown.
+           */
+          status: string
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * A sentence.
+           */
+          message: string
+          /**
+           * When the status last changed.
+           */
+          lastTransitionTime: string
+          [k: string]: unknown
+        }[]
+        /**
+         * What the caller may do with it.
+         *
+         * Items: One verb.
+         */
+        may: ('view' | 'create' | 'set' | 'rollout' | 'power' | 'destroy')[]
+      }[]
+      /**
+       * Their operations.
+       *
+       * Items: One operation.
+       */
+      operations?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * UID of the NodeOperation.
+         */
+        uid: string
+        /**
+         * Name of the cluster.
+         */
+        cluster: string
+        /**
+         * Operation type.
+         */
+        type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+        /**
+         * How settings are applied; absent means the provider's default.
+         */
+        strategy?: 'Restart' | 'Replace'
+        /**
+         * Phase of the operation.
+         */
+        phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+        /**
+         * Whether the operation has finished.
+         */
+        ended: boolean
+        /**
+         * The cluster's state during the operation.
+         */
+        state?:
+          | 'Created'
+          | 'Running'
+          | 'Alert'
+          | 'Updating'
+          | 'Upgrading'
+          | 'Scaling'
+          | 'Starting'
+          | 'Stopping'
+          | 'Stopped'
+          | 'Recovering'
+          | 'Error'
+          | 'Destroying'
+        /**
+         * Stable reason code for its current state.
+         */
+        reason?: string
+        /**
+         * Human-readable status.
+         */
+        message?: string
+        /**
+         * When it was requested (RFC 3339).
+         */
+        createdAt?: string
+        /**
+         * When it acquired the cluster (RFC 3339).
+         */
+        startedAt?: string
+        /**
+         * When it ended (RFC 3339).
+         */
+        endedAt?: string
+        /**
+         * Node counts; absent until the operation acquires its cluster.
+         */
+        progress?: {
+          /**
+           * Nodes that the operation covers.
+           */
+          total: number
+          /**
+           * Nodes that the operation has updated.
+           */
+          done: number
+          /**
+           * Nodes not started yet.
+           */
+          outOfDate: number
+          /**
+           * Nodes in progress.
+           */
+          inFlight: number
+          /**
+           * Nodes that failed.
+           */
+          failed: number
+          /**
+           * Skipped nodes.
+           */
+          skipped: number
+          /**
+           * Completed batches.
+           */
+          batches?: number
+        }
+        /**
+         * Nodes that are in progress, failed or skipped.
+         *
+         * Items: A node that is in progress, failed or skipped.
+         */
+        nodes: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Name of its group.
+           */
+          group: string
+          /**
+           * Its current step.
+           */
+          step:
+            | 'Claimed'
+            | 'Provisioning'
+            | 'Marking'
+            | 'Cordoning'
+            | 'Draining'
+            | 'Stopping'
+            | 'Changing'
+            | 'Starting'
+            | 'Restarting'
+            | 'Upgrading'
+            | 'LeavingEtcd'
+            | 'Terminating'
+            | 'Verifying'
+            | 'Uncordoning'
+            | 'Restoring'
+            | 'Failed'
+            | 'Skipped'
+          /**
+           * When it entered that step (RFC 3339).
+           */
+          since: string
+          /**
+           * What it waits for, or why it failed.
+           */
+          waitingFor?: string
+          /**
+           * Estimated remaining time in milliseconds, if known.
+           */
+          estimateMs?: number
+        }[]
+        /**
+         * Estimated completion time (RFC 3339).
+         */
+        eta?: string
+        /**
+         * Why it failed.
+         */
+        lastError?: string
+        /**
+         * Maximum unavailable workers per group, if the request set it.
+         */
+        maxUnavailable?: unknown
+        /**
+         * Whether the only worker may be taken down.
+         */
+        allowLastWorker: boolean
+        /**
+         * Also restart nodes whose settings are up to date.
+         */
+        restart?: {
+          /**
+           * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+           */
+          when?: 'Always' | 'Required'
+          /**
+           * With `Required`: further Node conditions that request a restart when True.
+           *
+           * @maxItems 16
+           *
+           * Items: Condition type.
+           */
+          conditions?: string[]
+          /**
+           * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+           *
+           * @maxItems 16
+           *
+           * Items: Annotation key.
+           */
+          annotations?: string[]
+          /**
+           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           */
+          id?: string
+        }
+        /**
+         * Selects the nodes that match all given criteria.
+         */
+        selector?: {
+          /**
+           * Labels the Node must have.
+           */
+          matchLabels?: {
+            [k: string]: string
+          }
+          /**
+           * The machine must be in one of these zones.
+           *
+           * @maxItems 64
+           *
+           * Items: One zone.
+           */
+          zones?: string[]
+          /**
+           * The Node or machine must have one of these names.
+           *
+           * @maxItems 512
+           *
+           * Items: One name.
+           */
+          names?: string[]
+        }
+        /**
+         * Only the nodes of these groups.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: A group name or node type.
+         */
+        groups?: string[]
+        /**
+         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         */
+        overrides?: {
+          /**
+           * Evict pods even if they fit on no node.
+           */
+          allowNoRoom?: boolean
+          /**
+           * Continue while pods that this operation evicted are unschedulable or fail.
+           */
+          allowPendingPods?: boolean
+          /**
+           * PersistentVolumes whose only copy may be lost with its machine.
+           *
+           * @minItems 1
+           * @maxItems 512
+           *
+           * Items: Name of a PersistentVolume.
+           */
+          discardVolumes?: string[]
+          /**
+           * Health checks of the cluster that need not pass.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a health check.
+           */
+          skipHealthChecks?: string[]
+        }
+        /**
+         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         */
+        version?: string
+        /**
+         * Scale: the worker group, if there are several.
+         */
+        group?: string
+        /**
+         * Scale: the desired number of workers in the group.
+         */
+        size?: number
+        /**
+         * The operation does not proceed until its settings are stored.
+         */
+        storingSettings?: boolean
+        /**
+         * Cancellation was requested; it stops after the nodes in progress.
+         */
+        cancelRequested: boolean
+        /**
+         * Who cancelled it, or why its settings were not stored.
+         */
+        cancelReason?: string
+        /**
+         * The requester's identity; absent if it was not created through this API.
+         */
+        requestedBy?: string
+        /**
+         * What the caller may do with it.
+         *
+         * Items: One verb.
+         */
+        may: 'cancel'[]
+      }[]
+      /**
+       * The nodes of `cluster`.
+       *
+       * Items: One node.
+       */
+      nodes?: {
+        /**
+         * Node name, or the machine name if it has no Node.
+         */
+        name: string
+        /**
+         * Name of its group.
+         */
+        group: string
+        /**
+         * Zone of its machine.
+         */
+        zone?: string
+        /**
+         * Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.
+         */
+        ready?: boolean
+        /**
+         * State of its machine, unless the machine is running and its Node is Ready.
+         */
+        machine?: string
+        /**
+         * Whether it is cordoned.
+         */
+        cordoned?: boolean
+        /**
+         * Why a rollout would restart it; absent if it is up to date.
+         */
+        outdated?: string
+      }[]
+      /**
+       * The newest 300 Events about the objects above.
+       *
+       * Items: One Event.
+       */
+      events?: {
+        /**
+         * Name of the Event.
+         */
+        name: string
+        /**
+         * When it last happened (RFC 3339).
+         */
+        at: string
+        /**
+         * Kind of the object that it is about.
+         */
+        kind: string
+        /**
+         * Name of that object.
+         */
+        about: string
+        /**
+         * The pool that the object belongs to.
+         */
+        pool?: string
+        /**
+         * The managed cluster that the object belongs to.
+         */
+        cluster?: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+        /**
+         * Whether it needs attention.
+         */
+        warning: boolean
+        /**
+         * How often it happened.
+         */
+        count: number
+      }[]
+    }
+  }
+  /**
+   * Follow the collections that the web page shows.
+   */
+  watchOverview: {
+    query: {
+      /**
+       * Comma-separated names out of pools, members, leases, clusters, operations, nodes, events.
+       */
+      collections: string
+      /**
+       * Only the `events` of this cluster. Without it, `nodes` is empty.
+       */
+      cluster?: string
+      /**
+       * Only the `events` of this pool.
+       */
+      pool?: string
+    }
+  }
+  /**
+   * Make a link that logs a browser in once.
+   */
+  createLoginLink: {
+    /**
+     * A link.
+     */
+    answer: {
+      /**
+       * Append it to the endpoint.
+       */
+      path: string
+    }
+  }
+  /**
+   * Exchange a login link for its token.
+   */
+  redeemLoginLink: {
+    /**
+     * The secret part of a link.
+     */
+    body: {
+      /**
+       * What follows `#login=`.
+       */
+      code: string
+    }
+    /**
+     * A credential.
+     */
+    answer: {
+      /**
+       * The bearer token that made the link.
+       */
+      token: string
+    }
+  }
 }

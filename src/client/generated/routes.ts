@@ -40,4 +40,8 @@ export const ROUTES = {
   cancelOperation: { method: 'POST', path: '/v1/operations/{name}/cancel' },
   watchOperation: { method: 'GET', path: '/v1/operations/{name}/events' },
   getStatus: { method: 'GET', path: '/v1/status' },
+  getOverview: { method: 'GET', path: '/v1/overview' },
+  watchOverview: { method: 'GET', path: '/v1/overview/events' },
+  createLoginLink: { method: 'POST', path: '/v1/login/links' },
+  redeemLoginLink: { method: 'POST', path: '/v1/login/links/redeem' },
 } as const

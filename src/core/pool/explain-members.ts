@@ -46,7 +46,8 @@ const causes = (pool: ClusterPool, instance: ClusterInstance): Pick<MemberExplan
   changes: templateChanges(pool, instance).map(withoutSecrets),
 })
 
-function currentHash({ status }: ClusterPool): SpecHashState {
+/** The hash that the pool last reported. */
+export function currentHash({ status }: ClusterPool): SpecHashState {
   if (status?.currentSpecHash === undefined) {
     return { state: 'unreadable', reason: 'NotObserved', message: 'the operator has not looked at the pool yet' }
   }

@@ -38,7 +38,7 @@ export function allVisibleLeases(store: LeaseStore, principal: Principal): Clust
   return store.list().filter((lease) => isOwn(lease, principal) || oversees(principal, lease))
 }
 
-const oversees = ({ rule }: Principal, { spec }: ClusterLease): boolean =>
+export const oversees = ({ rule }: Principal, { spec }: ClusterLease): boolean =>
   rule.leases?.includes('view') === true && mayUsePool(rule, spec.poolRef)
 
 function requireVerb({ rule }: Principal, verb: LeaseVerb): void {

@@ -66,9 +66,9 @@ describe('the OpenAPI document', () => {
     }
   })
 
-  it('says of every route under /v1 that it answers 401 without a credential, except of the status', () => {
+  it('says of every route under /v1 that it answers 401 without a credential, except of the status and a login', () => {
     for (const [route, { security, responses }] of operations()) {
-      const needsCredential = route.includes('/v1/') && !route.endsWith('/v1/status')
+      const needsCredential = route.includes('/v1/') && !/\/v1\/(status|login\/links\/redeem)$/.test(route)
       expect(security !== undefined, route).toBe(needsCredential)
       expect('401' in responses, route).toBe(needsCredential || route === 'GET /metrics')
     }

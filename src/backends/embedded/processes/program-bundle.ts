@@ -24,7 +24,10 @@ export interface BundleManifest {
   readonly sources: Readonly<Record<string, FileState>>
 }
 
-export const manifestFile = (program: Program): string => `${program}.json`
+/** The web page is kept beside the bundles, under the same name as in `dist`. */
+export const PAGE_FILE = 'page.html'
+
+export const manifestFile = (program: Program | 'page'): string => `${program}.json`
 
 /** Where the bundles of the checkout at `root` are. Checkouts that share their packages do not share them. */
 export function bundleFolder(root: string): string {
@@ -33,7 +36,7 @@ export function bundleFolder(root: string): string {
 }
 
 /** Path of the bundle of `program`; undefined when there is none, or when a source was changed, moved or removed since. */
-export function currentBundle(folder: string, program: Program): string | undefined {
+export function currentBundle(folder: string, program: Program | 'page'): string | undefined {
   const manifest = readManifest(join(folder, manifestFile(program)))
   if (manifest === undefined) return undefined
   const path = join(folder, manifest.file)

@@ -1,0 +1,41 @@
+/** Builds the web page into one HTML document, with its script and its styles inside. */
+import { globSync, mkdirSync, readFileSync } from 'node:fs'
+import { isAbsolute, join } from 'node:path'
+import { rolldown } from 'rolldown'
+import { type BundleManifest, manifestFile, PAGE_FILE } from '../../src/backends/embedded/processes/program-bundle.ts'
+import { stateOf, statesBelow, writeWhole } from './bundle-programs.ts'
+import { writeLicenses } from './vendor-packages.ts'
+
+/** Writes the page and the licenses of its libraries into `folder`. Returns the files that it was made from. */
+export async function bundlePage(root: string, folder: string): Promise<string[]> {
+  const source = join(root, 'src', 'page')
+  await using build = await rolldown({
+    input: join(source, 'main.tsx'),
+    platform: 'browser',
+    cwd: root,
+    tsconfig: join(source, 'tsconfig.json'),
+  })
+  const { output } = await build.generate({ format: 'esm', minify: true, codeSplitting: false, comments: false })
+  const [{ code, moduleIds }] = output
+  if (/<\/script|<!--/i.test(code)) throw new Error('the script of the page holds text that would end its element')
+  const template = join(source, 'index.html')
+  const sheets = globSync(join(source, 'styles', '*.css')).sort()
+  // A browser turns CRLF into LF before it compares the hashes of the content security policy.
+  const read = (path: string) => readFileSync(path, 'utf8').replaceAll('\r\n', '\n')
+  const html = read(template)
+    .replace('<style></style>', () => `<style>${sheets.map(read).join('')}</style>`)
+    .replace('<script type="module"></script>', () => `<script type="module">${code}</script>`)
+  mkdirSync(folder, { recursive: true })
+  writeWhole(join(folder, PAGE_FILE), html)
+  writeLicenses(join(folder, 'page.LICENSES.txt'), output)
+  return [template, ...sheets, ...moduleIds.filter((id) => isAbsolute(id) && id.startsWith(join(root, 'src')))]
+}
+
+/** Builds the page of a clone, and records from what, so that the next set-up can skip it. */
+export async function refreshPage(root: string, folder: string): Promise<void> {
+  const before = statesBelow(join(root, 'src'))
+  const paths = [...(await bundlePage(root, folder)), import.meta.filename, join(root, 'package-lock.json')]
+  const states = paths.map((path) => [path, before.get(path) ?? stateOf(path)])
+  const manifest: BundleManifest = { file: PAGE_FILE, sources: Object.fromEntries(states) }
+  writeWhole(join(folder, manifestFile('page')), JSON.stringify(manifest))
+}

@@ -1,0 +1,87 @@
+/** The Events about Kobe's objects, newest first. Whoever may see an object may see its Events. */
+import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
+import { createInformer } from '../../kube/cache/informer.ts'
+import type { HttpDeps } from '../deps.ts'
+import { isOwn, oversees } from '../leases/own-lease.ts'
+import type { Entry, Source } from './feed.ts'
+import type { Item } from './overview-schema.ts'
+import { sharedEntry, watchCaches } from './sources.ts'
+
+export function eventSource(deps: HttpDeps): Source {
+  const { client, namespace, clock, log, caches } = deps
+  const events = createInformer(client, EVENTS, { namespace, clock, log })
+  return {
+    watch(changed, signal) {
+      // An Event can arrive before the object that decides who may see it.
+      watchCaches(events, caches.leases, caches.operations)(changed, signal)
+      events.start(signal).then(changed, changed)
+    },
+    read() {
+      if (!events.hasSynced()) return undefined
+      return events
+        .list()
+        .sort((a, b) => (orderOf(a) < orderOf(b) ? 1 : -1))
+        .flatMap((event) => entryOf(deps, event))
+    },
+  }
+}
+
+const momentOf = ({ series, lastTimestamp, eventTime, metadata }: KubeEvent): string =>
+  series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? ''
+
+const orderOf = (event: KubeEvent): string => `${momentOf(event)} ${event.metadata.name}`
+
+function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
+  const { kind = '', name: about = '' } = event.involvedObject
+  const scope = scopeOf(deps, kind, about)
+  if (scope === undefined) return []
+  const { maySee, ...place } = scope
+  const item: Item<'events'> = omitUndefined({
+    name: event.metadata.name,
+    at: momentOf(event),
+    kind,
+    about,
+    ...place,
+    reason: event.reason ?? '',
+    message: event.message ?? '',
+    warning: event.type === 'Warning',
+    count: event.series?.count ?? event.count ?? 1,
+  })
+  return [{ ...sharedEntry(item, maySee), ...place }]
+}
+
+interface Scope {
+  readonly pool?: string | undefined
+  readonly cluster?: string | undefined
+  maySee(principal: Principal): boolean
+}
+
+/** If it is no longer known where an object belonged, its Events are for those who may see every object of its kind. */
+const ofPool = (pool: string | undefined): Scope => ({ pool, maySee: ({ rule }) => mayUsePool(rule, pool ?? '*') })
+const ofCluster = (cluster: string | undefined): Scope => ({
+  cluster,
+  maySee: ({ rule }) => mayOnCluster(rule, 'view', cluster ?? '*'),
+})
+
+function scopeOf({ caches, namespace }: HttpDeps, kind: string, name: string): Scope | undefined {
+  switch (kind) {
+    case 'ClusterPool':
+      return ofPool(name)
+    case 'ClusterInstance':
+      return ofPool(caches.instances.get(namespace, name)?.spec.poolRef?.name ?? /^pool-(.+)-\d+$/.exec(name)?.[1])
+    case 'ClusterLease': {
+      const lease = caches.leases.get(namespace, name)
+      if (lease === undefined) return { maySee: ({ rule }) => mayUsePool(rule, '*') && !!rule.leases?.includes('view') }
+      return { pool: lease.spec.poolRef, maySee: (principal) => isOwn(lease, principal) || oversees(principal, lease) }
+    }
+    case 'ManagedCluster':
+      return ofCluster(name)
+    case 'NodeOperation':
+      return ofCluster(caches.operations.get(namespace, name)?.spec.clusterRef.name)
+    default:
+      return undefined
+  }
+}

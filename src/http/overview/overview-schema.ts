@@ -1,0 +1,112 @@
+/** Request and response schemas of `/v1/overview` (camelCase). Items are small, because a client holds thousands of them. */
+
+import { type Static, Type } from '@sinclair/typebox'
+import { choice, flag, object, optional, text } from '../../api/field.ts'
+import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
+import { LEASE_PHASES } from '../../api/v1alpha1/phases.ts'
+import { ClusterView } from '../clusters/cluster-schema.ts'
+import { OperationView } from '../operations/operation-schema.ts'
+import { PoolView } from '../pools/pool-schema.ts'
+import { NoteView } from '../server/note-schema.ts'
+import { array, count } from '../server/schema.ts'
+
+const may = <const Verbs extends readonly [string, ...string[]]>(verbs: Verbs) =>
+  array('What the caller may do with it.', choice(verbs, 'One verb.'))
+
+const PoolItem = object('One pool.', {
+  ...PoolView.properties,
+  floor: count('Ready members that an upgrade must leave.'),
+  notes: array("The planner's current notes, one for each reason.", NoteView),
+  may: may(['lease']),
+})
+
+const MemberItem = object('One member of a pool.', {
+  name: text('Name of the ClusterInstance.'),
+  pool: text('Name of its pool.'),
+  state: choice(
+    ['creating', 'ready', 'leased', 'recycling', 'unhealthy', 'quarantined'],
+    'The counter of the pool that includes it.',
+  ),
+  outdated: optional(flag('It was made from an earlier template.')),
+  since: text('When it entered its phase (RFC 3339).'),
+  message: optional(text('What delays it, or why it failed.')),
+})
+
+const LeaseItem = object('One lease.', {
+  name: text('Id of the lease.'),
+  pool: text('Name of its pool.'),
+  phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
+  holder: text('Identity of the requester.'),
+  alias: optional(text('The alias, if there is one.')),
+  from: optional(text('Id of the lease that it was forked from.')),
+  verified: optional(flag('Its cleanup mode is `VerifiedDestroy`.')),
+  member: optional(text('Name of the cluster, once bound.')),
+  createdAt: optional(text('When it was requested (RFC 3339).')),
+  boundAt: optional(text('When it was bound (RFC 3339).')),
+  expiresAt: optional(text('When it ends unless it is extended (RFC 3339).')),
+  queuePosition: optional(count('Place in the queue, 1 being next.')),
+  ready: optional(flag('While Bound: false when the cluster is down.')),
+  message: optional(text('Why it waits, why its cluster is not ready, or why it has ended.')),
+  own: flag('Whether the caller holds it.'),
+  may: may(['use', 'extend', 'fork', 'release']),
+})
+
+const ClusterItem = object('One managed cluster.', { ...ClusterView.properties, may: may(CLUSTER_VERBS) })
+
+const OperationItem = object('One operation.', {
+  ...Type.Omit(OperationView, ['etaMs']).properties,
+  may: may(['cancel']),
+})
+
+const NodeItem = object('One node.', {
+  name: text('Node name, or the machine name if it has no Node.'),
+  group: text('Name of its group.'),
+  zone: optional(text('Zone of its machine.')),
+  ready: optional(flag('Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.')),
+  machine: optional(text('State of its machine, unless the machine is running and its Node is Ready.')),
+  cordoned: optional(flag('Whether it is cordoned.')),
+  outdated: optional(text('Why a rollout would restart it; absent if it is up to date.')),
+})
+
+const EventItem = object('One Event.', {
+  name: text('Name of the Event.'),
+  at: text('When it last happened (RFC 3339).'),
+  kind: text('Kind of the object that it is about.'),
+  about: text('Name of that object.'),
+  pool: optional(text('The pool that the object belongs to.')),
+  cluster: optional(text('The managed cluster that the object belongs to.')),
+  reason: text('Stable code.'),
+  message: text('A sentence.'),
+  warning: flag('Whether it needs attention.'),
+  count: count('How often it happened.'),
+})
+
+export const MOST_EVENTS = 300
+
+export const Overview = object(
+  'The requested collections, limited to what the caller may see. Items are in no order.',
+  {
+    pools: optional(array('The pools that you may use.', PoolItem)),
+    members: optional(array('Their members.', MemberItem)),
+    leases: optional(array("Your leases, and with `view` under `leases` everybody's in your pools.", LeaseItem)),
+    clusters: optional(array('The clusters that you may view.', ClusterItem)),
+    operations: optional(array('Their operations.', OperationItem)),
+    nodes: optional(array('The nodes of `cluster`.', NodeItem)),
+    events: optional(array(`The newest ${MOST_EVENTS} Events about the objects above.`, EventItem)),
+  },
+)
+export type Overview = Static<typeof Overview>
+export type Collection = keyof Overview
+export type Item<C extends Collection> = NonNullable<Overview[C]>[number]
+
+const NAME = `(${Object.keys(Overview.properties).join('|')})`
+
+export const OverviewQuery = Type.Object({
+  collections: text(`Comma-separated names out of ${Object.keys(Overview.properties).join(', ')}.`, {
+    pattern: `^${NAME}(,${NAME})*$`,
+    maxLength: 100,
+  }),
+  cluster: optional(text('Only the `events` of this cluster. Without it, `nodes` is empty.', { maxLength: 253 })),
+  pool: optional(text('Only the `events` of this pool.', { maxLength: 253 })),
+})
+export type OverviewQuery = Static<typeof OverviewQuery>

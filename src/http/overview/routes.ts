@@ -1,0 +1,149 @@
+/** `/v1/overview`: whole collections, once or as a stream of changes. */
+
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { Principal } from '../../core/access/principal.ts'
+import { mayOnCluster } from '../../core/access/rule.ts'
+import { ApiError } from '../errors.ts'
+import { type Follower, stillAllowed, streamEvents } from '../server/event-stream.ts'
+import { routeSchemas } from '../server/openapi.ts'
+import type { RouteDeps } from '../server/route-deps.ts'
+import { EVENT_STREAM } from '../server/schema.ts'
+import { eventSource } from './event-source.ts'
+import { createFeeds, type Entry, type Feed, type Feeds } from './feed.ts'
+import { type Collection, MOST_EVENTS, Overview, OverviewQuery } from './overview-schema.ts'
+import { cachedSources, nodeSource } from './sources.ts'
+
+const overviewRoute = routeSchemas({
+  tags: ['status'],
+  querystring: OverviewQuery,
+  errors: ['invalid_request', 'rate_limited'],
+})
+const GET_SCHEMA = overviewRoute('getOverview', {
+  summary: 'Get the collections that the web page shows',
+  response: { 200: Overview },
+  errors: ['kubernetes_unavailable'],
+})
+const WATCH_SCHEMA = overviewRoute('watchOverview', {
+  summary: 'Follow the collections that the web page shows',
+  description:
+    'Server-sent events, each named after its collection, with the data `{reset, put, remove}`. `put` holds new and changed items as in `GET /v1/overview`, and `remove` the names of those that are gone. The first event of each collection has `reset: true` and holds all items, so a client can reconnect to any replica. A keep-alive comment is sent every 15 s.',
+  response: { 200: EVENT_STREAM },
+})
+
+/** Longer than a read of nodes waits for the cluster and its provider together. */
+const FIRST_READ_MS = 20_000
+
+type OverviewRequest = FastifyRequest<{ Querystring: OverviewQuery }>
+type Joined = ReadonlyMap<Collection, Feed>
+
+export function overviewRoutes(app: FastifyInstance, services: RouteDeps): void {
+  const feeds = createFeeds(services.deps)
+  const onRequest = services.sessions.requireCounted
+  app.get<{ Querystring: OverviewQuery }>('/v1/overview', { schema: GET_SCHEMA, onRequest }, async (request, reply) =>
+    reply.type('application/json').send(await readOnce(services, feeds, request)),
+  )
+  app.get<{ Querystring: OverviewQuery }>(
+    '/v1/overview/events',
+    { schema: WATCH_SCHEMA, onRequest },
+    (request, reply) => {
+      let joined: Joined = new Map()
+      return streamEvents(services, request, reply, {
+        onChange(listener) {
+          joined = join(services, feeds, request, listener)
+          const stopPolicies = services.deps.caches.policies.on(listener)
+          return () => {
+            stopPolicies()
+            leave(joined)
+          }
+        },
+        events: (follower) => changes(services, request, joined, follower),
+      })
+    },
+  )
+}
+
+const NOTHING: readonly Entry[] = []
+
+function join({ deps, sessions }: RouteDeps, feeds: Feeds, request: OverviewRequest, onChange: () => void): Joined {
+  const { collections, cluster } = request.query
+  const feedOf = (collection: Collection): Feed => {
+    if (collection === 'events') return feeds.join(collection, () => eventSource(deps), onChange)
+    if (collection !== 'nodes') return feeds.join(collection, () => cachedSources(deps)[collection], onChange)
+    // A caller must not make the operator read a cluster that the caller may not view.
+    if (cluster === undefined || !mayOnCluster(sessions.principalOf(request).rule, 'view', cluster))
+      return { entries: () => NOTHING, leave: () => undefined }
+    return feeds.join(`nodes/${cluster}`, () => nodeSource(deps, cluster), onChange)
+  }
+  return new Map([...new Set(collections.split(',') as Collection[])].map((name) => [name, feedOf(name)]))
+}
+
+function leave(joined: Joined): void {
+  for (const feed of joined.values()) feed.leave()
+}
+
+/** The JSON of each item that the principal may see, by name. */
+function visible(collection: Collection, entries: readonly Entry[], principal: Principal, query: OverviewQuery) {
+  const items = new Map<string, string>()
+  const isAsked = ({ pool, cluster }: Entry) => (query.pool ?? pool) === pool && (query.cluster ?? cluster) === cluster
+  const [asked, most] = collection === 'events' ? [entries.filter(isAsked), MOST_EVENTS] : [entries, entries.length]
+  for (const entry of asked) {
+    const json = entry.show(principal)
+    if (json !== undefined && items.set(entry.name, json).size === most) break
+  }
+  return items
+}
+
+async function readOnce(services: RouteDeps, feeds: Feeds, request: OverviewRequest): Promise<string> {
+  const complete = new AbortController()
+  const check = () => [...joined.values()].every((feed) => feed.entries() !== undefined) && complete.abort()
+  const joined = join(services, feeds, request, check)
+  try {
+    check()
+    await services.deps.clock.after(FIRST_READ_MS, AbortSignal.any([complete.signal, services.closing]))
+    const parts = [...joined].map(([collection, feed]) => {
+      const entries = feed.entries()
+      if (entries === undefined)
+        throw new ApiError('kubernetes_unavailable', { detail: `The ${collection} could not be read in time; retry` })
+      const items = visible(collection, entries, services.sessions.principalOf(request), request.query)
+      return `"${collection}":[${[...items.values()].join(',')}]`
+    })
+    return `{${parts.join(',')}}`
+  } finally {
+    leave(joined)
+  }
+}
+
+interface Sent {
+  readonly entries: readonly Entry[]
+  readonly rule: Principal['rule']
+  readonly items: ReadonlyMap<string, string>
+}
+
+async function* changes(
+  services: RouteDeps,
+  request: OverviewRequest,
+  joined: Joined,
+  follower: Follower,
+): AsyncGenerator<string> {
+  const sent = new Map<Collection, Sent>()
+  do {
+    const principal = await stillAllowed(services, request)
+    if (principal === undefined) return
+    for (const [collection, feed] of joined) {
+      const [entries, before] = [feed.entries(), sent.get(collection)]
+      if (entries === undefined || (entries === before?.entries && principal.rule === before.rule)) continue
+      const items = visible(collection, entries, principal, request.query)
+      sent.set(collection, { entries, rule: principal.rule, items })
+      yield* difference(collection, before?.items, items)
+    }
+  } while (await follower.next())
+}
+
+/** The items are JSON already, so the event is put together as text. */
+function* difference(collection: Collection, before: Sent['items'] | undefined, now: Sent['items']): Generator<string> {
+  const put = [...now].flatMap(([name, json]) => (before?.get(name) === json ? [] : json))
+  const remove = [...(before?.keys() ?? [])].filter((name) => !now.has(name))
+  const reset = before === undefined
+  if (!reset && put.length + remove.length === 0) return
+  yield `event: ${collection}\ndata: {"reset":${reset},"put":[${put.join(',')}],"remove":${JSON.stringify(remove)}}\n\n`
+}

@@ -1,0 +1,201 @@
+/** Where the collections of the overview come from, and who may see each item. */
+import type { KubeObject } from '../../api/resource.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { once } from '../../base/once.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
+import { isActive, phaseOf } from '../../core/lease/lease-state.ts'
+import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
+import { currentHash } from '../../core/pool/explain-members.ts'
+import { isGolden, toMember } from '../../core/pool/member.ts'
+import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
+import { keyOf } from '../../kube/object-key.ts'
+import { verbsFor } from '../auth/cluster-access.ts'
+import { clusterView } from '../clusters/cluster-view.ts'
+import type { HttpDeps } from '../deps.ts'
+import { waitingOf } from '../leases/lease-view.ts'
+import { isOwn, oversees } from '../leases/own-lease.ts'
+import { operationView } from '../operations/operation-view.ts'
+import { poolNotes } from '../pools/pool-plan-view.ts'
+import { poolView } from '../pools/pool-view.ts'
+import type { Entry, Source } from './feed.ts'
+import type { Collection, Item } from './overview-schema.ts'
+
+/** An item that is the same for everybody who may see it. */
+export function sharedEntry(item: Item<Collection>, maySee: (principal: Principal) => boolean): Entry {
+  const json = once(() => JSON.stringify(item))
+  return { name: item.name, show: (principal) => (maySee(principal) ? json() : undefined) }
+}
+
+/** An item with fields that depend on the principal. Its JSON is made once for each value that they take. */
+function personalEntry<C extends Collection, Field extends keyof Item<C>>(
+  item: Omit<Item<C>, Field> & { readonly name: string },
+  fieldsFor: (principal: Principal) => Pick<Item<C>, Field> | undefined,
+): Entry {
+  const made = new Map<string, string>()
+  return {
+    name: item.name,
+    show(principal) {
+      const fields = fieldsFor(principal)
+      if (fields === undefined) return undefined
+      const key = JSON.stringify(fields)
+      if (!made.has(key)) made.set(key, JSON.stringify({ ...item, ...fields }))
+      return made.get(key)
+    },
+  }
+}
+
+export const watchCaches =
+  (...caches: readonly Pick<Informer<KubeObject>, 'on'>[]): Source['watch'] =>
+  (changed, signal) => {
+    for (const cache of caches) signal.addEventListener('abort', cache.on(changed))
+    changed()
+  }
+
+const granted = <Verb extends string>(verbs: Readonly<Record<Verb, boolean>>): Verb[] =>
+  (Object.keys(verbs) as Verb[]).filter((verb) => verbs[verb])
+
+export function cachedSources(deps: HttpDeps): Record<Exclude<Collection, 'nodes' | 'events'>, Source> {
+  const { pools, instances, leases, clusters, operations } = deps.caches
+  const each = <T extends KubeObject>(cache: Informer<T>, entryOf: (object: T) => Entry | Entry[]) =>
+    cache
+      .list()
+      .filter(({ metadata }) => metadata.namespace === deps.namespace)
+      .flatMap(entryOf)
+  return {
+    pools: { watch: watchCaches(pools, instances), read: () => each(pools, (pool) => poolEntry(deps, pool)) },
+    members: { watch: watchCaches(pools, instances), read: () => each(instances, (one) => memberEntry(deps, one)) },
+    leases: { watch: watchCaches(leases, pools), read: () => each(leases, (lease) => leaseEntry(deps, lease)) },
+    clusters: { watch: watchCaches(clusters), read: () => each(clusters, clusterEntry) },
+    operations: { watch: watchCaches(operations), read: () => each(operations, operationEntry) },
+  }
+}
+
+function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
+  const { name } = pool.metadata
+  const observed = observePool(name)
+  const notes = observed === undefined ? [] : poolNotes(observed, clock.now())
+  const item = {
+    ...poolView(pool),
+    floor: resolvePoolOptions(pool.spec, 1).floor,
+    notes: [...new Map(notes.map((note) => [note.reason, note])).values()],
+  }
+  return personalEntry<'pools', 'may'>(item, ({ rule }) =>
+    mayUsePool(rule, name) ? { may: granted({ lease: rule.maxConcurrentLeases > 0 }) } : undefined,
+  )
+}
+
+function memberEntry({ caches, namespace }: HttpDeps, instance: ClusterInstance): Entry | Entry[] {
+  const { poolRef } = instance.spec
+  const pool = poolRef && caches.pools.get(namespace, poolRef.name)
+  // A recreated pool does not own its predecessor's members.
+  if (pool === undefined || (poolRef?.uid ?? pool.metadata.uid) !== pool.metadata.uid || isGolden(instance)) return []
+  const { name, bucket, drifted, since, notice, message } = toMember(instance, currentHash(pool))
+  const item: Item<'members'> = omitUndefined({
+    name,
+    pool: pool.metadata.name,
+    state: bucket,
+    outdated: drifted || undefined,
+    since: formatTimestamp(since),
+    message: notice?.message ?? (bucket === 'unhealthy' ? message : undefined),
+  })
+  return sharedEntry(item, ({ rule }) => mayUsePool(rule, item.pool))
+}
+
+function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: ClusterLease): Entry {
+  const { metadata, spec, status } = lease
+  const { ready, message } = waitingOf(lease)
+  const item: Omit<Item<'leases'>, 'own' | 'may'> = omitUndefined({
+    name: metadata.name,
+    pool: spec.poolRef,
+    phase: phaseOf(lease),
+    holder: spec.requester.identity,
+    alias: spec.alias,
+    from: spec.from?.name,
+    verified: spec.cleanupMode === 'VerifiedDestroy' || undefined,
+    member: status?.clusterName,
+    createdAt: metadata.creationTimestamp,
+    boundAt: status?.boundAt,
+    expiresAt: status?.expiresAt,
+    queuePosition: status?.queuePosition || undefined,
+    ready,
+    message: ready ? undefined : message,
+  })
+  const pool = caches.pools.get(namespace, spec.poolRef)
+  const canFork = pool !== undefined && supportsFork?.(pool) === true
+  return personalEntry<'leases', 'own' | 'may'>(item, (principal) => {
+    const own = isOwn(lease, principal)
+    if (!own && !oversees(principal, lease)) return undefined
+    const { maxExtensions, maxConcurrentLeases, leases = [] } = principal.rule
+    const use = own && isActive(lease) && item.phase === 'Bound'
+    const extend = use && (status?.extensionsCount ?? 0) < maxExtensions
+    const fork = use && canFork && maxConcurrentLeases > 1 && mayUsePool(principal.rule, item.pool)
+    return { own, may: granted({ use, extend, fork, release: isActive(lease) && (own || leases.includes('release')) }) }
+  })
+}
+
+function clusterEntry(cluster: ManagedCluster): Entry {
+  return personalEntry<'clusters', 'may'>(clusterView(cluster), ({ rule }) => {
+    const may = CLUSTER_VERBS.filter((verb) => mayOnCluster(rule, verb, cluster.metadata.name))
+    return may.includes('view') ? { may } : undefined
+  })
+}
+
+function operationEntry(operation: NodeOperation): Entry {
+  // The time that is left would differ in every read.
+  const { etaMs: _, ...item } = operationView(operation, 0)
+  return personalEntry<'operations', 'may'>(item, ({ rule }) => {
+    if (!mayOnCluster(rule, 'view', item.cluster)) return undefined
+    const mayStart = verbsFor(item.type).every((verb) => mayOnCluster(rule, verb, item.cluster))
+    return { may: granted({ cancel: mayStart && !item.ended && !item.cancelRequested }) }
+  })
+}
+
+/** Providers announce no changes of their machines. */
+const MACHINES_MS = 30_000
+
+export function nodeSource(deps: HttpDeps, name: string): Source {
+  const { caches, clock, namespace, insight } = deps
+  const maySee = ({ rule }: Principal) => mayOnCluster(rule, 'view', name)
+  return {
+    watch(changed, signal) {
+      const tick = (): void => {
+        cancel = clock.setTimer(MACHINES_MS, tick)
+        changed()
+      }
+      let cancel = clock.setTimer(MACHINES_MS, tick)
+      const stops = [
+        () => cancel(),
+        caches.clusters.on(({ object }) => object.metadata.name === name && changed()),
+        deps.onNodesChange?.((key) => key === keyOf(namespace, name) && changed()),
+      ]
+      for (const stop of stops) if (stop !== undefined) signal.addEventListener('abort', stop)
+      changed()
+    },
+    async read() {
+      const cluster = caches.clusters.get(namespace, name)
+      const rows = cluster === undefined ? [] : await insight.nodes(cluster)
+      return rows.map((row) => sharedEntry(nodeItem(row), maySee))
+    },
+  }
+}
+
+function nodeItem({ name, group, zone, ready, machine, cordon = 'none', ...row }: NodeRow): Item<'nodes'> {
+  return omitUndefined({
+    name,
+    group,
+    zone,
+    ready,
+    machine: ready && machine === 'Running' ? undefined : machine,
+    cordoned: cordon !== 'none' || undefined,
+    outdated: [...row.outOfDate, row.restartRequired ?? []].flat().join('; ') || undefined,
+  })
+}

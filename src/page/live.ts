@@ -1,0 +1,97 @@
+/** Keeps the collections of a view up to date, over one stream that is opened again whenever it ends. */
+import { signal } from '@preact/signals'
+import { useEffect, useState } from 'preact/hooks'
+import { errorMessage } from '../base/error-message.ts'
+import { createEventParser } from '../client/event-parser.ts'
+import type { Answer, Input } from '../client/operations.ts'
+import { send } from './session.ts'
+import { setServerTime } from './time.ts'
+
+export type Overview = Answer<'getOverview'>
+export type Item<C extends keyof Overview> = NonNullable<Overview[C]>[number]
+type Query = Input<'watchOverview'>['query']
+
+/** Why the view is not up to date; undefined while it is. */
+export const outage = signal<string | undefined>(undefined)
+
+/** The server sends something every 15 s. */
+const SILENCE_MS = 40_000
+const RETRY_MS = { first: 250, most: 5_000 }
+
+const tabIsVisible = signal(!document.hidden)
+document.addEventListener('visibilitychange', () => {
+  tabIsVisible.value = !document.hidden
+})
+
+/** A collection is undefined until it has arrived. Events are newest first, and other items are ordered by name. */
+export function useOverview(query: Query): Overview {
+  const [overview, setOverview] = useState<Overview>({})
+  // A browser opens six connections to a server, so tabs in the background give theirs up.
+  const isVisible = tabIsVisible.value
+  useEffect(() => {
+    if (!isVisible) return undefined
+    const leaving = new AbortController()
+    follow(query, leaving.signal, (changed) => setOverview((old) => ({ ...old, ...changed }))).catch(reportError)
+    return () => leaving.abort()
+  }, [JSON.stringify(query), isVisible])
+  return overview
+}
+
+async function follow(query: Query, leaving: AbortSignal, onChange: (changed: Overview) => void): Promise<void> {
+  let delayMs = RETRY_MS.first
+  while (!leaving.aborted) {
+    try {
+      await readStream(query, leaving, (changed) => {
+        delayMs = RETRY_MS.first
+        outage.value = undefined
+        onChange(changed)
+      })
+    } catch (error) {
+      if (!leaving.aborted) outage.value = errorMessage(error)
+    }
+    await new Promise((resolve) => setTimeout(resolve, delayMs * (1 + Math.random())))
+    delayMs = Math.min(delayMs * 2, RETRY_MS.most / 2)
+  }
+}
+
+async function readStream(query: Query, leaving: AbortSignal, onChange: (changed: Overview) => void): Promise<void> {
+  const silence = new AbortController()
+  const giveUp = () => setTimeout(() => silence.abort(), SILENCE_MS)
+  let timer = giveUp()
+  try {
+    const response = await send('watchOverview', { query }, AbortSignal.any([leaving, silence.signal]))
+    setServerTime(response.headers.get('date'))
+    const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader()
+    const next = () => reader?.read().catch(() => Promise.reject(new Error('The connection to Kobe was lost.')))
+    const parser = createEventParser()
+    const apply = createCollections()
+    for (let chunk = await next(); chunk?.value !== undefined; chunk = await next()) {
+      clearTimeout(timer)
+      timer = giveUp()
+      for (const { event, data } of parser.push(chunk.value)) onChange({ [event]: apply(event, JSON.parse(data)) })
+    }
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+interface Named {
+  readonly name: string
+  readonly at?: string
+}
+
+const { compare } = new Intl.Collator('en', { numeric: true })
+const byName = (a: Named, b: Named): number => compare(a.name, b.name)
+const newestFirst = (a: Named, b: Named): number => (`${a.at} ${a.name}` < `${b.at} ${b.name}` ? 1 : -1)
+
+/** Each stream begins with all items, so nothing is carried over from the one before. */
+function createCollections() {
+  const collections = new Map<string, Map<string, Named>>()
+  return (collection: string, { put, remove }: { put: Named[]; remove: string[] }): Named[] => {
+    const items = collections.get(collection) ?? new Map<string, Named>()
+    collections.set(collection, items)
+    for (const name of remove) items.delete(name)
+    for (const item of put) items.set(item.name, item)
+    return [...items.values()].sort(collection === 'events' ? newestFirst : byName)
+  }
+}

@@ -1,0 +1,28 @@
+import { Icon, type IconName } from './icon.tsx'
+
+export type Tone = 'good' | 'busy' | 'held' | 'warn' | 'bad' | 'idle'
+export type Look = readonly [tone: Tone, icon: IconName]
+
+const LOOKS: readonly (readonly [Look, RegExp])[] = [
+  [['good', 'check'], /^(Healthy|Ready|Running|Succeeded)$/],
+  [['held', 'person'], /^(Leased|Bound)$/],
+  [['warn', 'outdated'], /^Outdated$/],
+  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped)$/],
+  [['warn', 'clock'], /^(Pending|Queued)$/],
+  [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|Down|Not ready)$/],
+  [['idle', 'cross'], /^(Released|Expired|Cancelled|Superseded|Recycling)$/],
+  [['idle', 'pause'], /^(Idle|Stopped|Created|Unknown)$/],
+]
+
+/** Every state has an icon as well as a colour. The states that are not listed are work in progress. */
+export const lookOf = (state: string): Look => LOOKS.find(([, states]) => states.test(state))?.[0] ?? ['busy', 'busy']
+
+export function Badge({ state }: { state: string }) {
+  const [tone, icon] = lookOf(state)
+  return (
+    <span class={`badge ${tone}`}>
+      <Icon name={icon} />
+      {state.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}
+    </span>
+  )
+}

@@ -1,0 +1,125 @@
+/** Actions that ask before they act. A refusal is shown in the dialog, and what the user typed stays. */
+import { signal } from '@preact/signals'
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { errorMessage } from '../../base/error-message.ts'
+import { Notice } from './layout.tsx'
+import { announce } from './toast.tsx'
+
+/** The open dialog. It is kept here because the row that opened it may disappear at any time. */
+const opened = signal<ComponentChildren>(null)
+
+export const OpenDialog = () => <>{opened.value}</>
+
+export function closeDialog(): void {
+  opened.value = null
+}
+
+export const Action = (props: { label: string; primary?: boolean; dialog: ComponentChildren }) => (
+  <button
+    type="button"
+    class={props.primary ? 'primary' : undefined}
+    onClick={() => {
+      opened.value = props.dialog
+    }}
+  >
+    {props.label}
+  </button>
+)
+
+export interface Submission {
+  /** The trimmed text of a field, or undefined if it is empty. */
+  field(name: string): string | undefined
+  /** The same for every attempt with the same input, so that a retry creates nothing twice. */
+  readonly idempotencyKey: string
+}
+
+interface DialogProps {
+  readonly title: string
+  readonly confirm: string
+  readonly danger?: boolean
+  readonly wide?: boolean
+  readonly disabled?: boolean
+  readonly children?: ComponentChildren
+  onEdit?(): void
+  /** Returns what to announce when the dialog closes, or undefined to keep it open. */
+  onSubmit(submission: Submission): Promise<string | undefined>
+}
+
+const newKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-')
+
+function useSubmit({ onSubmit, onEdit }: DialogProps, close: () => void) {
+  const [state, setState] = useState<{ isBusy?: boolean; problem?: string }>({})
+  const key = useRef(newKey())
+  const submit = async (form: HTMLFormElement): Promise<void> => {
+    const data = new FormData(form)
+    const field = (name: string) => `${data.get(name) ?? ''}`.trim() || undefined
+    setState({ isBusy: true })
+    const outcome = await onSubmit({ field, idempotencyKey: key.current })
+    setState({})
+    if (outcome === undefined) return
+    close()
+    announce(outcome)
+  }
+  const handlers = {
+    onSubmit(event: Event & { currentTarget: HTMLFormElement }) {
+      event.preventDefault()
+      if (!state.isBusy) submit(event.currentTarget).catch((error) => setState({ problem: errorMessage(error) }))
+    },
+    onInput() {
+      key.current = newKey()
+      onEdit?.()
+    },
+  }
+  return { ...state, handlers }
+}
+
+/** The second click of a double click would confirm the next step unseen. */
+function ignoreSecondClick(event: MouseEvent): void {
+  if (event.detail > 1) event.preventDefault()
+}
+
+export function Dialog(props: DialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const close = () => dialog.current?.close()
+  const { isBusy, problem, handlers } = useSubmit(props, close)
+  useLayoutEffect(() => dialog.current?.showModal(), [])
+  return (
+    <dialog ref={dialog} class={props.wide ? 'wide' : undefined} aria-labelledby="dialog-title" onClose={closeDialog}>
+      <form {...handlers}>
+        <h2 id="dialog-title">{props.title}</h2>
+        {props.children}
+        <div role="alert">{problem && <Notice tone="bad">{problem}</Notice>}</div>
+        <div class="tools">
+          <button type="button" onClick={close}>
+            Close
+          </button>
+          <button
+            type="submit"
+            class={props.danger ? 'danger' : 'primary'}
+            disabled={props.disabled}
+            aria-busy={isBusy}
+            onClick={ignoreSecondClick}
+          >
+            {props.confirm}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  )
+}
+
+interface FieldProps {
+  readonly name: string
+  readonly label: string
+  readonly placeholder?: string | undefined
+  readonly defaultValue?: string
+  readonly required?: boolean
+}
+
+export const Field = ({ label, ...input }: FieldProps) => (
+  <label class="field">
+    {label}
+    <input type="text" autocomplete="off" spellcheck={false} {...input} />
+  </label>
+)

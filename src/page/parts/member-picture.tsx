@@ -1,0 +1,114 @@
+/** The members of a pool as tiles, which move from left to right through their life. */
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import type { Item } from '../live.ts'
+import { type Look, lookOf } from './badge.tsx'
+import { Icon } from './icon.tsx'
+
+type Member = Item<'members'>
+
+/** A larger pool is drawn with small tiles, which do not move. */
+const MOST_LARGE_TILES = 60
+
+export const stateOf = ({ state }: Member): string => state.charAt(0).toUpperCase() + state.slice(1)
+
+export const isUpgrading = (members: readonly Member[]): boolean =>
+  members.some(({ outdated, state }) => outdated && state !== 'leased' && state !== 'quarantined')
+
+export function MemberPicture({ pool, members }: { pool: Item<'pools'>; members: readonly Member[] }) {
+  const isDense = Math.max(members.length, pool.policy.warmTarget) > MOST_LARGE_TILES
+  const picture = useMovingTiles(!isDense)
+  const lane = (...states: Member['state'][]) => members.filter(({ state }) => states.includes(state)).reverse()
+  const failed = lane('unhealthy', 'quarantined')
+  const places = { floor: isUpgrading(members) ? pool.floor : 0, target: pool.policy.warmTarget }
+  return (
+    <>
+      <div ref={picture} class={isDense ? 'lanes dense' : 'lanes'}>
+        <Lane title="Creating" members={lane('creating')} />
+        <Lane title="Ready" members={lane('ready')} {...places} />
+        <Lane title="Leased" members={lane('leased')} />
+        <Lane title="Recycling" members={lane('recycling')} />
+        {failed.length > 0 && <Lane title="Failed" members={failed} />}
+      </div>
+      {members.some(({ outdated }) => outdated) && (
+        <ul class="legend">
+          <li>
+            <span class="dot good" /> Current
+          </li>
+          <li>
+            <span class="dot warn outdated" /> Outdated
+          </li>
+          {places.floor > 0 && (
+            <li>
+              <span class="floor" /> Floor: the upgrade leaves {pool.floor} ready
+            </li>
+          )}
+        </ul>
+      )}
+    </>
+  )
+}
+
+interface LaneProps {
+  readonly title: string
+  readonly members: readonly Member[]
+  readonly floor?: number
+  /** Places up to this number are drawn even if they are empty. */
+  readonly target?: number
+}
+
+/** A target is a number that a user wrote, and may be far above what exists. */
+const MOST_VACANT = 500
+
+function Lane({ title, members, floor = 0, target = 0 }: LaneProps) {
+  const outdated = members.filter((member) => member.outdated).length
+  const vacant = Math.min(Math.max(floor, target) - members.length, MOST_VACANT)
+  const tiles = [
+    ...members.map((member) => <Tile key={member.name} member={member} />),
+    ...Array.from({ length: vacant }, (_, index) => <span key={index} class="tile vacant" />),
+  ]
+  if (floor > 0) tiles.splice(floor, 0, <span key="floor" class="floor" />)
+  return (
+    <div
+      class={`lane lane-${title.toLowerCase()}`}
+      style={{ '--tiles': Math.max(members.length, target) }}
+      role="img"
+      aria-label={`${title}: ${members.length}, of which ${outdated} outdated`}
+    >
+      <div class="label">
+        {title} <b>{members.length}</b>
+      </div>
+      <div class="tiles">{tiles}</div>
+    </div>
+  )
+}
+
+function Tile({ member }: { member: Member }) {
+  const { name, state, outdated, message } = member
+  const [tone, icon]: Look = lookOf(outdated && state === 'ready' ? 'Outdated' : stateOf(member))
+  const title = [`${name}: ${state}`, outdated && 'outdated', message].filter(Boolean).join(', ')
+  return (
+    <span class={`tile ${tone}${outdated ? ' outdated' : ''}`} title={title} data-name={name}>
+      <Icon name={icon} />
+      {/\d+$/.exec(name)?.[0]}
+    </span>
+  )
+}
+
+/** Lets each tile glide from where it was in the previous picture. */
+function useMovingTiles(isEnabled: boolean) {
+  const picture = useRef<HTMLDivElement>(null)
+  const places = useRef(new Map<string | null, readonly [x: number, y: number]>())
+  useLayoutEffect(() => {
+    if (!isEnabled || matchMedia('(prefers-reduced-motion: reduce)').matches) return
+    const before = places.current
+    places.current = new Map()
+    for (const tile of picture.current?.querySelectorAll<HTMLElement>('[data-name]') ?? []) {
+      const name = tile.getAttribute('data-name')
+      const [x, y] = before.get(name) ?? [tile.offsetLeft, tile.offsetTop]
+      places.current.set(name, [tile.offsetLeft, tile.offsetTop])
+      const translate = `${x - tile.offsetLeft}px ${y - tile.offsetTop}px`
+      if (translate !== '0px 0px') tile.animate({ translate: [translate, '0 0'] }, { duration: 450, easing: 'ease' })
+    }
+  })
+  return picture
+}

@@ -1,0 +1,85 @@
+/** The plan of a rollout: its batches in order, what is in their way, and where their pods would go. */
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { plural } from '../../base/plural.ts'
+import { shortDuration } from '../../base/short-duration.ts'
+import type { Answer } from '../../client/operations.ts'
+import { Icon } from './icon.tsx'
+import { List, Notice, Remarks } from './layout.tsx'
+
+export type Plan = Answer<'planRollout'>
+type PlannedNode = Plan['batches'][number]['nodes'][number]
+
+export function PlanPreview({ plan }: { plan: Plan }) {
+  const { refused, totalNodes, batches, estimateMs, notes, leftOut, groups } = plan
+  const heading = useRef<HTMLHeadingElement>(null)
+  // Otherwise a second Enter would start the rollout before anybody has read its plan.
+  useLayoutEffect(() => heading.current?.focus(), [])
+  const remarks = [
+    ...notes.filter(({ level }) => level !== 'Debug').map(({ message }) => message),
+    ...groups.flatMap(({ name, skipped }) => (skipped ? `${name}: ${skipped}` : [])),
+    ...leftOut.map(({ node, message }) => `${node}: ${message}`),
+  ]
+  const size = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}`
+  return (
+    <div class="plan">
+      <h3 ref={heading} tabIndex={-1}>
+        {totalNodes === 0 ? 'No node would change' : `${size}, about ${shortDuration(estimateMs)}`}
+      </h3>
+      {refused && <Notice tone="bad">The rollout cannot start now: {refused.message}</Notice>}
+      <Remarks lines={remarks} />
+      <Batches batches={batches} first={10} />
+    </div>
+  )
+}
+
+export const Batches = ({ batches, first }: { batches: Plan['batches']; first: number }) => (
+  <List class="batches" first={first} items={batches.map((batch, index) => ({ ...batch, name: `${index + 1}` }))}>
+    {({ name, nodes, waitsFor }) => (
+      <>
+        <span class="number">{name}</span>
+        <div>
+          {waitsFor.map((what) => (
+            <p key={what} class="muted">
+              Waits first: {what}
+            </p>
+          ))}
+          <List class="planned" items={nodes} first={5}>
+            {(node) => <Node node={node} />}
+          </List>
+        </div>
+      </>
+    )}
+  </List>
+)
+
+const Node = ({ node: { name, reasons, findings, pods = [] } }: { node: PlannedNode }) => (
+  <>
+    <div class="titled">
+      <strong>{name}</strong>
+      <span class="muted">{reasons.join('; ')}</span>
+    </div>
+    <Moves pods={pods} />
+    {findings.map(({ message, blocks }) =>
+      blocks ? (
+        <Notice key={message} tone="bad">
+          {message}
+        </Notice>
+      ) : (
+        <p key={message} class="muted">
+          {message}
+        </p>
+      ),
+    )}
+  </>
+)
+
+export const Moves = ({ pods }: { pods: NonNullable<PlannedNode['pods']> }) => (
+  <ul class="moves">
+    {pods.map(({ pod, to, reason, verdict }) => (
+      <li key={pod} class={verdict === 'Fits' ? undefined : 'warn'}>
+        {pod} <Icon name={to ? 'arrow' : 'alert'} />
+        <span class="unseen">{to && 'goes to'}</span> <b>{to ?? reason ?? verdict}</b>
+      </li>
+    ))}
+  </ul>
+)

@@ -1,0 +1,50 @@
+import type { Item } from '../live.ts'
+import { sentence } from '../sentence.ts'
+import { Icon } from './icon.tsx'
+import { Card, Empty, List, Loading } from './layout.tsx'
+
+type Events = readonly Item<'events'>[]
+
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
+const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
+
+function momentOf(at: string): string {
+  const date = new Date(at)
+  if (Number.isNaN(date.getTime())) return at
+  return DAY.format(date) === DAY.format() ? TIME.format(date) : `${DAY.format(date)} ${TIME.format(date)}`
+}
+
+function linkOf({ kind, about, pool, cluster }: Item<'events'>): string {
+  if (kind === 'ClusterLease') return `#/leases?ended=1&q=${about}`
+  return cluster ? `#/clusters/${cluster}` : pool ? `#/pools/${pool}` : '#/clusters'
+}
+
+export const Timeline = ({ events, first = 50 }: { events: Events; first?: number }) => (
+  <List class="timeline" items={events} first={first}>
+    {(event) => (
+      <>
+        <time dateTime={event.at}>{momentOf(event.at)}</time>
+        <span class={event.warning ? 'mark warn' : 'mark'}>{event.warning && <Icon name="alert" />}</span>
+        <div>
+          <div class="titled">
+            <strong>{event.warning ? `Warning: ${event.reason}` : event.reason}</strong>
+            <a href={linkOf(event)}>{event.about}</a>
+            {event.count > 1 && <span class="muted">{event.count} times</span>}
+          </div>
+          <p class="muted">{sentence(event.message)}</p>
+        </div>
+      </>
+    )}
+  </List>
+)
+
+export const NoEvents = () => (
+  <Empty title="No recent events">Events appear here as they happen. The host keeps them for about an hour.</Empty>
+)
+
+export const RecentEvents = ({ events }: { events: Events | undefined }) => (
+  <Card title="Events">
+    {events === undefined && <Loading what="events" />}
+    {events && (events.length === 0 ? <NoEvents /> : <Timeline events={events} first={8} />)}
+  </Card>
+)

@@ -1,0 +1,122 @@
+import { type Item, useOverview } from '../live.ts'
+import { Badge } from '../parts/badge.tsx'
+import { Action, Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { Card, Elapsed, Empty, List, Loading, View } from '../parts/layout.tsx'
+import { RecentEvents } from '../parts/timeline.tsx'
+import { call } from '../session.ts'
+import { ClusterNotices, headingOf } from './clusters.tsx'
+import { Nodes } from './nodes.tsx'
+import { Operation } from './operation.tsx'
+import { RolloutDialog } from './rollout-dialog.tsx'
+
+type ClusterItem = Item<'clusters'>
+
+export function Cluster({ name }: { name: string }) {
+  const { clusters, operations, nodes, events } = useOverview({
+    collections: 'clusters,operations,nodes,events',
+    cluster: name,
+  })
+  const cluster = clusters?.find((candidate) => candidate.name === name)
+  if (clusters === undefined || operations === undefined)
+    return <View title={name}>{<Loading what="the cluster" />}</View>
+  if (cluster === undefined)
+    return (
+      <View title={name}>
+        <Empty title="There is no such cluster, or you may not view it">
+          See the <a href="#/clusters">clusters that you may view</a>.
+        </Empty>
+      </View>
+    )
+  const own = operations.filter((operation) => operation.cluster === name)
+  const running = own.filter(({ ended }) => !ended)
+  return (
+    <View title={name} {...headingOf(cluster)} tools={<Tools cluster={cluster} />}>
+      <ClusterNotices cluster={cluster} />
+      {running.map((operation) => (
+        <Operation key={operation.name} operation={operation} />
+      ))}
+      <Nodes cluster={cluster} nodes={nodes} steps={running.flatMap((operation) => operation.nodes)} />
+      <History operations={own.filter(({ ended }) => ended)} />
+      <RecentEvents events={events} />
+    </View>
+  )
+}
+
+function Tools({ cluster }: { cluster: ClusterItem }) {
+  if (!cluster.may.includes('rollout')) return null
+  return (
+    <>
+      {cluster.freezes ? (
+        <Action label="Unfreeze" dialog={<UnfreezeDialog cluster={cluster} />} />
+      ) : (
+        <Action label="Freeze" dialog={<FreezeDialog cluster={cluster} />} />
+      )}
+      {!cluster.operation && <Action label="Roll nodes" primary dialog={<RolloutDialog cluster={cluster} />} />}
+    </>
+  )
+}
+
+function FreezeDialog({ cluster: { name } }: { cluster: ClusterItem }) {
+  const onSubmit = async ({ field }: Submission) => {
+    const reason = field('reason')
+    await call('freezeCluster', { params: { name }, body: reason === undefined ? {} : { reason } })
+    return `You froze ${name}.`
+  }
+  return (
+    <Dialog title={`Freeze ${name}`} confirm="Freeze" onSubmit={onSubmit}>
+      <p>Nodes in progress finish. Nothing new starts until you unfreeze the cluster.</p>
+      <Field name="reason" label="Reason (optional)" />
+    </Dialog>
+  )
+}
+
+function UnfreezeDialog({ cluster: { name, freezes = [] } }: { cluster: ClusterItem }) {
+  const onSubmit = async ({ field }: Submission) => {
+    const { frozen } = await call('unfreezeCluster', {
+      params: { name },
+      query: { all: field('all') ? 'true' : 'false' },
+    })
+    if (frozen !== undefined) throw new Error(`The cluster is still frozen by somebody else: ${frozen}`)
+    return `You unfroze ${name}.`
+  }
+  return (
+    <Dialog title={`Unfreeze ${name}`} confirm="Unfreeze" onSubmit={onSubmit}>
+      <p>This lifts your own freeze, and the one that Kobe sets after a failure. A frozen operation then continues.</p>
+      {freezes.map((freeze) => (
+        <p key={freeze.name} class="muted">
+          {freeze.requestedBy ?? freeze.name}: {freeze.reason}
+        </p>
+      ))}
+      <label class="toggle">
+        <input type="checkbox" name="all" /> Also lift the freezes of others
+      </label>
+    </Dialog>
+  )
+}
+
+function History({ operations }: { operations: readonly Item<'operations'>[] }) {
+  if (operations.length === 0) return null
+  const newestFirst = operations.toSorted((a, b) => Date.parse(b.endedAt ?? '') - Date.parse(a.endedAt ?? ''))
+  return (
+    <Card title="Earlier operations">
+      <List class="rows" items={newestFirst} first={5}>
+        {({ name, type, phase, message, endedAt }) => (
+          <>
+            <div>
+              <strong>{type}</strong>
+              <p class="muted">{name}</p>
+            </div>
+            <span>
+              <Badge state={phase} />
+            </span>
+            <span class="muted">{message}</span>
+            <span class="muted end">
+              {endedAt && <Elapsed at={endedAt} />}
+              {endedAt && ' ago'}
+            </span>
+          </>
+        )}
+      </List>
+    </Card>
+  )
+}

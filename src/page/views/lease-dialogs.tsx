@@ -1,0 +1,102 @@
+import type { Item } from '../live.ts'
+import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { call } from '../session.ts'
+
+type Lease = Item<'leases'>
+
+export const nameOf = ({ alias, name }: Lease): string => alias ?? name
+
+const requested = ({ field, idempotencyKey }: Submission) => ({
+  alias: field('alias') ?? null,
+  ttl: field('ttl') ?? null,
+  idempotencyKey,
+})
+
+const grantedFor = ({ effective_ttl }: { effective_ttl?: string }): string =>
+  effective_ttl === undefined ? '' : ` Your policy shortened the lease to ${effective_ttl}.`
+
+const LeaseFields = () => (
+  <div class="fields">
+    <Field name="alias" label="Name (optional)" placeholder="my-test" />
+    <Field name="ttl" label="Duration (optional)" placeholder="30m" />
+  </div>
+)
+
+export function LeaseDialog({ pools }: { pools: readonly Item<'pools'>[] }) {
+  const onSubmit = async (submission: Submission) => {
+    const lease = await call('createLease', {
+      body: { pool: submission.field('pool') ?? '', ...requested(submission) },
+    })
+    location.hash = '#/leases'
+    return `You requested a cluster from ${lease.profile}.${grantedFor(lease)}`
+  }
+  return (
+    <Dialog title="Lease a cluster" confirm="Lease" onSubmit={onSubmit}>
+      <label class="field">
+        Pool
+        <select name="pool">
+          {pools.map(({ name, policy }) => (
+            <option key={name} value={name}>
+              {name} ({policy.ttl} by default)
+            </option>
+          ))}
+        </select>
+      </label>
+      <LeaseFields />
+    </Dialog>
+  )
+}
+
+export function ForkDialog({ lease }: { lease: Lease }) {
+  const onSubmit = async (submission: Submission) => {
+    const cleanup_mode = lease.verified ? 'VerifiedDestroy' : null
+    const fork = await call('createLease', { body: { from: lease.name, cleanup_mode, ...requested(submission) } })
+    return `You requested a copy of ${nameOf(lease)}.${grantedFor(fork)}`
+  }
+  return (
+    <Dialog title={`Fork ${nameOf(lease)}`} confirm="Fork" onSubmit={onSubmit}>
+      <p>You get a second cluster that begins as a copy of this one.</p>
+      <LeaseFields />
+    </Dialog>
+  )
+}
+
+export function ExtendDialog({ lease }: { lease: Lease }) {
+  const onSubmit = async ({ field }: Submission) => {
+    const body = { extend_ttl: field('ttl') ?? '' }
+    const { expires_at } = await call('extendLease', { params: { id: lease.name }, body })
+    return `${nameOf(lease)} now ends at ${new Date(expires_at).toLocaleString()}.`
+  }
+  return (
+    <Dialog title={`Extend ${nameOf(lease)}`} confirm="Extend" onSubmit={onSubmit}>
+      <Field name="ttl" label="Time to add" defaultValue="30m" required />
+    </Dialog>
+  )
+}
+
+export function ReleaseDialog({ lease }: { lease: Lease }) {
+  const onSubmit = async ({ field }: Submission) => {
+    const reason = field('reason')
+    await call('releaseLease', { params: { id: lease.name }, query: reason === undefined ? {} : { reason } })
+    return `You released ${nameOf(lease)}.`
+  }
+  return (
+    <Dialog title={`Release ${nameOf(lease)}?`} confirm="Release" danger onSubmit={onSubmit}>
+      <p>
+        {lease.phase === 'Pending'
+          ? 'The request leaves the queue.'
+          : 'The cluster is destroyed with everything in it. This cannot be undone.'}
+      </p>
+      {!lease.own && <Field name="reason" label={`Reason, which ${lease.holder} will see`} />}
+    </Dialog>
+  )
+}
+
+export async function downloadKubeconfig(lease: Lease): Promise<void> {
+  const { kubeconfig, message = 'the lease has ended' } = await call('getLease', { params: { id: lease.name } })
+  if (kubeconfig === undefined) throw new Error(`There is no kubeconfig for ${nameOf(lease)}: ${message}`)
+  const href = URL.createObjectURL(new Blob([kubeconfig], { type: 'application/yaml' }))
+  Object.assign(document.createElement('a'), { href, download: `kobe-${nameOf(lease)}.yaml` }).click()
+  // The browser reads the URL after the click has returned.
+  setTimeout(() => URL.revokeObjectURL(href), 60_000)
+}

@@ -1,0 +1,36 @@
+import { useState } from 'preact/hooks'
+import { errorMessage } from '../../base/error-message.ts'
+import { Logo } from '../parts/icon.tsx'
+import { Notice } from '../parts/layout.tsx'
+import { logIn } from '../session.ts'
+
+export function Login({ why }: { why: string | undefined }) {
+  const [problem, setProblem] = useState<string>()
+  const onSubmit = (event: Event & { currentTarget: HTMLFormElement }): void => {
+    event.preventDefault()
+    const token = `${new FormData(event.currentTarget).get('token')}`.trim()
+    logIn(token).catch((error) => setProblem(errorMessage(error)))
+  }
+  const message = problem ?? why
+  return (
+    <main class="login">
+      <form class="card" onSubmit={onSubmit}>
+        <h1 class="brand">
+          <Logo /> Log in to Kobe
+        </h1>
+        <div role="alert">{message && <Notice tone="warn">{message}</Notice>}</div>
+        <label class="field">
+          Token
+          <input name="token" type="password" autocomplete="off" required />
+        </label>
+        <button type="submit" class="primary">
+          Log in
+        </button>
+        <p class="muted">
+          If Kobe runs on this machine, <code>kobe open</code> prints a link that logs you in. Otherwise, ask your
+          administrator for a token. The page forgets it when you close the tab.
+        </p>
+      </form>
+    </main>
+  )
+}

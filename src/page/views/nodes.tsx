@@ -1,0 +1,135 @@
+/** The nodes of a cluster, by group and zone. */
+import type { Item } from '../live.ts'
+import { Badge, lookOf } from '../parts/badge.tsx'
+import { Icon } from '../parts/icon.tsx'
+import { Card, Empty, Filter, List, Loading, NoMatch } from '../parts/layout.tsx'
+import { filtered, parameter } from '../route.ts'
+
+type Group = Item<'clusters'>['groups'][number]
+type Step = Item<'operations'>['nodes'][number]
+type Node = Item<'nodes'> & { readonly state: string }
+
+/** A larger group is drawn with small tiles. */
+const MOST_LARGE_TILES = 36
+
+function stateOf({ ready, machine, cordoned, outdated }: Item<'nodes'>): string {
+  if (machine !== undefined && machine !== 'Running') return machine
+  if (ready === false) return 'Not ready'
+  if (cordoned) return 'Cordoned'
+  if (outdated) return 'Outdated'
+  return ready ? 'Ready' : (machine ?? 'Unknown')
+}
+
+interface NodesProps {
+  readonly cluster: Item<'clusters'>
+  readonly nodes: readonly Item<'nodes'>[] | undefined
+  readonly steps: readonly Step[]
+}
+
+export function Nodes({ cluster, nodes, steps }: NodesProps) {
+  const stepOf = new Map(steps.map(({ name, step }) => [name, step]))
+  const all = (nodes ?? []).map((node): Node => ({ ...node, state: stepOf.get(node.name) ?? stateOf(node) }))
+  const zones = [...new Set(all.map(({ zone }) => zone))].sort()
+  const shown = filtered(all, ({ name, group, zone, state }) => [name, group, zone && `zone:${zone}`, state])
+  return (
+    <Card title="Nodes" tools={<Filter of="nodes" />}>
+      {nodes === undefined && <Loading what="nodes" />}
+      {nodes?.length === 0 && (
+        <Empty title="No nodes are known">
+          Kobe may not reach the cluster or its provider. <code>kobe cluster show {cluster.name}</code> says why.
+        </Empty>
+      )}
+      {all.length > 0 && shown.length === 0 && <NoMatch />}
+      {cluster.groups.map((group) => (
+        <GroupMap
+          key={group.name}
+          group={group}
+          zones={zones}
+          nodes={shown.filter((node) => node.group === group.name)}
+        />
+      ))}
+    </Card>
+  )
+}
+
+function GroupMap({ group, zones, nodes }: { group: Group; zones: readonly (string | undefined)[]; nodes: Node[] }) {
+  if (nodes.length === 0) return null
+  const { offering, rootDiskSizeGB, image } = group.settings
+  const isDense = nodes.length > MOST_LARGE_TILES
+  const byZone = Map.groupBy(nodes, ({ zone }) => zone)
+  return (
+    <div class="group">
+      <div>
+        <h3>{group.name}</h3>
+        <p class="muted">{[offering, rootDiskSizeGB && `${rootDiskSizeGB} GB`, image].filter(Boolean).join(' · ')}</p>
+      </div>
+      <div>
+        <div class={isDense ? 'zones dense' : 'zones'}>
+          {zones.map((zone) => (
+            <div key={zone} class="lane">
+              <div class="label">{zone === undefined ? 'No zone' : `Zone ${zone}`}</div>
+              {isDense ? <Dots nodes={byZone.get(zone) ?? []} /> : <Tiles nodes={byZone.get(zone) ?? []} />}
+            </div>
+          ))}
+        </div>
+        {isDense && <Summary nodes={nodes} />}
+      </div>
+    </div>
+  )
+}
+
+const Tiles = ({ nodes }: { nodes: readonly Node[] }) => (
+  <ul class="nodes">
+    {nodes.map(({ name, state, outdated }) => (
+      <li key={name} class={`node ${lookOf(state)[0]}`} title={outdated}>
+        <Icon name={lookOf(state)[1]} />
+        <strong>{name}</strong>
+        <span>{state}</span>
+      </li>
+    ))}
+  </ul>
+)
+
+const countsOf = (nodes: readonly Node[]) =>
+  [...Map.groupBy(nodes, ({ state }) => state)].map(([state, { length }]) => ({ state, text: `${length} ${state}` }))
+
+const dotClass = (state: string): string => `dot ${lookOf(state)[0]}${state === 'Outdated' ? ' outdated' : ''}`
+
+function Dots({ nodes }: { nodes: readonly Node[] }) {
+  const label = countsOf(nodes).map(({ text }) => text)
+  return (
+    <div class="tiles" role="img" aria-label={label.join(', ') || 'No nodes'}>
+      {nodes.map(({ name, state }) => (
+        <span key={name} class={dotClass(state)} title={`${name}: ${state}`} />
+      ))}
+    </div>
+  )
+}
+
+/** Small tiles have no names, so the nodes that need attention, or that match the filter, are listed. */
+function Summary({ nodes }: { nodes: readonly Node[] }) {
+  const listed = parameter('q') ? nodes : nodes.filter(({ state }) => state !== 'Ready' && state !== 'Outdated')
+  return (
+    <>
+      <ul class="legend">
+        {countsOf(nodes).map(({ state, text }) => (
+          <li key={state}>
+            <span class={dotClass(state)} /> {text}
+          </li>
+        ))}
+      </ul>
+      <List class="rows" items={listed} first={10}>
+        {({ name, state, outdated, zone }) => (
+          <>
+            <strong>{name}</strong>
+            <span>
+              <Badge state={state} />
+            </span>
+            <span class="muted">{outdated}</span>
+            <span class="muted end">{zone}</span>
+          </>
+        )}
+      </List>
+    </>
+  )
+}

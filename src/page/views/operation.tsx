@@ -1,0 +1,168 @@
+/** An operation that has not ended: its progress, the step of each node, and what is still to come. */
+import { useEffect, useState } from 'preact/hooks'
+import { errorMessage } from '../../base/error-message.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
+import { type Item, outage } from '../live.ts'
+import { Badge } from '../parts/badge.tsx'
+import { Action, Dialog } from '../parts/dialog.tsx'
+import { Icon } from '../parts/icon.tsx'
+import { Card, Elapsed, List, Loading, Notice, Remarks } from '../parts/layout.tsx'
+import { Batches, Moves, type Plan } from '../parts/plan.tsx'
+import { call } from '../session.ts'
+import { now } from '../time.ts'
+
+type OperationItem = Item<'operations'>
+type Node = OperationItem['nodes'][number]
+
+const STAGES: Readonly<Record<string, readonly Node['step'][]>> = {
+  Prepare: ['Claimed', 'Provisioning', 'Marking', 'Cordoning'],
+  Drain: ['Draining'],
+  Change: ['Stopping', 'Changing', 'Starting', 'Restarting', 'Upgrading', 'LeavingEtcd', 'Terminating', 'Restoring'],
+  Verify: ['Verifying', 'Uncordoning'],
+}
+
+export function Operation({ operation }: { operation: OperationItem }) {
+  const { name, type, phase, requestedBy, message, cancelRequested, nodes, may } = operation
+  const state = cancelRequested ? 'Cancelling' : phase === 'Running' ? 'InProgress' : phase
+  const remaining = useRemaining(operation)
+  const planned = remaining.plan?.batches.flatMap((batch) => batch.nodes)
+  return (
+    <Card
+      title={type}
+      badges={<Badge state={state} />}
+      about={requestedBy ? `${name} · requested by ${requestedBy}` : name}
+      tools={may.includes('cancel') && <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />}
+    >
+      <Progress operation={operation} />
+      <Remarks lines={nodes.length === 0 && message ? [message] : []} />
+      <List class="rows steps" items={nodes} first={10}>
+        {(node) => <NodeSteps node={node} pods={planned?.find((one) => one.name === node.name)?.pods} />}
+      </List>
+      {remaining.canPlan && <Next {...remaining} begun={nodes} />}
+    </Card>
+  )
+}
+
+export function Progress({ operation: { type, progress, eta } }: { operation: OperationItem }) {
+  if (progress === undefined) return null
+  const { total, done, inFlight, failed, skipped } = progress
+  const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
+  return (
+    <div>
+      <div class="heading">
+        <span>
+          <strong>
+            {done} of {plural(total, 'node')} done
+          </strong>
+          {others.map(([what, count]) => `, ${count} ${what}`)}
+        </span>
+        {eta && Date.parse(eta) > now.value && (
+          <span class="muted">
+            about <Elapsed at={eta} future /> left
+          </span>
+        )}
+      </div>
+      <progress class="good" aria-label={`Progress of the ${type}`} max={total || 1} value={done} />
+    </div>
+  )
+}
+
+function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[0]['pods'] | undefined }) {
+  const { name, group, step, since, waitingFor } = node
+  const current = Object.values(STAGES).findIndex((steps) => steps.includes(step))
+  const stages = Object.keys(STAGES).map((stage, index) => (
+    <li
+      key={stage}
+      class={index < current ? 'passed' : undefined}
+      aria-current={index === current ? 'step' : undefined}
+    >
+      {index <= current && <Icon name={index < current ? 'check' : 'busy'} />}
+      {stage}
+    </li>
+  ))
+  return (
+    <>
+      <div>
+        <strong>{name}</strong>
+        <p class="muted">{group}</p>
+      </div>
+      <div>{current === -1 ? <Badge state={step} /> : <ol class="stages">{stages}</ol>}</div>
+      <p class="muted">
+        {step} for <Elapsed at={since} />
+        {waitingFor && `: ${waitingFor}`}
+      </p>
+      {pods && current >= 0 && current <= 1 && <Moves pods={pods} />}
+    </>
+  )
+}
+
+/** A plan tries every eviction, so a larger operation is planned only on request. */
+const MOST_PLANNED_UNASKED = 50
+
+/** Plans the rest of the operation again whenever a node begins or ends. */
+function useRemaining(operation: OperationItem) {
+  const { type, progress, cancelRequested } = operation
+  const canPlan = (type === 'Rollout' || type === 'Upgrade') && progress !== undefined && !cancelRequested
+  const [asked, setOpen] = useState<boolean>()
+  const isOpen = canPlan && (asked ?? progress.total <= MOST_PLANNED_UNASKED)
+  const [result, setResult] = useState<{ plan?: Plan; problem?: string }>({})
+  useEffect(() => {
+    if (!isOpen) return undefined
+    let isLatest = true
+    planOf(operation).then(
+      (plan) => isLatest && setResult({ plan }),
+      (error) => isLatest && setResult({ problem: errorMessage(error) }),
+    )
+    return () => {
+      isLatest = false
+    }
+  }, [isOpen, progress?.done, progress?.inFlight, outage.value])
+  return { ...result, canPlan, isOpen, setOpen }
+}
+
+function Next({ plan, problem, isOpen, setOpen, begun }: ReturnType<typeof useRemaining> & { begun: readonly Node[] }) {
+  // What holds up an eviction now says little about a node whose turn comes later.
+  const batches = plan?.batches
+    .map(({ nodes, ...batch }) => ({
+      ...batch,
+      waitsFor: [],
+      nodes: nodes
+        .filter(({ name }) => !begun.some((node) => node.name === name))
+        .map((node) => ({ ...node, findings: node.findings.filter(({ blocks }) => blocks) })),
+    }))
+    .filter(({ nodes }) => nodes.length > 0)
+  if (batches?.length === 0) return null
+  return (
+    <details open={isOpen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>Next nodes, and where their pods go</summary>
+      {problem && <Notice tone="warn">{problem}</Notice>}
+      {batches ? <Batches batches={batches} first={3} /> : !problem && <Loading what="the plan" />}
+    </details>
+  )
+}
+
+function planOf(operation: OperationItem): Promise<Plan> {
+  const { cluster, type, strategy, uid, allowLastWorker, selector, groups, overrides, version } = operation
+  const params = { name: cluster }
+  const maxUnavailable = operation.maxUnavailable as number | string | undefined
+  const shared = { maxUnavailable, allowLastWorker, selector, groups, overrides }
+  if (type === 'Upgrade')
+    return call('planRolloutOfSettings', { params, body: omitUndefined({ ...shared, type, version }) })
+  if (strategy === 'Replace') return call('planRotation', { params, body: omitUndefined(shared) })
+  // With the operation's ID, the plan leaves out the nodes that it has restarted.
+  const restart = operation.restart && { id: uid, ...operation.restart }
+  return call('planRolloutOfSettings', { params, body: omitUndefined({ ...shared, restart }) })
+}
+
+function CancelDialog({ operation: { name } }: { operation: OperationItem }) {
+  const onSubmit = async () => {
+    await call('cancelOperation', { params: { name } })
+    return `${name} stops after the nodes in progress.`
+  }
+  return (
+    <Dialog title={`Cancel ${name}?`} confirm="Cancel the operation" danger onSubmit={onSubmit}>
+      <p>Nodes in progress finish, and the others stay as they are. To pause instead, freeze the cluster.</p>
+    </Dialog>
+  )
+}

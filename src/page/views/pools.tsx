@@ -1,0 +1,137 @@
+import { plural } from '../../base/plural.ts'
+import { type Item, useOverview } from '../live.ts'
+import { Badge } from '../parts/badge.tsx'
+import { Action } from '../parts/dialog.tsx'
+import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Notice, Remarks, View } from '../parts/layout.tsx'
+import { isUpgrading, MemberPicture, stateOf } from '../parts/member-picture.tsx'
+import { RecentEvents } from '../parts/timeline.tsx'
+import { filtered } from '../route.ts'
+import { sentence } from '../sentence.ts'
+import { LeaseDialog } from './lease-dialogs.tsx'
+
+type PoolItem = Item<'pools'>
+type Members = readonly Item<'members'>[]
+
+/** An outdated member that is leased stays until its lease ends, which is no upgrade in progress. */
+function stateOfPool({ stalled, phase }: PoolItem, members: Members): string {
+  if (stalled) return 'Stalled'
+  return isUpgrading(members) && /^(Healthy|Scaling)/.test(phase ?? '') ? 'Upgrading' : (phase ?? 'Pending')
+}
+
+export function Pools() {
+  const { pools, members } = useOverview({ collections: 'pools,members' })
+  const sum = (count: (pool: PoolItem) => number) => pools?.reduce((total, pool) => total + count(pool), 0) ?? 0
+  const about = `${plural(
+    sum((pool) => pool.ready),
+    'warm cluster',
+  )}, ${sum((pool) => pool.leased)} leased`
+  return (
+    <View title="Pools" about={pools && about} tools={<Filter of="pools" />}>
+      {pools && members ? <PoolCards pools={pools} members={members} /> : <Loading what="pools" />}
+    </View>
+  )
+}
+
+function PoolCards({ pools, members }: { pools: readonly PoolItem[]; members: Members }) {
+  const byPool = Map.groupBy(members, ({ pool }) => pool)
+  const membersOf = ({ name }: PoolItem) => byPool.get(name) ?? []
+  const shown = filtered(pools, (pool) => [pool.name, stateOfPool(pool, membersOf(pool))])
+  if (pools.length === 0)
+    return (
+      <Empty title="No pools that you may use">
+        Apply a ClusterPool, such as <code>examples/pool.yaml</code>, or ask an administrator for access to one.
+      </Empty>
+    )
+  if (shown.length === 0) return <NoMatch />
+  return (
+    <List class="stack" items={shown} first={20}>
+      {(pool) => (
+        <Card title={<a href={`#/pools/${pool.name}`}>{pool.name}</a>} {...headingOf(pool, membersOf(pool))}>
+          <PoolState pool={pool} members={membersOf(pool)} />
+        </Card>
+      )}
+    </List>
+  )
+}
+
+function headingOf(pool: PoolItem, members: Members) {
+  const { policy, queueDepth, outdated, may } = pool
+  const facts = [
+    `Keeps ${policy.warmTarget} warm`,
+    policy.mode === 'autoscaled' && `grows to ${policy.maxClusters}`,
+    `leases last ${policy.ttl}`,
+    outdated && `${outdated} outdated`,
+    queueDepth > 0 && `${plural(queueDepth, 'lease')} in the queue`,
+  ]
+  return {
+    badges: <Badge state={stateOfPool(pool, members)} />,
+    about: facts.filter(Boolean).join(' · '),
+    tools: may.includes('lease') && <Action label="Lease" primary dialog={<LeaseDialog pools={[pool]} />} />,
+  }
+}
+
+function PoolState({ pool, members }: { pool: PoolItem; members: Members }) {
+  const { stalled, notice, notes, outdated } = pool
+  const cause = stalled ?? notice
+  const delayed = members.find(({ state, message }) => state !== 'leased' && message !== undefined)
+  return (
+    <>
+      <MemberPicture pool={pool} members={members} />
+      {cause && <Notice tone={stalled ? 'bad' : 'warn'}>{sentence(cause.message)}</Notice>}
+      <Remarks
+        lines={[
+          ...notes.filter(({ level }) => level !== 'Debug' || outdated).map(({ message }) => message),
+          ...(delayed && !cause ? [`${delayed.name}: ${delayed.message}`] : []),
+        ].filter((line) => line !== cause?.message)}
+      />
+    </>
+  )
+}
+
+export function Pool({ name }: { name: string }) {
+  const { pools, members, events } = useOverview({ collections: 'pools,members,events', pool: name })
+  const pool = pools?.find((candidate) => candidate.name === name)
+  const own = members?.filter((member) => member.pool === name)
+  if (pools === undefined || own === undefined) return <View title={name}>{<Loading what="the pool" />}</View>
+  if (pool === undefined)
+    return (
+      <View title={name}>
+        <Empty title="There is no such pool, or you may not use it">
+          See the <a href="#/pools">pools that you may use</a>.
+        </Empty>
+      </View>
+    )
+  return (
+    <View title={name} {...headingOf(pool, own)}>
+      <div class="card">
+        <PoolState pool={pool} members={own} />
+      </div>
+      {own.length > 0 && <MemberList members={own} />}
+      <RecentEvents events={events} />
+    </View>
+  )
+}
+
+function MemberList({ members }: { members: Members }) {
+  const shown = filtered(members, ({ name, state, outdated }) => [name, state, outdated ? 'outdated' : 'current'])
+  return (
+    <Card title="Members" tools={<Filter of="members" />}>
+      {shown.length === 0 && <NoMatch />}
+      <List class="rows" items={shown} first={12}>
+        {(member) => (
+          <>
+            <strong>{member.name}</strong>
+            <span class="titled">
+              <Badge state={stateOf(member)} />
+              {member.outdated && <Badge state="Outdated" />}
+            </span>
+            <span class="muted">{member.message}</span>
+            <span class="muted end">
+              for <Elapsed at={member.since} />
+            </span>
+          </>
+        )}
+      </List>
+    </Card>
+  )
+}

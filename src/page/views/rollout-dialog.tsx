@@ -1,0 +1,125 @@
+/** Changes the nodes of a cluster. Only what was last planned can be started, so every edit discards the plan. */
+import { useRef, useState } from 'preact/hooks'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Input } from '../../client/operations.ts'
+import type { Item } from '../live.ts'
+import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
+import { type Plan, PlanPreview } from '../parts/plan.tsx'
+import { call } from '../session.ts'
+
+type Cluster = Item<'clusters'>
+type PlanBody = Input<'planRolloutOfSettings'>['body']
+
+const CHANGES = {
+  settings: 'Change the machine settings',
+  image: 'Replace the nodes with a new image',
+  stored: 'Apply the stored settings',
+  restart: 'Restart every node',
+}
+type Change = keyof typeof CHANGES
+
+export function RolloutDialog({ cluster }: { cluster: Cluster }) {
+  const [plan, setPlan] = useState<Plan>()
+  const edits = useRef(0)
+  const onEdit = (): void => {
+    edits.current += 1
+    setPlan(undefined)
+  }
+  const onSubmit = async (submission: Submission) => {
+    const request = requestOf(cluster.name, submission)
+    if (plan !== undefined) return `${(await request.start()).name} has started.`
+    const planned = edits.current
+    const made = await request.plan()
+    if (planned === edits.current) setPlan(made)
+    return undefined
+  }
+  return (
+    <Dialog
+      title={`Roll the nodes of ${cluster.name}`}
+      confirm={plan ? 'Start the rollout' : 'Show the plan'}
+      disabled={plan !== undefined && (plan.refused !== undefined || plan.totalNodes === 0)}
+      wide
+      onEdit={onEdit}
+      onSubmit={onSubmit}
+    >
+      <Fields cluster={cluster} />
+      {plan && <PlanPreview plan={plan} />}
+    </Dialog>
+  )
+}
+
+function Fields({ cluster: { groups, may } }: { cluster: Cluster }) {
+  const offered = may.includes('set') ? (Object.keys(CHANGES) as Change[]) : (['stored', 'restart'] as const)
+  const [change, setChange] = useState(offered[0])
+  const [name, setName] = useState((groups.find(({ type }) => type === 'worker') ?? groups[0])?.name)
+  const { settings, maxUnavailable } = groups.find((group) => group.name === name) ?? {}
+  return (
+    <div class="fields">
+      <label class="field">
+        Change
+        <select name="change" value={change} onInput={({ currentTarget }) => setChange(currentTarget.value as Change)}>
+          {offered.map((value) => (
+            <option key={value} value={value}>
+              {CHANGES[value]}
+            </option>
+          ))}
+        </select>
+      </label>
+      <label class="field">
+        Group
+        <select name="group" value={name} onInput={({ currentTarget }) => setName(currentTarget.value)}>
+          {groups.map((group) => (
+            <option key={group.name}>{group.name}</option>
+          ))}
+        </select>
+      </label>
+      {change === 'settings' && (
+        <>
+          <Field name="offering" label="Offering" placeholder={settings?.offering} />
+          <Field name="disk" label="Root disk in GB" placeholder={settings?.rootDiskSizeGB?.toString()} />
+          <Field name="affinity" label="Affinity groups" placeholder={settings?.affinityGroups?.join(', ')} />
+        </>
+      )}
+      {change === 'image' && <Field name="image" label="Image" placeholder={settings?.image} required />}
+      <Field name="maxUnavailable" label="Workers down at once" placeholder={maxUnavailable?.toString()} />
+    </div>
+  )
+}
+
+function requestOf(cluster: string, { field, idempotencyKey }: Submission) {
+  const [params, change, group = ''] = [{ name: cluster }, field('change'), field('group')]
+  const amount = field('maxUnavailable')
+  const shared = { groups: [group], maxUnavailable: /^\d+$/.test(amount ?? '') ? Number(amount) : amount }
+  if (change === 'image') {
+    const body = omitUndefined<Input<'planRotation'>['body']>({ ...shared, image: field('image') })
+    return {
+      plan: () => call('planRotation', { params, body }),
+      start: () => call('rotateCluster', { params, body: { ...body, idempotencyKey } }),
+    }
+  }
+  const body = omitUndefined<Omit<PlanBody, 'type'>>({
+    ...shared,
+    settings: change === 'settings' ? { [group]: settingsOf(field) } : undefined,
+    restart: change === 'restart' ? {} : undefined,
+  })
+  return {
+    plan: () => call('planRolloutOfSettings', { params, body }),
+    start: () => call('createOperation', { body: { ...body, cluster, type: 'Rollout', idempotencyKey } }),
+  }
+}
+
+/** An empty field leaves its setting as it is. */
+function settingsOf(field: Submission['field']) {
+  const disk = field('disk')
+  if (disk !== undefined && !/^[1-9]\d*$/.test(disk)) throw new Error('The root disk must be a whole number of GB.')
+  const settings = omitUndefined<NonNullable<PlanBody['settings']>[string]>({
+    offering: field('offering'),
+    rootDiskSizeGB: disk === undefined ? undefined : Number(disk),
+    affinityGroups: field('affinity')
+      ?.split(/[\s,]+/)
+      .filter(Boolean),
+  })
+  if (Object.keys(settings).length === 0)
+    throw new Error('Enter at least one new setting. Empty fields stay as they are.')
+  return settings
+}
