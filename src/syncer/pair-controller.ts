@@ -20,6 +20,8 @@ export interface PairSpec<T extends KubeObject> {
   readonly type: ResourceType<T>
   /** Reads what else the planner needs from the caches, and calls it. */
   plan(pair: Pair<T>, ref: ObjectRef): Plan
+  /** Replaces the usual executor. */
+  execute?(actions: readonly Action[]): Promise<void>
   /** What wakes it besides the two objects. */
   sources?(controller: Controller): readonly (() => void)[]
 }
@@ -80,7 +82,7 @@ export async function syncPair<T extends KubeObject>(
   } = draft.actions.some(isFinal) ? await planAfresh(frame, spec, ref, cached) : draft
   const about = cached.guest && { ...cached.guest, kind: spec.type.kind }
   try {
-    await execute(frame, actions)
+    await (spec.execute?.(actions) ?? execute(frame, actions))
   } catch (error) {
     if (about === undefined || !isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')) throw error
     frame.log.warn({ kind: about.kind, key, reason: error.message }, 'a write was rejected; retrying')

@@ -3,18 +3,18 @@ import { readFileSync } from 'node:fs'
 import { ENDPOINTS } from '../../api/builtin/core.ts'
 import { MUTATING_WEBHOOKS, SERVICE_SLICES, SERVICES } from '../../api/builtin/service.ts'
 import type { KubeObject } from '../../api/resource.ts'
+import type { Action } from '../../core/sync/plan.ts'
 import { WEBHOOK_NAME, webhookConfiguration } from '../../core/sync/services/admission.ts'
 import { BUILT_IN, isBuiltIn, planBuiltIn } from '../../core/sync/services/built-in.ts'
-import { ensure, type Write } from '../../core/sync/services/writes.ts'
+import { ensure } from '../../core/sync/services/ensure.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { type Controller, ReconcileLoop } from '../../kube/controller/reconcile-loop.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
+import { execute } from '../execute.ts'
 import type { Frame, Part } from '../frame.ts'
 import { createLoopbackServer, listenOnLoopback } from '../loopback-server.ts'
-import { executeWrites } from './execute.ts'
 import { reportNotCopied } from './not-copied.ts'
-import { createServiceController } from './service-controller.ts'
-import { createSliceController } from './slice-controller.ts'
+import { createServiceController, createSliceController } from './twins.ts'
 import { serveReview } from './webhook.ts'
 
 const KEY = 'built-in'
@@ -45,7 +45,7 @@ function createBuiltInController(frame: Frame, onComplete: () => void): Controll
   const [services, endpoints, slices] = [guest.cache(SERVICES), guest.cache(ENDPOINTS), guest.cache(SERVICE_SLICES)]
   const url = `https://${settings.syncerHost}:${settings.ports.webhook}/services`
   const webhook = webhookConfiguration(url, readFileSync(settings.tls.caFile, 'base64'))
-  const plan = (): Write[] => [
+  const plan = (): Action[] => [
     ...BUILT_IN.flatMap((builtIn) => {
       const ref = [builtIn.namespace, builtIn.name] as const
       const stored = { service: services.get(...ref), endpoints: endpoints.get(...ref), slice: slices.get(...ref) }
@@ -62,7 +62,7 @@ function createBuiltInController(frame: Frame, onComplete: () => void): Controll
     log,
     sources: (loop) => caches.map((cache) => enqueueOnChange(cache, loop, keysOf)),
     async reconcile() {
-      await executeWrites(frame, plan())
+      await execute(frame, plan())
       if (plan().length === 0) onComplete()
     },
   })

@@ -4,12 +4,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { SERVICES, type Service, type ServiceSpec } from '../../api/builtin/service.ts'
 import type { Draft } from '../../api/resource.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { hostNameOf } from '../../core/sync/names.ts'
 import { planAdmission } from '../../core/sync/services/admission.ts'
 import { needsAddress, withAllocations } from '../../core/sync/services/twin.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import type { Frame } from '../frame.ts'
-import { executeWrite } from './execute.ts'
-import { hostsWords, readPair } from './service-controller.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { FIELD_MANAGER } from '../execute.ts'
+import { type Frame, readFromGuest } from '../frame.ts'
 
 interface AdmissionRequest {
   readonly uid: string
@@ -60,12 +63,18 @@ async function allocate(
   service: Draft<Service>,
 ): Promise<ServiceSpec | undefined> {
   const { namespace = '', name = '' } = service.metadata
-  const admission = planAdmission(operation, service, await readPair(frame, namespace, name), frame)
+  const { client } = frame.host
+  const twinRef = { namespace: frame.place.namespace, name: hostNameOf(service) }
+  const [guest, host] = await Promise.all([
+    readFromGuest(frame, SERVICES, { namespace, name }),
+    getIfPresent(client, SERVICES, twinRef),
+  ])
+  const admission = planAdmission(operation, service, { guest, host }, frame)
   if (admission.kind === 'Unchanged') return undefined
   if (admission.kind === 'Allocated') return admission.allocated
-  const host = { side: 'host', type: SERVICES } as const
-  if (admission.leftover) await executeWrite(frame, { ...host, kind: 'Delete', object: admission.leftover })
-  const twin: Service = await executeWrite(frame, { ...host, kind: 'Create', object: admission.twin })
+  if (admission.leftover) await deleteExact(client, SERVICES, twinRef, admission.leftover.metadata.uid)
+  const twin = await client.create(SERVICES, admission.twin, FIELD_MANAGER)
+  frame.host.cache(SERVICES).record(twin)
   return twin.spec
 }
 
@@ -77,7 +86,10 @@ function generatedName(prefix: string | undefined): string | undefined {
 /** Admission comes before validation, so the host is also the first to find a mistake in the Service. */
 function refusal(error: unknown, service: Draft<Service>): object {
   const { name = '' } = service.metadata
-  const cause = hostsWords(error, service)
+  // The message begins with the request to the host, which means nothing to the guest.
+  const cause = errorMessage(error)
+    .replace(/^[A-Z]+ \S+: (\d+: )?/, '')
+    .replaceAll(hostNameOf(service), name)
   if (isKubeError(error, 'Invalid', 'Forbidden', 'AlreadyExists')) {
     const { status: code, causes } = error.details
     const details = { name, kind: SERVICES.kind, causes }

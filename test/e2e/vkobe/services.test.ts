@@ -1,15 +1,15 @@
 /** The syncer between two real API servers: the webhook for Services, and its DNS answers beside those of CoreDNS. */
 import { Resolver } from 'node:dns/promises'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { assetsDir } from '../../../scripts/assets/kubernetes.ts'
 import { SERVICE_NAME_LABEL, SERVICE_SLICES, SERVICES } from '../../../src/api/builtin/service.ts'
 import { reverseName } from '../../../src/core/sync/dns/addresses.ts'
 import { servicesContract, untilRouted } from '../../contract/syncer-services.ts'
-import { REAL_HOST } from '../../support/host-under-test.ts'
+import { hostOf, REAL_HOST } from '../../support/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
-import { freePorts } from '../../support/real-pair.ts'
+import { freePorts, startRealPair } from '../../support/real-pair.ts'
 import { eventually, start } from '../../support/run.ts'
 import { PORTS, SOON, type SyncerNetwork, startSyncerNetwork } from '../../support/syncer-network.ts'
 
@@ -17,7 +17,10 @@ describe.runIf(needs('kubernetes'))('the Services of a guest with a real API ser
   let world: SyncerNetwork
   const ref = (name: string) => ({ namespace: 'default', name })
   beforeAll(async () => {
-    world = await startSyncerNetwork(REAL_HOST, { policy: { serviceTypes: ['NodePort'] } })
+    world = await startSyncerNetwork(
+      { ...REAL_HOST, start: startAsInMember },
+      { policy: { serviceTypes: ['NodePort'] } },
+    )
     // The API server learns of a webhook a moment after it is stored.
     const isCalled = async () => {
       const error = await world.create('probe', { ports: [] }).catch(String)
@@ -108,6 +111,11 @@ describe.runIf(needs('kubernetes'))('the Services of a guest with a real API ser
 
   servicesContract(() => world)
 })
+
+async function startAsInMember() {
+  const { url, kubeconfigPath, stop } = await startRealPair({ flags: ['--endpoint-reconciler-type=none'] })
+  return hostOf(url, await readFile(kubeconfigPath, 'utf8'), stop)
+}
 
 async function answers(resolver: Resolver, questions: string[][]): Promise<Record<string, unknown>> {
   const ask = async ([name = '', type = '']: string[]) => {

@@ -6,8 +6,8 @@ import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/s
 import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
 import { syncerKey } from '../names.ts'
+import type { Action } from '../plan.ts'
 import { withAllocations } from './twin.ts'
-import type { Write } from './writes.ts'
 
 const PARKED_SPEC = syncerKey('parked-spec')
 const PARKED_NAME = 'changing-address.invalid'
@@ -20,8 +20,10 @@ export function unparked(service: Service): Service {
 }
 
 /** Returns the next write, or none if the Service has the address. */
-export function planAddress(stored: Service, allocated: ServiceSpec): Write[] {
-  const replace = (object: Service): Write[] => [{ kind: 'Replace', side: 'guest', type: SERVICES, object }]
+export function planAddress(stored: Service, allocated: ServiceSpec): Action[] {
+  const replace = ({ metadata, spec }: Service): Action[] => [
+    { kind: 'Update', side: 'guest', type: SERVICES, object: stored, metadata, fields: { spec } },
+  ]
   const service = unparked(stored)
   if (service !== stored) return replace({ ...service, spec: withAllocations(service.spec ?? {}, allocated) })
   if (stored.spec?.clusterIP === allocated.clusterIP) return []

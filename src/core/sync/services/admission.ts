@@ -2,8 +2,9 @@
 import type { Service, ServiceSpec, WebhookConfiguration } from '../../../api/builtin/service.ts'
 import type { Draft } from '../../../api/resource.ts'
 import { guestOf } from '../names.ts'
+import type { Pair } from '../plan.ts'
 import { builtInOf } from './built-in.ts'
-import { isInAdmission, type ServicePair } from './plan-service.ts'
+import { isInAdmission } from './plan-service.ts'
 import { newTwin, type ServiceContext } from './twin.ts'
 
 export const WEBHOOK_NAME = 'services.vkobe.kobe.kunobi.ninja'
@@ -39,7 +40,7 @@ export type Admission =
 export function planAdmission(
   operation: 'CREATE' | 'UPDATE',
   service: Draft<Service>,
-  { guest, twin }: ServicePair,
+  { guest, host: twin }: Pair<Service>,
   context: ServiceContext,
 ): Admission {
   // With the address of the stored Service, a second create would fail as Invalid, but clients expect AlreadyExists.

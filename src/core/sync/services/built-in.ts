@@ -8,9 +8,10 @@ import {
   type ServiceSlice,
 } from '../../../api/builtin/service.ts'
 import type { ObjectMeta } from '../../../api/resource.ts'
+import type { Action, Plan } from '../plan.ts'
 import { planAddress, unparked } from './address.ts'
+import { ensure } from './ensure.ts'
 import type { ServiceContext } from './twin.ts'
-import { ensure, type Write, type Writes } from './writes.ts'
 
 export const BUILT_IN = [
   {
@@ -46,7 +47,7 @@ export interface BuiltInObjects {
   readonly slice: ServiceSlice | undefined
 }
 
-export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings }: ServiceContext): Writes {
+export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings }: ServiceContext): Plan {
   const { namespace, name, ports } = builtIn
   const ip = settings[builtIn.address]
   const endpoints = {
@@ -69,7 +70,7 @@ export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings
 }
 
 /** The API server gives `default/kubernetes` the first address of the range, which is that of the host's API. */
-function planOwnService({ namespace, name, labels, ports }: BuiltIn, clusterIP: string, stored?: Service): Write[] {
+function planOwnService({ namespace, name, labels, ports }: BuiltIn, clusterIP: string, stored?: Service): Action[] {
   const spec = { type: 'ClusterIP', clusterIP, ports }
   if (stored !== undefined) {
     const { type, selector } = unparked(stored).spec ?? {}

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Service, ServiceSpec } from '../../../api/builtin/service.ts'
+import type { Action } from '../plan.ts'
 import type { SyncPolicy } from '../settings.ts'
 import { planAdmission } from './admission.ts'
 import { BUILT_IN, planBuiltIn } from './built-in.ts'
@@ -23,17 +24,24 @@ function twinOf(guest: Service, from = context): Service {
   }
 }
 const kinds = (guest: Service | undefined, twin: Service, now = 0) =>
-  planService({ guest, twin }, context, now).actions.map(({ kind, side }) => `${kind} ${side}`)
+  planService({ guest, host: twin }, context, now).actions.map(({ kind }) => kind)
+
+/** The Service after the first action, if that is an update. */
+const updated = ([action]: readonly Action[]) =>
+  action?.kind === 'Update' ? ({ ...action.object, ...action.fields, metadata: action.metadata } as Service) : undefined
 
 describe('planService', () => {
   it('waits two minutes for the Service of a twin that the webhook has made', () => {
     const twin = twinOf(guestOf({}, ''))
-    expect(planService({ guest: undefined, twin }, context, 20_000)).toEqual({ actions: [], requeueAfterMs: 100_000 })
-    expect(kinds(undefined, twin, 120_000)).toEqual(['Delete host'])
+    expect(planService({ guest: undefined, host: twin }, context, 20_000)).toEqual({
+      actions: [],
+      requeueAfterMs: 100_000,
+    })
+    expect(kinds(undefined, twin, 120_000)).toEqual(['Delete'])
   })
 
   it.each([{ type: 'ExternalName' }, { clusterIP: 'None' }])('deletes the twin of a Service with %j', (spec) => {
-    expect(kinds(guestOf(spec), twinOf(guestOf()))).toEqual(['Delete host'])
+    expect(kinds(guestOf(spec), twinOf(guestOf()))).toEqual(['Delete'])
   })
 
   it('leaves a host Service alone that the syncer did not create', () => {
@@ -42,7 +50,7 @@ describe('planService', () => {
 
   it('finishes a change of address from the stored objects alone', () => {
     const twin = twinOf(guestOf({ clusterIP: '10.0.0.7' }))
-    const step = (guest: Service) => planService({ guest, twin }, context, 0).actions[0]?.object as Service
+    const step = (guest: Service) => updated(planService({ guest, host: twin }, context, 0).actions)!
     const parked = step(guestOf())
     expect(parked.spec?.type).toBe('ExternalName')
     expect(step(parked).spec).toEqual(guestOf({ clusterIP: '10.0.0.7', clusterIPs: ['10.0.0.7'] }).spec)
@@ -70,8 +78,8 @@ describe('planService', () => {
     const guest = guestOf({ type: 'LoadBalancer' })
     const status = { loadBalancer: { ingress: [{ hostname: 'lb.test' }] } }
     const twin = { ...twinOf(guest, open), status }
-    expect(planService({ guest, twin }, open, 0).actions).toMatchObject([{ kind: 'ReplaceStatus', object: { status } }])
-    expect(planService({ guest: { ...guest, status }, twin }, open, 0).actions).toEqual([])
+    expect(planService({ guest, host: twin }, open, 0).actions).toMatchObject([{ kind: 'SetStatus', status }])
+    expect(planService({ guest: { ...guest, status }, host: twin }, open, 0).actions).toEqual([])
   })
 })
 
@@ -88,7 +96,7 @@ describe('planAdmission', () => {
     ['the end of a change of address', 'UPDATE', alias, twinOf(guestOf()), 'Allocated'],
   ] as const)('decides on %s', (...row) => {
     const [, operation, guest, twin, kind] = row
-    expect(planAdmission(operation, draft, { guest, twin }, context).kind).toBe(kind)
+    expect(planAdmission(operation, draft, { guest, host: twin }, context).kind).toBe(kind)
   })
 })
 
@@ -98,9 +106,7 @@ describe('planBuiltIn', () => {
     (spec) => {
       let service = guestOf(spec)
       const next = () =>
-        planBuiltIn(BUILT_IN[0], { service, endpoints: undefined, slice: undefined }, context).actions.find(
-          ({ type }) => type.kind === 'Service',
-        )?.object as Service | undefined
+        updated(planBuiltIn(BUILT_IN[0], { service, endpoints: undefined, slice: undefined }, context).actions)
       for (let step = 0; step < 3; step += 1) service = next() ?? service
       expect([service.spec?.type, service.spec?.clusterIP, service.spec?.selector, next()]).toEqual([
         'ClusterIP',

@@ -10,14 +10,20 @@
 import { SERVICES, type Service } from '../../../api/builtin/service.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { guestOf, hostMetadata } from '../names.ts'
+import {
+  type Action,
+  isTerminating,
+  NOTHING,
+  type Note,
+  type Pair,
+  type Plan,
+  removeFromHost,
+  warning,
+} from '../plan.ts'
 import { planAddress, unparked } from './address.ts'
+import { isBuiltIn } from './built-in.ts'
+import { ensure } from './ensure.ts'
 import { hasSelector, needsAddress, newTwin, type ServiceContext, twinNotes, twinSpec } from './twin.ts'
-import { ensure, type Note, type Write, type Writes } from './writes.ts'
-
-export interface ServicePair {
-  readonly guest: Service | undefined
-  readonly twin: Service | undefined
-}
 
 /** Longer than any request to an API server lasts. */
 const ADMISSION_MS = 120_000
@@ -26,18 +32,19 @@ const HOST = { side: 'host', type: SERVICES } as const
 /** The webhook creates a twin before its Service is stored and has a UID. */
 export const isInAdmission = (twin: Service): boolean => guestOf(twin)?.uid === ''
 
-export function planService({ guest: stored, twin }: ServicePair, context: ServiceContext, now: number): Writes {
-  if (twin !== undefined && (guestOf(twin) === undefined || twin.metadata.deletionTimestamp)) return { actions: [] }
+export function planService({ guest: stored, host: twin }: Pair<Service>, context: ServiceContext, now: number): Plan {
+  if (twin !== undefined && (guestOf(twin) === undefined || isTerminating(twin))) return NOTHING
   const guest = stored && unparked(stored)
-  if (stored === undefined || guest?.spec === undefined || !needsAddress(guest.spec)) return planOrphan(twin, now)
+  if (stored === undefined || guest === undefined || !needsTwin(guest)) return planOrphan(twin, now)
   if (twin === undefined) return { actions: [{ ...HOST, kind: 'Create', object: newTwin(guest, context) }] }
   return planBoth(stored, twin, context)
 }
 
-function planBoth(stored: Service, twin: Service, context: ServiceContext): Writes {
+const needsTwin = ({ metadata, spec }: Service): boolean => needsAddress(spec) && !isBuiltIn(metadata)
+
+function planBoth(stored: Service, twin: Service, context: ServiceContext): Plan {
   const guest = unparked(stored)
-  if (hasSelector(guest.spec) !== hasSelector(twin.spec))
-    return { actions: [{ ...HOST, kind: 'Delete', object: twin }] }
+  if (hasSelector(guest.spec) !== hasSelector(twin.spec)) return { actions: removeFromHost(SERVICES, twin) }
   const moves = planAddress(stored, twin.spec ?? {})
   if (moves.length > 0) return { actions: moves, notes: guest === stored ? [moved(guest, twin)] : [] }
   const wanted = { metadata: hostMetadata(guest, context.place), spec: { ...twin.spec, ...twinSpec(guest, context) } }
@@ -47,24 +54,25 @@ function planBoth(stored: Service, twin: Service, context: ServiceContext): Writ
   }
 }
 
-function planOrphan(twin: Service | undefined, now: number): Writes {
-  if (twin === undefined) return { actions: [] }
+function planOrphan(twin: Service | undefined, now: number): Plan {
+  if (twin === undefined) return NOTHING
   const left = isInAdmission(twin) ? Date.parse(twin.metadata.creationTimestamp ?? '') + ADMISSION_MS - now : 0
-  return left > 0 ? { actions: [], requeueAfterMs: left } : { actions: [{ ...HOST, kind: 'Delete', object: twin }] }
+  return left > 0 ? { actions: [], requeueAfterMs: left } : { actions: removeFromHost(SERVICES, twin) }
 }
 
-const moved = (guest: Service, twin: Service): Note => ({
-  reason: 'ClusterIPChanged',
-  message: `The host cannot route ${guest.spec?.clusterIP} to this Service, so its cluster IP changes to ${twin.spec?.clusterIP}. Restart the pods that have remembered the old one.`,
-})
+const moved = (guest: Service, twin: Service): Note =>
+  warning(
+    'ClusterIPChanged',
+    `The host cannot route ${guest.spec?.clusterIP} to this Service, so its cluster IP changes to ${twin.spec?.clusterIP}. Restart the pods that have remembered the old one.`,
+  )
 
 /** Without a load balancer the cluster IP stands in, because `helm install --wait` waits for an address. */
-function planStatus(guest: Service, twin: Service): Write[] {
+function planStatus(guest: Service, twin: Service): Action[] {
   if (guest.spec?.type !== 'LoadBalancer') return []
   const { type, clusterIP = '' } = twin.spec ?? {}
   const ingress = type === 'LoadBalancer' ? (twin.status?.loadBalancer?.ingress ?? []) : [{ ip: clusterIP }]
   const addresses = (list: typeof ingress = []): string => canonicalJson(list.map(({ ip, hostname }) => [ip, hostname]))
   if (addresses(ingress) === addresses(guest.status?.loadBalancer?.ingress)) return []
-  const object: Service = { ...guest, status: { ...guest.status, loadBalancer: { ingress } } }
-  return [{ kind: 'ReplaceStatus', side: 'guest', type: SERVICES, object }]
+  const status = { ...guest.status, loadBalancer: { ingress } }
+  return [{ kind: 'SetStatus', side: 'guest', type: SERVICES, object: guest, status }]
 }

@@ -1,26 +1,25 @@
 /** Copies the EndpointSlices of Services without a selector to the host. For the others, the host makes its own. */
 import { SERVICE_NAME_LABEL, SERVICE_SLICES, type Service, type ServiceSlice } from '../../../api/builtin/service.ts'
 import { guestOf, type HostPlace, hostMetadata, hostNameOf } from '../names.ts'
+import { NOTHING, type Pair, type Plan, removeFromHost } from '../plan.ts'
 import { unparked } from './address.ts'
 import { isBuiltIn } from './built-in.ts'
+import { ensure } from './ensure.ts'
 import { hasSelector, needsAddress } from './twin.ts'
-import { ensure, type Writes } from './writes.ts'
-
-export interface SlicePair {
-  readonly guest: ServiceSlice | undefined
-  /** The guest's Service that the slice names. */
-  readonly service: Service | undefined
-  readonly twin: ServiceSlice | undefined
-}
 
 const HOST = { side: 'host', type: SERVICE_SLICES } as const
 
-export function planSlice({ guest, service, twin }: SlicePair, place: HostPlace): Writes {
-  if (twin !== undefined && guestOf(twin) === undefined) return { actions: [] }
+/** @param service the guest's Service that the slice names */
+export function planSlice(
+  { guest, host: twin }: Pair<ServiceSlice>,
+  service: Service | undefined,
+  place: HostPlace,
+): Plan {
+  if (twin !== undefined && guestOf(twin) === undefined) return NOTHING
   const isWanted = guest !== undefined && guest.addressType !== 'FQDN' && service !== undefined && isManual(service)
   // The address type cannot be changed.
   if (!isWanted || (twin !== undefined && twin.addressType !== guest.addressType)) {
-    return { actions: twin === undefined ? [] : [{ ...HOST, kind: 'Delete', object: twin }] }
+    return { actions: removeFromHost(SERVICE_SLICES, twin) }
   }
   const metadata = hostMetadata(guest, place)
   const labels = {

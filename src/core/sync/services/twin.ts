@@ -4,8 +4,8 @@ import type { Service, ServiceSpec } from '../../../api/builtin/service.ts'
 import type { Draft } from '../../../api/resource.ts'
 import { hostLabels } from '../labels.ts'
 import { type HostPlace, hostMetadata } from '../names.ts'
+import { ignored, type Note, warning } from '../plan.ts'
 import type { SyncerSettings } from '../settings.ts'
-import type { Note } from './writes.ts'
 
 export interface ServiceContext {
   readonly place: HostPlace
@@ -76,12 +76,7 @@ export function twinNotes(spec: ServiceSpec, { settings }: ServiceContext): Note
   if (type !== hostType(spec, settings)) {
     const why = hasSelector(spec) ? `The pool does not allow ${type} Services` : 'The Service has no selector'
     const message = `${why}, so it is reachable only at its cluster IP. Use kubectl port-forward to reach it from outside.`
-    notes.push({ reason: 'ServiceNotExposed', message })
+    notes.push(warning('ServiceNotExposed', message))
   }
-  const ignored = NOT_CARRIED.filter((field) => spec[field]?.length).map((field) => `spec.${field}`)
-  if (ignored.length > 0) {
-    const message = `These fields have no effect in a vkobe cluster: ${ignored.join(', ')}.`
-    notes.push({ reason: 'FieldsIgnored', message })
-  }
-  return notes
+  return [...notes, ...ignored(NOT_CARRIED.filter((field) => spec[field]?.length).map((field) => `spec.${field}`))]
 }

@@ -1,0 +1,19 @@
+/** Plans the one write that an object needs, if any. */
+import type { DraftObject, KubeObject, ResourceType } from '../../../api/resource.ts'
+import { canonicalJson } from '../../../base/canonical-json.ts'
+import type { Action } from '../plan.ts'
+
+/** Creates the object, or gives it the wanted labels, annotations and top-level fields if it differs in them. */
+export function ensure<T extends DraftObject>(
+  place: { readonly side: 'guest' | 'host'; readonly type: ResourceType },
+  wanted: T,
+  stored: KubeObject | undefined,
+): Action[] {
+  if (stored === undefined) return [{ ...place, kind: 'Create', object: wanted }]
+  const { metadata: marks, ...fields } = wanted
+  const merged = (field: 'labels' | 'annotations') =>
+    marks[field] && { [field]: { ...stored.metadata[field], ...marks[field] } }
+  const metadata = { ...stored.metadata, ...merged('labels'), ...merged('annotations') }
+  const isSame = canonicalJson({ ...stored, ...fields, metadata }) === canonicalJson(stored)
+  return isSame ? [] : [{ ...place, kind: 'Update', object: stored, metadata, fields }]
+}
