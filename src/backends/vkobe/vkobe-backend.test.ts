@@ -1,0 +1,112 @@
+import { describe, expect, it } from 'vitest'
+import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
+import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { systemClock } from '../../kube/clock.ts'
+import { silentLog } from '../../kube/log.ts'
+import { newAuthorities } from './credentials.ts'
+import { PLACEHOLDER_FACTS, type VkobeInput } from './render/input.ts'
+import { serverStatefulSet } from './render/server.ts'
+import { createVkobeBackend } from './vkobe-backend.ts'
+
+interface Container {
+  readonly name: string
+  readonly image: string
+  readonly command?: string[]
+  readonly volumeMounts: { name: string }[]
+}
+
+interface PodSpec {
+  readonly initContainers: Container[]
+  readonly containers: Container[]
+  readonly volumes: { name: string; secret?: { items?: { key: string }[] } }[]
+}
+
+const backendWith = (syncImage?: string) =>
+  createVkobeBackend({ client: {} as KubeClient, inCluster: true, clock: systemClock, log: silentLog, syncImage })
+const backend = backendWith('kobe:1')
+
+/** As an API server stores it. */
+function template(vkobe?: object, cluster: object = {}): PoolSpec & { name: string } {
+  const spec = { backend: { type: 'vkobe' as const, ...(vkobe && { vkobe }) }, cluster: { version: '1.34', ...cluster } }
+  return { name: 'pool-a-1', ...withClusterPoolDefaults({ metadata: { name: 'a' }, spec }).spec }
+}
+
+const inputOf = (spec: ReturnType<typeof template>): VkobeInput => ({ ...PLACEHOLDER_FACTS, ...spec, namespace: 'ns', uid: 'uid' })
+
+function podOf(spec: ReturnType<typeof template>): { all: Container[] } & PodSpec {
+  const pod = (serverStatefulSet(inputOf(spec)).spec as { template: { spec: PodSpec } }).template.spec
+  return { ...pod, all: [...pod.initContainers, ...pod.containers] }
+}
+
+describe('the version of a member', () => {
+  it.each([
+    [undefined, '1.33', 'v1.33.4'],
+    [{}, 'v1.34.1+k3s1', 'v1.34.1'],
+    [{ version: '1.33' }, '1.34', 'v1.33.4'],
+    [{}, 'v1.99.0-rc.1', 'v1.99.0-rc.1'],
+  ])('with the block %j and cluster.version %s is %s', (vkobe, version, tag) => {
+    expect(podOf(template(vkobe, { version })).all.map(({ image }) => image)).toContain(`registry.k8s.io/kube-apiserver:${tag}`)
+  })
+})
+
+describe('the controllers of a member', () => {
+  const controllers = (vkobe: object): string[] =>
+    podOf(template(vkobe)).all.flatMap(({ command = [] }) => command.flatMap((flag) => flag.split('--controllers=')[1]?.split(',') ?? []))
+
+  it('are all of them with the stored default list', () => {
+    expect(controllers({ kcm: {} })).toEqual(controllers({}))
+    expect(controllers({})).toContain('*')
+  })
+
+  it('include what pods need, and never what the syncer replaces', () => {
+    const listed = controllers({ kcm: { controllers: ['nodelifecycle', 'job'] } })
+    expect(listed).toEqual(expect.arrayContaining(['job', 'root-ca-cert-publisher']))
+    expect(listed).not.toContain('*')
+    expect(listed.find((name) => name.endsWith('nodelifecycle'))).toBe('-nodelifecycle')
+  })
+})
+
+describe('credentials', () => {
+  const pod = podOf(template())
+
+  it('of the host reach only the syncer', () => {
+    const holders = pod.all.filter(({ volumeMounts }) => volumeMounts.some(({ name }) => name === 'host-token'))
+    expect(holders.map(({ name }) => name)).toEqual(['syncer'])
+  })
+
+  it('that are mounted exist, and those of the admin are not mounted', async () => {
+    const mounted = pod.volumes.flatMap(({ secret }) => secret?.items ?? []).map(({ key }) => key)
+    const made = Object.keys(await newAuthorities(inputOf(template())))
+    expect(new Set(mounted)).toEqual(new Set(made.filter((key) => !key.startsWith('admin.'))))
+  })
+})
+
+describe('settings', () => {
+  it.each([
+    [{}, { version: '1.99' }, 'spec.cluster.version'],
+    [{ version: 'latest' }, {}, 'spec.backend.vkobe.version'],
+    [{}, { servers: 3 }, 'spec.cluster.servers'],
+    [{ proxyPort: 9090 }, {}, 'spec.backend.vkobe.metricsPort'],
+    [{ dataStoreRef: { name: 's' } }, { persistence: {} }, 'spec.cluster.persistence'],
+  ])('%j with %j is refused at %s', (vkobe, cluster, path) => {
+    expect(backend.unsupported?.(template(vkobe, cluster)).map((setting) => setting.path)).toEqual([path])
+  })
+
+  it('without an image for the syncer say how to enable the backend', () => {
+    expect(backendWith().unsupported?.(template())[0]?.what).toContain('vkobe.enabled')
+  })
+
+  it('without effect are named, and the defaults are not', () => {
+    expect(backend.ignoredSettings?.(template({}, { agents: 0 }))).toEqual([])
+    expect(backend.ignoredSettings?.(template({ syncers: ['pods'] }, { agents: 2 }))).toHaveLength(2)
+  })
+
+  it('give the same fingerprint with defaults spelled out, and with any image of the syncer', () => {
+    const [bare, spelled] = [template(), template({ kcm: {} })]
+    expect(canonicalJson(backendWith('kobe:2').fingerprint(spelled.backend, spelled.cluster))).toBe(
+      canonicalJson(backend.fingerprint(bare.backend, bare.cluster)),
+    )
+  })
+})
