@@ -88,7 +88,6 @@ module.exports = {
       '^src/api/',
       '^src/core/',
       '^src/kube/',
-      '^src/net/',
       '^src/pki/',
       '^src/control-plane/',
       '^src/simulated-world/',

@@ -5,7 +5,15 @@ import { needs } from '../support/needs.ts'
 import { provenUids } from '../support/receipts.ts'
 import { eventually } from '../support/run.ts'
 import { KOBE_IMAGE } from '../support/vkobe/images.ts'
-import { NAMESPACE, ON_DEMAND, STEP_MS, startVkobeWorld, TEST_MS, type VkobeLease, type VkobeWorld } from '../support/vkobe/world.ts'
+import {
+  NAMESPACE,
+  ON_DEMAND,
+  STEP_MS,
+  startVkobeWorld,
+  TEST_MS,
+  type VkobeLease,
+  type VkobeWorld,
+} from '../support/vkobe/world.ts'
 
 const WEB = `
 apiVersion: apps/v1
@@ -33,7 +41,11 @@ const BOOTSTRAP = `import('/opt/kobe/dist/kube/client/kube-client.js')
 const LABEL = { 'kobe.kunobi.ninja/member-namespace': NAMESPACE }
 const BASELINE = { ...LABEL, 'pod-security.kubernetes.io/enforce': 'baseline' }
 
-const namespace = (name: string, labels: object): object => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } })
+const namespace = (name: string, labels: object): object => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, labels },
+})
 
 const binding = (kind: string, metadata: object, role: string): object => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
@@ -89,7 +101,8 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('a vkobe mem
 
   test("gives the operator no right outside its guests' namespaces", async () => {
     const as = [`--as=system:serviceaccount:${NAMESPACE}:kobe-operator`, '--dry-run=server']
-    const create = (object: object) => world.cluster.kubectl(['create', ...as, '-f', '-'], { input: JSON.stringify(object) })
+    const create = (object: object) =>
+      world.cluster.kubectl(['create', ...as, '-f', '-'], { input: JSON.stringify(object) })
     const inGuest = { namespace: lease.hostNamespace }
     await create(namespace('vkobe-test', BASELINE))
     await create(binding('RoleBinding', inGuest, 'kobe-vkobe-syncer'))
@@ -108,19 +121,28 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('a vkobe mem
   })
 
   test('leaves nothing on the host when it is released, and the receipt proves that', async () => {
-    const kinds = 'all,cm,secret,sa,pvc,pdb,netpol,endpointslices,quota,limits,rolebindings,namespaces,clusterrolebindings'
+    const kinds =
+      'all,cm,secret,sa,pvc,pdb,netpol,endpointslices,quota,limits,rolebindings,namespaces,clusterrolebindings'
     const everything = async (): Promise<{ metadata: { uid: string; name: string; namespace?: string } }[]> =>
       JSON.parse(await world.host('get', kinds, '-A', '-o=json')).items
-    const own = (await everything()).filter(({ metadata }) => `${metadata.namespace}/${metadata.name}`.includes(`${lease.cluster_name}-`))
-    const uidsOf = (name: string): string[] => own.flatMap(({ metadata }) => (metadata.name === name ? metadata.uid : []))
+    const own = (await everything()).filter(({ metadata }) =>
+      `${metadata.namespace}/${metadata.name}`.includes(`${lease.cluster_name}-`),
+    )
+    const uidsOf = (name: string): string[] =>
+      own.flatMap(({ metadata }) => (metadata.name === name ? metadata.uid : []))
     await world.kobe.cliOk('release', lease.id)
-    const { receipt } = await eventually('there is a receipt', STEP_MS, () => world.kobe.json<CleanupResult>('receipt', lease.id, '--wait'))
+    const { receipt } = await eventually('there is a receipt', STEP_MS, () =>
+      world.kobe.json<CleanupResult>('receipt', lease.id, '--wait'),
+    )
     expect(receipt?.outcome).toBe('verified')
     const parts = [...uidsOf(lease.hostNamespace), ...uidsOf(`${lease.cluster_name}-server-0`)]
     expect(parts).toHaveLength(3)
     expect(provenUids(receipt as Parameters<typeof provenUids>[0])).toEqual(expect.arrayContaining(parts))
     const uids = new Set(own.map(({ metadata }) => metadata.uid))
     // The garbage collector removes the EndpointSlices of the member's Services.
-    await world.until('nothing is left', async () => !(await everything()).some(({ metadata }) => uids.has(metadata.uid)))
+    await world.until(
+      'nothing is left',
+      async () => !(await everything()).some(({ metadata }) => uids.has(metadata.uid)),
+    )
   })
 })

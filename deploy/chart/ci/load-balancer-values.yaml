@@ -10,3 +10,4 @@ service:
 tls: {source: secret, secretName: wildcard}
 crds: {keep: false}
 members: {createNamespace: false}
+vkobe: {enabled: true, syncImage: "registry.example.com/kobe:pinned"}

@@ -29,11 +29,19 @@ const backend = backendWith('kobe:1')
 
 /** As an API server stores it. */
 function template(vkobe?: object, cluster: object = {}): PoolSpec & { name: string } {
-  const spec = { backend: { type: 'vkobe' as const, ...(vkobe && { vkobe }) }, cluster: { version: '1.34', ...cluster } }
+  const spec = {
+    backend: { type: 'vkobe' as const, ...(vkobe && { vkobe }) },
+    cluster: { version: '1.34', ...cluster },
+  }
   return { name: 'pool-a-1', ...withClusterPoolDefaults({ metadata: { name: 'a' }, spec }).spec }
 }
 
-const inputOf = (spec: ReturnType<typeof template>): VkobeInput => ({ ...PLACEHOLDER_FACTS, ...spec, namespace: 'ns', uid: 'uid' })
+const inputOf = (spec: ReturnType<typeof template>): VkobeInput => ({
+  ...PLACEHOLDER_FACTS,
+  ...spec,
+  namespace: 'ns',
+  uid: 'uid',
+})
 
 function podOf(spec: ReturnType<typeof template>): { all: Container[] } & PodSpec {
   const pod = (serverStatefulSet(inputOf(spec)).spec as { template: { spec: PodSpec } }).template.spec
@@ -47,13 +55,17 @@ describe('the version of a member', () => {
     [{ version: '1.33' }, '1.34', 'v1.33.4'],
     [{}, 'v1.99.0-rc.1', 'v1.99.0-rc.1'],
   ])('with the block %j and cluster.version %s is %s', (vkobe, version, tag) => {
-    expect(podOf(template(vkobe, { version })).all.map(({ image }) => image)).toContain(`registry.k8s.io/kube-apiserver:${tag}`)
+    expect(podOf(template(vkobe, { version })).all.map(({ image }) => image)).toContain(
+      `registry.k8s.io/kube-apiserver:${tag}`,
+    )
   })
 })
 
 describe('the controllers of a member', () => {
   const controllers = (vkobe: object): string[] =>
-    podOf(template(vkobe)).all.flatMap(({ command = [] }) => command.flatMap((flag) => flag.split('--controllers=')[1]?.split(',') ?? []))
+    podOf(template(vkobe)).all.flatMap(({ command = [] }) =>
+      command.flatMap((flag) => flag.split('--controllers=')[1]?.split(',') ?? []),
+    )
 
   it('are all of them with the stored default list', () => {
     expect(controllers({ kcm: {} })).toEqual(controllers({}))

@@ -103,7 +103,7 @@ describe.runIf(needs('kubectl', 'k3s'))('VerifiedDestroy with k3s', { timeout: K
 
   test.for([
     { pool: 'postgres', backend: { type: 'k3s', datastore: { secretRef: 'none' } }, why: 'external datastore' },
-    { pool: 'other', backend: { type: 'vkobe' }, why: 'backend vkobe cannot prove' },
+    { pool: 'other', backend: { type: 'k0s' }, why: 'backend k0s cannot prove' },
   ])('is refused before binding: $why', async ({ pool, backend, why }) => {
     // The CRD that the operator installs refuses backends that it cannot run.
     await world.host('replace', '-f', join(ROOT, 'deploy/crds/kobe.kunobi.ninja_clusterpools.yaml'))

@@ -3,7 +3,7 @@ import { statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkServerIdentity } from 'node:tls'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { tagsOf } from '../../../scripts/assets/k3s-standin.ts'
+import { controlPlaneImages } from '../../../scripts/assets/control-plane-images.ts'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { PODS, type Pod } from '../../../src/api/builtin/pod.ts'
@@ -24,311 +24,314 @@ import { say } from '../../support/say.ts'
 const RECOVERY_MS = 5000
 const SERVICE_NAME = 'kobe.kobe-system.svc'
 
-describe.runIf(needs('kubectl', 'k3s'))('Kobe installed with Helm', { timeout: K3S_TEST_MS }, () => {
-  let world: K3sWorld
-  let images: ReturnType<typeof ensureImages>
-  let notes: string
-  let api: { host: string; token: string; ca: string | undefined }
-  /** Held from the first disruption to the end. */
-  let held: K3sLease
-  /** Milliseconds, by what was waited for. */
-  const waits: Record<string, number> = {}
-  let broken = false
-  const stop = new AbortController()
+describe.runIf(needs('kubectl', 'k3s', 'control-plane-images'))(
+  'Kobe installed with Helm',
+  { timeout: K3S_TEST_MS },
+  () => {
+    let world: K3sWorld
+    let images: ReturnType<typeof ensureImages>
+    let notes: string
+    let api: { host: string; token: string; ca: string | undefined }
+    /** Held from the first disruption to the end. */
+    let held: K3sLease
+    /** Milliseconds, by what was waited for. */
+    const waits: Record<string, number> = {}
+    let broken = false
+    const stop = new AbortController()
 
-  const sh = (script: string, env = {}) =>
-    shellOk(world.kobe, script, { ...guideEnvironment(world.cluster.kubeconfigPath), ...env })
-  const step = (heading: string) => sh(commandsUnder('helm.md', heading))
-  const upgradeStep = (heading: string, env = {}) => sh(commandsUnder('upgrading.md', heading), env)
+    const sh = (script: string, env = {}) =>
+      shellOk(world.kobe, script, { ...guideEnvironment(world.cluster.kubeconfigPath), ...env })
+    const step = (heading: string) => sh(commandsUnder('helm.md', heading))
+    const upgradeStep = (heading: string, env = {}) => sh(commandsUnder('upgrading.md', heading), env)
 
-  beforeAll(async () => {
-    images = ensureImages()
-    world = new K3sWorld(await startRealCluster({ nodes: 2, images: [k3sImage().archive] }))
-    symlinkSync(join(ROOT, 'deploy'), join(world.kobe.dir, 'deploy'))
-    const load = async (node: string) => {
-      for (const image of images) await ctr(world.cluster, node, 'images', 'import', image)
-      await ctr(world.cluster, node, 'images', 'tag', tagsOf(k3sImage())[0]!, 'docker.io/rancher/k3s:v1.34.3-k3s1')
-    }
-    await Promise.all(['node1', 'node2'].map(load))
-  }, K3S_TEST_MS)
+    beforeAll(async () => {
+      images = ensureImages()
+      world = new K3sWorld(await startRealCluster({ nodes: 2, images: [k3sImage().archive, ...controlPlaneImages()] }))
+      symlinkSync(join(ROOT, 'deploy'), join(world.kobe.dir, 'deploy'))
+      const load = async (node: string) => {
+        for (const image of images) await ctr(world.cluster, node, 'images', 'import', image)
+      }
+      await Promise.all(['node1', 'node2'].map(load))
+    }, K3S_TEST_MS)
 
-  beforeEach(({ skip, onTestFailed }) => {
-    skip(broken, 'an earlier step failed')
-    onTestFailed(async () => {
-      broken = true
-      say(
-        await world.host('get', 'pods', '-A', '-o=wide'),
-        await world.host('logs', '-l=app.kubernetes.io/name=kobe').catch(String),
-      )
-    })
-  })
-
-  afterAll(async () => {
-    stop.abort()
-    await world?.dispose()
-  }, K3S_TEST_MS)
-
-  /** Waits until there are exactly two, both Ready. */
-  const replicas = (): Promise<Pod[]> =>
-    eventually('two replicas are Ready', 300_000, async () => {
-      const selector = { namespace: NAMESPACE, labelSelector: 'app.kubernetes.io/component=operator' }
-      const { items } = await world.client.list(PODS, selector)
-      return items.length === 2 && items.every((pod) => isReady(pod) && !pod.metadata.deletionTimestamp) && items
-    })
-
-  const leader = (): Promise<Pod> =>
-    eventually('a replica leads', 300_000, async () => {
-      const { spec } = await world.client.get(LEASES, { namespace: NAMESPACE, name: 'kobe-operator' })
-      return (await replicas()).find(({ metadata }) => spec?.holderIdentity?.startsWith(`${metadata.name}-`))
-    })
-
-  /** Plays the cloud's load balancer, with the one address of the Service that this machine has a route to. */
-  async function assignAddress(): Promise<string> {
-    const ip = await world.host('get', 'service/kobe', '-o=jsonpath={.spec.clusterIP}')
-    const patch = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip, ipMode: 'Proxy' }] } } })
-    await world.host('patch', 'service/kobe', '--subresource=status', '--type=merge', '-p', patch)
-    return ip
-  }
-
-  /** The members and the pods that run them. */
-  const inventory = () =>
-    Promise.all([
-      world.host('get', 'clusterinstances', '-o=jsonpath={.items[*].metadata.uid}'),
-      world.host('get', 'pods', '-n=kobe-members', '-o=jsonpath={..containerID}'),
-    ])
-
-  const settled = () =>
-    world.until('one member is leased, one is idle, and there is no other', () => {
-      const phases = world.instances.list().map(({ status }) => status?.phase)
-      return phases.sort().join() === 'Leased,Ready'
-    })
-
-  /** Runs the disruption, and checks the longest time without an answer through the Service and without a leader. */
-  async function staysAvailable(what: string, disrupt: () => Promise<unknown>): Promise<void> {
-    const done = new AbortController()
-    const [answers, renewals] = [[Date.now()], [Date.now()]]
-    let failures = 0
-    const election = createInformer(world.client, LEASES, { namespace: NAMESPACE })
-    election.on(({ object }) => object.spec?.holderIdentity && renewals.push(Date.now()))
-    await election.start(done.signal)
-    const probe = setInterval(() => {
-      callApi({ ...api, signal: AbortSignal.timeout(RECOVERY_MS) }).then(
-        () => answers.push(Date.now()),
-        () => failures++,
-      )
-    }, 250)
-    try {
-      await disrupt()
-      await leader()
-    } finally {
-      clearInterval(probe)
-      done.abort()
-    }
-    const longestGap = (times: number[]) => Math.max(...times.map((time, at) => (times[at + 1] ?? Date.now()) - time))
-    const gaps = [longestGap(answers), longestGap(renewals)]
-    say(`${what}: at most ${gaps[0]} ms between answers (${failures} failed), ${gaps[1]} ms between renewals`)
-    waits[`${what}: an answer`] = gaps[0]!
-    // A force-deleted leader races the revocation of its token; if it loses, its Lease has to expire.
-    if (!what.includes('force')) waits[`${what}: a leader`] = gaps[1]!
-    expect(await held.kubectl(['get', 'configmap/my-work', '-o=name'])).toContain('my-work')
-  }
-
-  test('helm install gives two Ready replicas on two nodes', async () => {
-    notes = await step('2.')
-    expect((await replicas()).map(({ spec }) => spec?.nodeName).sort()).toEqual(['node1', 'node2'])
-    await world.instances.start(stop.signal)
-    await world.host('cordon', 'node2')
-  })
-
-  test('the image is under 250 MB, read-only, not root, without build tools, and has all dependencies', async () => {
-    say(`image: ${statSync(images[0]).size / 1e6} MB`)
-    expect(statSync(images[0]).size).toBeLessThan(250e6)
-    const script = `id -u; which npm npx yarn cc make; find /opt -name tsc -o -name vitest; touch /tmp/x 2>&1
-      cd /opt/kobe && node -e 'require("reflect-metadata"); Object.keys(require("./package.json").dependencies).map((name) => import(name))'`
-    const output = await world.host('exec', 'deployment/kobe', '--', 'sh', '-c', script)
-    expect(output).toBe('65532\ntouch: /tmp/x: Read-only file system\n')
-  })
-
-  test('the commands of the guide and of the notes lead to a lease from outside', async () => {
-    const [connect = '', pool = '', lease = '', ...more] = notes.match(/(?<=^ {4})\S.*/gm) ?? []
-    expect(more).toEqual([])
-    expect(commandsUnder('helm.md', '3.').trim()).toBe(connect)
-    expect(commandsUnder('helm.md', '4.')).toContain(`\n${lease}\n`)
-    const [, host] = await Promise.all([step('3.'), assignAddress()])
-    const secret = await world.client.get(SECRETS, { namespace: NAMESPACE, name: 'kobe-admin' })
-    const target: AdminTarget = JSON.parse(secretText(secret, 'config.json')!).targets.kobe
-    api = { host, token: target.token, ca: target.ca_data }
-    for (const { status } of await replicas()) {
-      await callApi({
-        ...api,
-        host: status?.podIP,
-        port: 7443,
-        name: host,
-        checkServerIdentity: (_, cert) => checkServerIdentity(host, cert),
+    beforeEach(({ skip, onTestFailed }) => {
+      skip(broken, 'an earlier step failed')
+      onTestFailed(async () => {
+        broken = true
+        say(
+          await world.host('get', 'pods', '-A', '-o=wide'),
+          await world.host('logs', '-l=app.kubernetes.io/name=kobe').catch(String),
+        )
       })
+    })
+
+    afterAll(async () => {
+      stop.abort()
+      await world?.dispose()
+    }, K3S_TEST_MS)
+
+    /** Waits until there are exactly two, both Ready. */
+    const replicas = (): Promise<Pod[]> =>
+      eventually('two replicas are Ready', 300_000, async () => {
+        const selector = { namespace: NAMESPACE, labelSelector: 'app.kubernetes.io/component=operator' }
+        const { items } = await world.client.list(PODS, selector)
+        return items.length === 2 && items.every((pod) => isReady(pod) && !pod.metadata.deletionTimestamp) && items
+      })
+
+    const leader = (): Promise<Pod> =>
+      eventually('a replica leads', 300_000, async () => {
+        const { spec } = await world.client.get(LEASES, { namespace: NAMESPACE, name: 'kobe-operator' })
+        return (await replicas()).find(({ metadata }) => spec?.holderIdentity?.startsWith(`${metadata.name}-`))
+      })
+
+    /** Plays the cloud's load balancer, with the one address of the Service that this machine has a route to. */
+    async function assignAddress(): Promise<string> {
+      const ip = await world.host('get', 'service/kobe', '-o=jsonpath={.spec.clusterIP}')
+      const patch = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip, ipMode: 'Proxy' }] } } })
+      await world.host('patch', 'service/kobe', '--subresource=status', '--type=merge', '-p', patch)
+      return ip
     }
-    expect(await step('4.')).toMatch(/pool-ci-\d+-server-0 +Ready/)
-    const { spec } = await world.pool('ci')
-    await sh(pool)
-    expect((await world.pool('ci')).spec).toEqual(spec)
-  })
 
-  test('a pod leases with its ServiceAccount, through the Service', async () => {
-    expect(await step('5.')).toContain(`server: "https://${SERVICE_NAME}/connect/lease-`)
-    await world.host('delete', 'clusterpool/ci', '--wait=false')
-  })
+    /** The members and the pods that run them. */
+    const inventory = () =>
+      Promise.all([
+        world.host('get', 'clusterinstances', '-o=jsonpath={.items[*].metadata.uid}'),
+        world.host('get', 'pods', '-n=kobe-members', '-o=jsonpath={..containerID}'),
+      ])
 
-  test('a bootstrap job runs under the role and the restricted namespace; every replica serves the lease', async () => {
-    const script = `require('/opt/kobe/dist/kube/client/kube-client.js').createKubeClient({ kubeconfigPath: process.env.KUBECONFIG })
+    const settled = () =>
+      world.until('one member is leased, one is idle, and there is no other', () => {
+        const phases = world.instances.list().map(({ status }) => status?.phase)
+        return phases.sort().join() === 'Leased,Ready'
+      })
+
+    /** Runs the disruption, and checks the longest time without an answer through the Service and without a leader. */
+    async function staysAvailable(what: string, disrupt: () => Promise<unknown>): Promise<void> {
+      const done = new AbortController()
+      const [answers, renewals] = [[Date.now()], [Date.now()]]
+      let failures = 0
+      const election = createInformer(world.client, LEASES, { namespace: NAMESPACE })
+      election.on(({ object }) => object.spec?.holderIdentity && renewals.push(Date.now()))
+      await election.start(done.signal)
+      const probe = setInterval(() => {
+        callApi({ ...api, signal: AbortSignal.timeout(RECOVERY_MS) }).then(
+          () => answers.push(Date.now()),
+          () => failures++,
+        )
+      }, 250)
+      try {
+        await disrupt()
+        await leader()
+      } finally {
+        clearInterval(probe)
+        done.abort()
+      }
+      const longestGap = (times: number[]) => Math.max(...times.map((time, at) => (times[at + 1] ?? Date.now()) - time))
+      const gaps = [longestGap(answers), longestGap(renewals)]
+      say(`${what}: at most ${gaps[0]} ms between answers (${failures} failed), ${gaps[1]} ms between renewals`)
+      waits[`${what}: an answer`] = gaps[0]!
+      // A force-deleted leader races the revocation of its token; if it loses, its Lease has to expire.
+      if (!what.includes('force')) waits[`${what}: a leader`] = gaps[1]!
+      expect(await held.kubectl(['get', 'configmap/my-work', '-o=name'])).toContain('my-work')
+    }
+
+    test('helm install gives two Ready replicas on two nodes', async () => {
+      notes = await step('2.')
+      expect((await replicas()).map(({ spec }) => spec?.nodeName).sort()).toEqual(['node1', 'node2'])
+      await world.instances.start(stop.signal)
+      await world.host('cordon', 'node2')
+    })
+
+    test('the image is under 250 MB, read-only, not root, without build tools, and has all dependencies', async () => {
+      say(`image: ${statSync(images[0]).size / 1e6} MB`)
+      expect(statSync(images[0]).size).toBeLessThan(250e6)
+      const script = `id -u; which npm npx yarn cc make; find /opt -name tsc -o -name vitest; touch /tmp/x 2>&1
+      cd /opt/kobe && node -e 'require("reflect-metadata"); Object.keys(require("./package.json").dependencies).map((name) => import(name))'`
+      const output = await world.host('exec', 'deployment/kobe', '--', 'sh', '-c', script)
+      expect(output).toBe('65532\ntouch: /tmp/x: Read-only file system\n')
+    })
+
+    test('the commands of the guide and of the notes lead to a lease from outside', async () => {
+      const [connect = '', pool = '', lease = '', ...more] = notes.match(/(?<=^ {4})\S.*/gm) ?? []
+      expect(more).toEqual([])
+      expect(commandsUnder('helm.md', '3.').trim()).toBe(connect)
+      expect(commandsUnder('helm.md', '4.')).toContain(`\n${lease}\n`)
+      const [, host] = await Promise.all([step('3.'), assignAddress()])
+      const secret = await world.client.get(SECRETS, { namespace: NAMESPACE, name: 'kobe-admin' })
+      const target: AdminTarget = JSON.parse(secretText(secret, 'config.json')!).targets.kobe
+      api = { host, token: target.token, ca: target.ca_data }
+      for (const { status } of await replicas()) {
+        await callApi({
+          ...api,
+          host: status?.podIP,
+          port: 7443,
+          name: host,
+          checkServerIdentity: (_, cert) => checkServerIdentity(host, cert),
+        })
+      }
+      expect(await step('4.')).toMatch(/node1 +Ready/)
+      const { spec } = await world.pool('ci')
+      await sh(pool)
+      expect((await world.pool('ci')).spec).toEqual(spec)
+    })
+
+    test('a pod leases with its ServiceAccount, through the Service', async () => {
+      expect(await step('5.')).toContain(`server: "https://${SERVICE_NAME}/connect/lease-`)
+      await world.host('delete', 'clusterpool/ci', '--wait=false')
+    })
+
+    test('a bootstrap job runs under the role and the restricted namespace; every replica serves the lease', async () => {
+      const script = `require('/opt/kobe/dist/kube/client/kube-client.js').createKubeClient({ kubeconfigPath: process.env.KUBECONFIG })
       .raw('POST', '/api/v1/namespaces', { metadata: { name: 'bootstrapped' } }).then(() => process.exit())`
-    await world.apply({
-      apiVersion: 'kobe.kunobi.ninja/v1alpha1',
-      kind: 'BootstrapConfig',
-      metadata: { name: 'team', namespace: NAMESPACE },
-      spec: { job: { image: 'localhost/kobe:next', runAsUser: 1000, command: ['node', '-e', script] } },
+      await world.apply({
+        apiVersion: 'kobe.kunobi.ninja/v1alpha1',
+        kind: 'BootstrapConfig',
+        metadata: { name: 'team', namespace: NAMESPACE },
+        spec: { job: { image: 'localhost/kobe:next', runAsUser: 1000, command: ['node', '-e', script] } },
+      })
+      await world.makePool('api', { ...API_ONLY, bootstraps: [{ name: 'team' }], diagnostics: { enabled: true } })
+      held = await world.lease('api')
+      await held.kubectl(['create', 'configmap', 'my-work'])
+      for (const { status } of await replicas()) {
+        const to = { ...api, host: status?.podIP, port: 7443, name: SERVICE_NAME }
+        const { kubeconfig } = JSON.parse(await callApi({ ...to, path: `/v1/leases/${held.id}` }))
+        const path = join(world.kobe.dir, 'direct.yaml')
+        writeFileSync(path, kubeconfig.replace(SERVICE_NAME, `${to.host}:7443`))
+        const args = [`--tls-server-name=${SERVICE_NAME}`, 'get', 'namespaces']
+        expect(await kubectl(path, args, { env: world.kobe.env })).toContain('bootstrapped')
+      }
+      await settled()
     })
-    await world.makePool('api', { ...API_ONLY, bootstraps: [{ name: 'team' }], diagnostics: { enabled: true } })
-    held = await world.lease('api')
-    await held.kubectl(['create', 'configmap', 'my-work'])
-    for (const { status } of await replicas()) {
-      const to = { ...api, host: status?.podIP, port: 7443, name: SERVICE_NAME }
-      const { kubeconfig } = JSON.parse(await callApi({ ...to, path: `/v1/leases/${held.id}` }))
-      const path = join(world.kobe.dir, 'direct.yaml')
-      writeFileSync(path, kubeconfig.replace(SERVICE_NAME, `${to.host}:7443`))
-      const args = [`--tls-server-name=${SERVICE_NAME}`, 'get', 'namespaces']
-      expect(await kubectl(path, args, { env: world.kobe.env })).toContain('bootstrapped')
-    }
-    await settled()
-  })
 
-  test('the leader is killed: a lease requested at that moment is bound, once', async () => {
-    const { spec, status } = await leader()
-    const [container] = JSON.stringify(status).match(/(?<=containerd:\/\/)\w+/)!
-    const [idle] = world.members('api', 'Ready')
-    let id = ''
-    await staysAvailable('SIGKILL', async () => {
-      await ctr(world.cluster, spec!.nodeName!, 'tasks', 'kill', '--signal=SIGKILL', container)
-      const killedAt = Date.now()
-      const retry = (options: object, body?: object) =>
-        eventually('an answer', 60_000, async () => JSON.parse(await callApi({ ...api, ...options }, body)))
-      id = (await retry({ method: 'POST', path: '/v1/leases' }, { profile: 'api' })).id
-      expect(await retry({ path: `/v1/leases/${id}?wait=60s` })).toMatchObject({ cluster_name: idle!.metadata.name })
-      say(`bound ${Date.now() - killedAt} ms after the kill`)
-      waits['from SIGKILL to a bound lease'] = Date.now() - killedAt
+    test('the leader is killed: a lease requested at that moment is bound, once', async () => {
+      const { spec, status } = await leader()
+      const [container] = JSON.stringify(status).match(/(?<=containerd:\/\/)\w+/)!
+      const [idle] = world.members('api', 'Ready')
+      let id = ''
+      await staysAvailable('SIGKILL', async () => {
+        await ctr(world.cluster, spec!.nodeName!, 'tasks', 'kill', '--signal=SIGKILL', container)
+        const killedAt = Date.now()
+        const retry = (options: object, body?: object) =>
+          eventually('an answer', 60_000, async () => JSON.parse(await callApi({ ...api, ...options }, body)))
+        id = (await retry({ method: 'POST', path: '/v1/leases' }, { profile: 'api' })).id
+        expect(await retry({ path: `/v1/leases/${id}?wait=60s` })).toMatchObject({ cluster_name: idle!.metadata.name })
+        say(`bound ${Date.now() - killedAt} ms after the kill`)
+        waits['from SIGKILL to a bound lease'] = Date.now() - killedAt
+      })
+      const { items } = await world.client.list(CLUSTER_LEASES, { namespace: NAMESPACE })
+      expect(items.filter((lease) => lease.spec.poolRef === 'api')).toHaveLength(2)
+      await world.kobe.cliOk('release', id)
+      await settled()
+      expect(await world.objectsOf(idle!.metadata.name)).toEqual(new Map())
+      for (const pod of await replicas()) {
+        const to = { ...api, host: pod.status?.podIP, port: 7443, name: SERVICE_NAME }
+        expect(await callApi({ ...to, path: `/v1/leases/${id}/diagnostics/bundle` })).toContain(id)
+      }
     })
-    const { items } = await world.client.list(CLUSTER_LEASES, { namespace: NAMESPACE })
-    expect(items.filter((lease) => lease.spec.poolRef === 'api')).toHaveLength(2)
-    await world.kobe.cliOk('release', id)
-    await settled()
-    expect(await world.objectsOf(idle!.metadata.name)).toEqual(new Map())
-    for (const pod of await replicas()) {
-      const to = { ...api, host: pod.status?.podIP, port: 7443, name: SERVICE_NAME }
-      expect(await callApi({ ...to, path: `/v1/leases/${id}/diagnostics/bundle` })).toContain(id)
-    }
-  })
 
-  test('a pod is deleted and the node of the leader is drained, while cluster DNS is down: nothing changes', async () => {
-    const before = await inventory()
-    const dns = (port: number) =>
-      world.host(
-        '-n=kube-system',
-        'patch',
-        'endpointslice/kube-dns',
-        '--type=json',
-        '-p',
-        JSON.stringify([{ op: 'replace', path: '/ports/0/port', value: port }]),
+    test('a pod is deleted and the node of the leader is drained, while cluster DNS is down: nothing changes', async () => {
+      const before = await inventory()
+      const dns = (port: number) =>
+        world.host(
+          '-n=kube-system',
+          'patch',
+          'endpointslice/kube-dns',
+          '--type=json',
+          '-p',
+          JSON.stringify([{ op: 'replace', path: '/ports/0/port', value: port }]),
+        )
+      await dns(54)
+      const onNode1 = (await replicas()).find(({ spec }) => spec?.nodeName === 'node1')!
+      await staysAvailable('pod deleted', () => world.host('delete', 'pod', onNode1.metadata.name))
+      await world.until('the leader is on node2', async () => {
+        const { spec, metadata } = await leader()
+        if (spec?.nodeName !== 'node2') await world.host('delete', 'pod', metadata.name)
+        return spec?.nodeName === 'node2'
+      })
+      await staysAvailable('node drained', () => world.host('drain', 'node2'))
+      const { metadata } = await leader()
+      await staysAvailable('leader force-deleted', () => world.host('delete', 'pod', metadata.name, '--force'))
+      await dns(53)
+      expect(await inventory()).toEqual(before)
+    })
+
+    test('an upgrade runs both versions side by side, restores an outdated CRD and rolls no pool', async () => {
+      const before = await inventory()
+      const crd = 'crd/clusterpools.kobe.kunobi.ninja'
+      const path = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/snapshot'
+      await world.host('patch', crd, '--type=json', '-p', JSON.stringify([{ op: 'remove', path }]))
+      const pods = createInformer(world.client, PODS, { namespace: NAMESPACE, labelSelector: 'pod-template-hash' })
+      let mostVersions = 0
+      pods.on(() => {
+        const versions = pods
+          .list()
+          .filter(isReady)
+          .map(({ metadata }) => metadata.labels?.['pod-template-hash'])
+        mostVersions = Math.max(mostVersions, new Set(versions).size)
+      })
+      await pods.start(stop.signal)
+      await staysAvailable('upgrade', () => upgradeStep('Upgrade', { KOBE_TAG: 'next' }))
+      expect(mostVersions).toBe(2)
+      expect(await callApi({ ...api, path: '/v1/status' })).toContain('-next')
+      expect(await world.host('get', crd, '-o=json')).toContain('"snapshot"')
+      // The new leader has planned the pool when it has observed an edit.
+      await world.patchPool('api', { ttl: '3h' })
+      await world.until('the pool is reconciled', async () => {
+        const { metadata, status } = await world.pool('api')
+        return status?.observedGeneration === metadata.generation
+      })
+      expect(await inventory()).toEqual(before)
+    })
+
+    test('a rollback changes no member either', async () => {
+      const before = await inventory()
+      await staysAvailable('rollback', () => upgradeStep('Roll back'))
+      expect(await callApi({ ...api, path: '/v1/status' })).not.toContain('-next')
+      expect(await inventory()).toEqual(before)
+    })
+
+    test('a version that renders members differently replaces the idle one only', async () => {
+      const leased = await world.objectsOf(held.cluster_name)
+      const [idle] = world.members('api', 'Ready')
+      await upgradeStep('Upgrade', { KOBE_TAG: 'rerendered' })
+      await world.until('the idle member is gone', () => !world.instances.get(NAMESPACE, idle!.metadata.name))
+      await settled()
+      expect(await world.objectsOf(held.cluster_name)).toEqual(leased)
+    })
+
+    test('an upgrade that would abandon members is refused', async () => {
+      const args = ['upgrade', 'kobe', CHART, '--reuse-values', '--set=members.namespace=elsewhere']
+      await expect(helm(world.cluster.kubeconfigPath, ...args)).rejects.toThrow('still runs in namespace kobe-members')
+    })
+
+    test('helm uninstall says what stays, and a new install resumes from it', async () => {
+      const before = await inventory()
+      const said = await step('Uninstall')
+      for (const kept of ['[CustomResourceDefinition] clusterpools', '[Namespace] kobe-members', '[Secret] kobe-ca']) {
+        expect(said).toContain(kept)
+      }
+      await world.until(
+        'the admin policy is gone',
+        async () => !/kobe-admin/.test(await world.host('get', 'accesspolicies')),
       )
-    await dns(54)
-    const onNode1 = (await replicas()).find(({ spec }) => spec?.nodeName === 'node1')!
-    await staysAvailable('pod deleted', () => world.host('delete', 'pod', onNode1.metadata.name))
-    await world.until('the leader is on node2', async () => {
-      const { spec, metadata } = await leader()
-      if (spec?.nodeName !== 'node2') await world.host('delete', 'pod', metadata.name)
-      return spec?.nodeName === 'node2'
+      await sh(
+        'helm install kobe deploy/chart -n kobe-system --wait --set image.repository=$KOBE_IMAGE,image.tag=rerendered',
+      )
+      const to = `--server=https://${(await leader()).status?.podIP}:7443/connect/${held.id}`
+      expect(await held.kubectl([to, `--tls-server-name=${SERVICE_NAME}`, 'get', 'configmaps'])).toContain('my-work')
+      expect(await inventory()).toEqual(before)
     })
-    await staysAvailable('node drained', () => world.host('drain', 'node2'))
-    const { metadata } = await leader()
-    await staysAvailable('leader force-deleted', () => world.host('delete', 'pod', metadata.name, '--force'))
-    await dns(53)
-    expect(await inventory()).toEqual(before)
-  })
 
-  test('an upgrade runs both versions side by side, restores an outdated CRD and rolls no pool', async () => {
-    const before = await inventory()
-    const crd = 'crd/clusterpools.kobe.kunobi.ninja'
-    const path = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/snapshot'
-    await world.host('patch', crd, '--type=json', '-p', JSON.stringify([{ op: 'remove', path }]))
-    const pods = createInformer(world.client, PODS, { namespace: NAMESPACE, labelSelector: 'pod-template-hash' })
-    let mostVersions = 0
-    pods.on(() => {
-      const versions = pods
-        .list()
-        .filter(isReady)
-        .map(({ metadata }) => metadata.labels?.['pod-template-hash'])
-      mostVersions = Math.max(mostVersions, new Set(versions).size)
+    test('removing everything leaves nothing', async () => {
+      stop.abort()
+      await step('Remove everything')
+      const kinds = 'crds,namespaces,clusterroles,clusterrolebindings,roles,rolebindings,configmaps'
+      expect(await world.host('get', kinds, '-A', '-o=name')).not.toContain('kobe')
     })
-    await pods.start(stop.signal)
-    await staysAvailable('upgrade', () => upgradeStep('Upgrade', { KOBE_TAG: 'next' }))
-    expect(mostVersions).toBe(2)
-    expect(await callApi({ ...api, path: '/v1/status' })).toContain('-next')
-    expect(await world.host('get', crd, '-o=json')).toContain('"snapshot"')
-    // The new leader has planned the pool when it has observed an edit.
-    await world.patchPool('api', { ttl: '3h' })
-    await world.until('the pool is reconciled', async () => {
-      const { metadata, status } = await world.pool('api')
-      return status?.observedGeneration === metadata.generation
+
+    test('after every disruption, requests were answered and a replica led within 5 s', () => {
+      expect(waits).not.toEqual({})
+      expect(Object.entries(waits).filter(([, ms]) => ms >= RECOVERY_MS)).toEqual([])
     })
-    expect(await inventory()).toEqual(before)
-  })
-
-  test('a rollback changes no member either', async () => {
-    const before = await inventory()
-    await staysAvailable('rollback', () => upgradeStep('Roll back'))
-    expect(await callApi({ ...api, path: '/v1/status' })).not.toContain('-next')
-    expect(await inventory()).toEqual(before)
-  })
-
-  test('a version that renders members differently replaces the idle one only', async () => {
-    const leased = await world.objectsOf(held.cluster_name)
-    const [idle] = world.members('api', 'Ready')
-    await upgradeStep('Upgrade', { KOBE_TAG: 'rerendered' })
-    await world.until('the idle member is gone', () => !world.instances.get(NAMESPACE, idle!.metadata.name))
-    await settled()
-    expect(await world.objectsOf(held.cluster_name)).toEqual(leased)
-  })
-
-  test('an upgrade that would abandon members is refused', async () => {
-    const args = ['upgrade', 'kobe', CHART, '--reuse-values', '--set=members.namespace=elsewhere']
-    await expect(helm(world.cluster.kubeconfigPath, ...args)).rejects.toThrow('still runs in namespace kobe-members')
-  })
-
-  test('helm uninstall says what stays, and a new install resumes from it', async () => {
-    const before = await inventory()
-    const said = await step('Uninstall')
-    for (const kept of ['[CustomResourceDefinition] clusterpools', '[Namespace] kobe-members', '[Secret] kobe-ca']) {
-      expect(said).toContain(kept)
-    }
-    await world.until(
-      'the admin policy is gone',
-      async () => !/kobe-admin/.test(await world.host('get', 'accesspolicies')),
-    )
-    await sh(
-      'helm install kobe deploy/chart -n kobe-system --wait --set image.repository=$KOBE_IMAGE,image.tag=rerendered',
-    )
-    const to = `--server=https://${(await leader()).status?.podIP}:7443/connect/${held.id}`
-    expect(await held.kubectl([to, `--tls-server-name=${SERVICE_NAME}`, 'get', 'configmaps'])).toContain('my-work')
-    expect(await inventory()).toEqual(before)
-  })
-
-  test('removing everything leaves nothing', async () => {
-    stop.abort()
-    await step('Remove everything')
-    const kinds = 'crds,namespaces,clusterroles,clusterrolebindings,roles,rolebindings,configmaps'
-    expect(await world.host('get', kinds, '-A', '-o=name')).not.toContain('kobe')
-  })
-
-  test('after every disruption, requests were answered and a replica led within 5 s', () => {
-    expect(waits).not.toEqual({})
-    expect(Object.entries(waits).filter(([, ms]) => ms >= RECOVERY_MS)).toEqual([])
-  })
-})
+  },
+)
