@@ -134,7 +134,7 @@ export class VkobeWorld extends K3sWorld {
       `pool ${pool} is known`,
       async () => (await this.pool(pool)).status?.observedGeneration !== undefined,
     )
-    const args = [join(ROOT, 'bin', 'kobe.js'), 'lease', pool, ...flags, '-o=json']
+    const args = [join(ROOT, 'bin', 'kobe.js'), 'lease', pool, ...flags, '--output=json']
     const lease: Omit<K3sLease, 'kubectl'> = JSON.parse(await ok(NODE, args, options))
     const { kubeconfigPath } = lease
     const client = createKubeClient({ kubeconfigPath })
