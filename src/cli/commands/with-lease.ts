@@ -98,7 +98,8 @@ function parseFlags(input: CommandInput) {
     ...request,
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
-    pool: input.args[0],
+    // It is empty if `--` comes first.
+    pool: input.args[0] || undefined,
     command: input.rest,
     gracePeriodMs: durationOption(input, 'gracePeriod') ?? DEFAULT_GRACE_PERIOD_MS,
     idleTimeout: durationText(input, 'idleTimeout') ?? DEFAULT_IDLE_TIMEOUT,
