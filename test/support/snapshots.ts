@@ -2,9 +2,12 @@
 import { stringify } from 'yaml'
 import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client/kube-client.ts'
 
-/** Each addon has 13 objects: a namespace, a CRD, a workload and its configuration. */
-export const manyAddons = (count: number): { name: string; manifest: string }[] =>
-  Array.from({ length: count }, (_, at) => ({ name: `addon-${at}`, manifest: manifestOf(objectsOf(`addon-${at}`)) }))
+/** Each addon has `apps` times 13 objects: a namespace, a CRD, a workload and its configuration. */
+export const manyAddons = (count: number, apps = 1): { name: string; manifest: string }[] =>
+  Array.from({ length: count }, (_, at) => ({
+    name: `addon-${at}`,
+    manifest: manifestOf(Array.from({ length: apps }, (_, app) => objectsOf(`addon-${at * apps + app}`)).flat()),
+  }))
 
 export const manifestOf = (objects: readonly object[]): string => objects.map((one) => stringify(one)).join('---\n')
 

@@ -1,7 +1,9 @@
 /** Defects to plant: at least one per rule of the pool contract and per invariant that the pool world can show. */
+
 import { CLEANUP_DEFECTS } from './cleanup-defects.ts'
 import { LEASE_DEFECTS } from './lease-defects.ts'
 import type { PlantedDefect } from './planted-defect.ts'
+import { SNAPSHOT_DEFECTS } from './snapshot-defects.ts'
 import { STATUS_DEFECTS } from './status-defects.ts'
 
 const RULES = 'src/core/pool/rules'
@@ -438,4 +440,5 @@ export const DEFECTS: readonly PlantedDefect[] = [
   ...LEASE_DEFECTS,
   ...STATUS_DEFECTS,
   ...CLEANUP_DEFECTS,
+  ...SNAPSHOT_DEFECTS,
 ]

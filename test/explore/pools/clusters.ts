@@ -1,10 +1,12 @@
 /** The clusters behind the members. They boot, fail and terminate in separate steps, and they outlive the operator. */
+
 import type { DestroyState, MemberTarget, ProbeResult } from '../../../src/backends/backend.ts'
 import type { Inspection } from '../../../src/core/cleanup/inspection.ts'
 import type { MemberEvidence } from '../../../src/core/instance/observed.ts'
 import { CAPABILITIES } from '../../support/objects/builders.ts'
 import { ensuredBehindFinalizer } from './invariants.ts'
 import type { Session } from './session.ts'
+import { worldSnapshots } from './snapshots.ts'
 import { blame, type Cluster, type ClusterState, setCluster } from './world.ts'
 import { isHeld } from './writes.ts'
 
@@ -32,6 +34,14 @@ export class WorldBackend {
 
   constructor(session: Session) {
     this.#session = session
+  }
+
+  get snapshots() {
+    return worldSnapshots(this.#session)
+  }
+
+  defaultGates() {
+    return []
   }
 
   capabilities() {

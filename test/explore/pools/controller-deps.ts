@@ -89,7 +89,12 @@ const FIXED = {
     }),
   },
   log: silentLog,
-  metrics: { instanceRecycles: { inc: nothing }, verifiedCleanups: { inc: nothing } },
+  metrics: {
+    instanceRecycles: { inc: nothing },
+    verifiedCleanups: { inc: nothing },
+    goldenBackups: { inc: nothing },
+    restoreFailures: { inc: nothing },
+  },
   operator: { version: 'explored' },
 }
 

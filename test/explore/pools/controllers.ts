@@ -6,7 +6,6 @@ import type { ControllerDeps } from '../../../src/controllers/deps.ts'
 import { executeInstance } from '../../../src/controllers/instance/execute.ts'
 import type { InstanceMemory } from '../../../src/controllers/instance/instance-memory.ts'
 import { observeInstance } from '../../../src/controllers/instance/observe.ts'
-import type { MemberSetup } from '../../../src/controllers/instance/setup/member-setup.ts'
 import { Binder } from '../../../src/controllers/lease/binder.ts'
 import { executeLease } from '../../../src/controllers/lease/execute.ts'
 import { observeLease } from '../../../src/controllers/lease/observe.ts'
@@ -23,6 +22,7 @@ import { momentOf } from './encode-status.ts'
 import { judgePoolWrite } from './invariants.ts'
 import { planViolations } from './pool-rules.ts'
 import type { Session } from './session.ts'
+import { worldSetup } from './snapshots.ts'
 import { blame, type ControllerName, remember, withEvidence } from './world.ts'
 
 export interface PlannedReconcile {
@@ -87,9 +87,6 @@ class WorldMemory implements InstanceMemory {
   }
 }
 
-/** The explored pools have no addons, gates or bootstraps. */
-const NO_SETUP = { forget: () => undefined } as unknown as MemberSetup
-
 const instance: Planner = async (session, deps, name) => {
   const member = deps.caches.instances.get(namespace, name)
   if (member === undefined) return undefined
@@ -98,7 +95,7 @@ const instance: Planner = async (session, deps, name) => {
   const observed = await observeInstance(deps, member, memory)
   const plan = planInstance(observed, session.world.now)
   const execute = async (): Promise<void> => {
-    await executeInstance({ deps, setup: NO_SETUP, warnings: () => undefined, memory, observed }, plan)
+    await executeInstance({ deps, setup: worldSetup(session), warnings: () => undefined, memory, observed }, plan)
     if (memory.released) markGone(session, uid)
   }
   return { plan, execute }

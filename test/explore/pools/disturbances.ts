@@ -11,6 +11,7 @@ import { cleanupDisturbances } from './cleanup.ts'
 import type { Edit } from './config.ts'
 import { isReady } from './invariants.ts'
 import { pruned } from './pruning.ts'
+import { copyFaults } from './snapshots.ts'
 import { inDeletion, memberChanged, remember, setCluster, viewed, type World } from './world.ts'
 import { deleteInstance, deleteLease, updateInstance, updateLease, updatePool } from './writes.ts'
 
@@ -94,6 +95,11 @@ function* edits(world: World): Generator<Step<World>> {
 }
 
 function* failures(world: World): Generator<Step<World>> {
+  if (world.config.spec.snapshot === undefined) return yield* bootFailures(world)
+  for (const { label, next } of copyFaults(world)) yield disturbance(label, spent(next, 'failures'))
+}
+
+function* bootFailures(world: World): Generator<Step<World>> {
   for (const [uid, cluster] of world.clusters) {
     if (cluster.state !== 'booting') continue
     const name = world.instances.find(({ metadata }) => metadata.uid === uid)?.metadata.name

@@ -6,6 +6,7 @@ import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { encodeCleanup } from './cleanup.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus, momentOf } from './encode-status.ts'
 import { encodePruning } from './pruning.ts'
+import { encodeMemberSnapshot, encodePoolSnapshot } from './snapshots.ts'
 import { named, type Objects, objectsOf, type Suspended, TICK_MS, type World } from './world.ts'
 
 const known = new WeakMap<World, string>()
@@ -48,7 +49,7 @@ function encodePool({ now }: World, pool: ClusterPool, instances: readonly Clust
     isDeleting(pool),
     flag(metadata.generation === status?.observedGeneration),
     Math.sign((status?.highestIndex ?? 0) - highest),
-    encodePoolStatus(status, now),
+    encodePoolStatus(status, now) + encodePoolSnapshot(pool, now),
     // Which members have a recorded failure. Each failure is counted once.
     ...instances.map(({ metadata: { uid } }) => flag(records.some((record) => record.uid === uid))),
   ].join(',')
@@ -66,7 +67,7 @@ function encodeMember(world: World, instance: ClusterInstance): string {
     encodeUse(instance, leases),
     cluster === undefined ? '-' : cluster.state,
     flag(kubeconfigs.includes(uid)) + flag(used.includes(uid)),
-    encodeEvidence(world, uid) + encodeCleanup(world, instance),
+    encodeEvidence(world, uid) + encodeCleanup(world, instance) + encodeMemberSnapshot(world, instance),
     flag(isAfterLastFailure(pool, status?.readySince)),
   ].join(',')
 }

@@ -7,6 +7,7 @@ import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { PoolAction } from '../../../src/core/pool/action.ts'
 import { momentOf } from './encode-status.ts'
+import { isShelved, snapshotViolations } from './snapshots.ts'
 import { blame, named, TICK_MS, type World } from './world.ts'
 
 type Recycle = Extract<PoolAction, { kind: 'RecycleInstance' }>
@@ -16,7 +17,7 @@ export const isReady = ({ metadata, status }: ClusterInstance): boolean =>
 
 /** Checks I1 and I9, which can be decided from a single state. */
 export function stateViolations(world: World): string[] {
-  return [...oneToOne(world), ...nothingOrphaned(world)]
+  return [...oneToOne(world), ...nothingOrphaned(world), ...snapshotViolations(world)]
 }
 
 function oneToOne({ leases, instances, config }: World): string[] {
@@ -74,7 +75,7 @@ export function judgePoolWrite(
 }
 
 function createKeepsCeiling(world: World, { spec }: ClusterPool): World {
-  const members = world.instances.length
+  const members = world.instances.filter((instance) => !isShelved(instance)).length
   return blame(world, members <= ceilingOf(spec), `I4: a create took the members to ${members} of ${ceilingOf(spec)}`)
 }
 
@@ -91,7 +92,8 @@ function failureOnRecord(world: World, before: World, { name, uid }: Recycle, { 
   const member = named(before.instances, name)
   const clean = member?.status?.specHash === undefined || member.status.specHash === world.pool?.status?.currentSpecHash
   const failed = member?.status?.phase === 'Failed' && clean && metadata.deletionTimestamp === undefined
-  const recorded = world.pool?.status?.failures?.some((failure) => failure.uid === uid) ?? false
+  const { failures = [], snapshot } = world.pool?.status ?? {}
+  const recorded = [...failures.map((failure) => failure.uid), ...(snapshot?.failed ?? [])].includes(uid)
   return blame(world, !failed || recorded, `Failures: ${name} went before its failure was recorded`)
 }
 

@@ -1,19 +1,22 @@
 /** Defines when the desired state is reached and when the world has settled. ESR requires reaching it once the spec stops changing. */
+
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { momentOf } from './encode-status.ts'
 import { isReady } from './invariants.ts'
 import { describe, passesOf } from './pass.ts'
+import { snapshotsWrong, withoutGoldens } from './snapshots.ts'
 import { hashOf, TICK_MS, type World } from './world.ts'
 
 /** Versions that can never come up, so a spec with one of them cannot be satisfied. */
 const NEVER: ReadonlySet<string> = new Set(['bad', 'hang', 'full'])
 
-export function match(world: World): 'yes' | 'excused' | { readonly missing: string } {
+export function match(whole: World): 'yes' | 'excused' | { readonly missing: string } {
+  const world = withoutGoldens(whole)
   const { pool } = world
-  const missing =
-    pool === undefined || pool.metadata.deletionTimestamp !== undefined ? afterDeletion(world) : alive(world, pool)
+  const isGoing = pool === undefined || pool.metadata.deletionTimestamp !== undefined
+  const missing = snapshotsWrong(whole, pool) ?? (isGoing ? afterDeletion(world) : alive(world, pool))
   if (missing === undefined) return 'yes'
   return pool !== undefined && NEVER.has(pool.spec.cluster.version) ? 'excused' : { missing }
 }

@@ -6,6 +6,7 @@ import type { Plan } from '../../../src/core/plan.ts'
 import type { PoolAction } from '../../../src/core/pool/action.ts'
 import type { PoolObserved } from '../../../src/core/pool/observed.ts'
 import { isChanged, momentOf } from './encode-status.ts'
+import { isGolden, isShelved } from './snapshots.ts'
 
 const CREATING_TIMEOUT_MS = 600_000
 
@@ -25,13 +26,19 @@ interface Case {
   readonly maxRecycling: number
   readonly readyMembers: readonly ClusterInstance[]
   readonly queue: number
+  /** A golden member has a cluster or is being created. Other members may wait for it. */
+  readonly hasGolden?: boolean
 }
 
 type Rule = (given: Case) => ReadonlyArray<string | false>
 
 export function planViolations(seen: PoolObserved, plan: Plan<PoolAction, PoolStatus>, now: number): string[] {
-  const observed = { ...seen, instances: seen.instances.map((instance) => asItIs(instance, seen)) }
-  const given = caseOf(observed, plan, now)
+  const members = seen.instances.filter((instance) => !isGolden(instance))
+  const observed = { ...seen, instances: members.map((instance) => asItIs(instance, seen)) }
+  const actions = plan.actions.filter((action) => action.kind !== 'CreateInstance' || !action.origin?.golden)
+  const hasGolden =
+    actions.length < plan.actions.length || seen.instances.some((one) => isGolden(one) && !isShelved(one))
+  const given = { ...caseOf(observed, { ...plan, actions }, now), hasGolden }
   const always = [...bucketsAddUp(given), ...phaseFits(given)]
   const { metadata } = observed.pool
   const rules = metadata.deletionTimestamp === undefined && (metadata.finalizers ?? []).length > 0 ? RULES : []
@@ -216,6 +223,7 @@ const createsFit: Rule = (given) => {
       `R6: ${have} members and ${creates.length} creates, ${most} wanted`,
     creates.length === 0 &&
       room &&
+      !given.hasGolden &&
       have < warm + extra + queue &&
       `R6: ${have} of ${warm + extra + queue} members and no create`,
     creates.length > 0 &&
@@ -244,7 +252,7 @@ const scaleDownFits: Rule = (given) => {
 /** A failure is recorded before its member is removed, and is counted once. */
 const failuresRecorded: Rule = (given) => {
   const { status, observed, recycles } = given
-  const recorded = new Set((status.failures ?? []).map(({ uid }) => uid))
+  const recorded = new Set([...(status.failures ?? []).map(({ uid }) => uid), ...(status.snapshot?.failed ?? [])])
   const before = observed.pool.status
   const fresh = (status.failures ?? []).filter(
     ({ uid }) => !before?.failures?.some((record) => record.uid === uid),

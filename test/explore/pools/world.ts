@@ -32,6 +32,10 @@ export interface Cluster {
   readonly version: string
   readonly state: ClusterState
   readonly fault?: CleanupFault | undefined
+  /** The version of the template that a golden or restored cluster has the objects of. */
+  readonly holds?: string
+  /** What every save or restore answers. */
+  readonly copyFault?: 'Failed' | 'Copying'
 }
 
 export type KindName = 'pool' | 'instances' | 'leases'
@@ -97,6 +101,8 @@ export interface World extends Objects {
   /** The last number used for a resource version, UID or binding ID. */
   readonly serial: number
   readonly clusters: ReadonlyMap<string, Cluster>
+  /** What each snapshot holds, by the UID of its golden member. */
+  readonly snapshots?: Readonly<Record<string, string>>
   /** UIDs of members whose kubeconfig Secret exists. */
   readonly kubeconfigs: readonly string[]
   /** UIDs of leases whose connect token exists. */
@@ -169,7 +175,7 @@ export function withEvidence(world: World, uid: string, change: (before: Evidenc
 /** The backend reports that a member may have changed, which invalidates its earlier results. */
 export function memberChanged(world: World, uid: string): World {
   if (!world.memory.evidence.has(uid)) return world
-  return withEvidence(world, uid, ({ member: _member, destroy: _destroy, ...rest }) => rest)
+  return withEvidence(world, uid, ({ member: _member, destroy: _destroy, shutdown: _shutdown, ...rest }) => rest)
 }
 
 export function setCluster(world: World, uid: string, cluster: Cluster | undefined): World {

@@ -1,7 +1,9 @@
 /** The worlds that `explore pools` explores, and a small subset for a quick test. */
+
 import { scaling } from '../../support/objects/builders.ts'
 import { CLEANUP_WORLDS, SMALL_CLEANUP_WORLD } from './cleanup-worlds.ts'
 import type { WorldConfig } from './config.ts'
+import { SMALL_SNAPSHOT_WORLDS, SNAPSHOT_WORLDS } from './snapshot-worlds.ts'
 
 const policy = (maxSurge: number, minReadyDuringUpgrade: number, maxRecycling = 1) => ({
   maxSurge,
@@ -50,6 +52,7 @@ export const SMALL_WORLDS: readonly WorldConfig[] = [
     verified: true,
   },
   SMALL_CLEANUP_WORLD,
+  ...SMALL_SNAPSHOT_WORLDS,
   { name: 'small-lease', spec: { size: 1 }, budget: { claims: 1, releases: 1 } },
   { name: 'small-lease-crash', spec: { size: 1 }, budget: { claims: 1, crashes: 1 } },
   { name: 'small-expire', spec: { size: 1 }, leasesExpire: true, budget: { claims: 1 } },
@@ -230,6 +233,7 @@ export const WORLDS: readonly WorldConfig[] = [
     edits: ['v2'],
   },
   ...CLEANUP_WORLDS,
+  ...SNAPSHOT_WORLDS,
 ]
 
 export function worldNamed(name: string): WorldConfig {

@@ -25,6 +25,15 @@ export const CAPABILITIES: PoolCapabilities = {
   maxConcurrentCreates: 10,
 }
 
+export const SNAPSHOTS_ON: NonNullable<PoolSpec['snapshot']> = {
+  enabled: true,
+  veleroNamespace: 'velero',
+  storageLocation: 'default',
+  goldenPrefix: 'golden',
+  ttl: '720h',
+  refreshOn: 'ProfileChange',
+}
+
 export function aPool(spec: Partial<PoolSpec> = {}, over: Partial<ClusterPool> = {}): ClusterPool {
   return {
     metadata: {

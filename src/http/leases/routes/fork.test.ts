@@ -1,0 +1,49 @@
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { createHttpWorld, type HttpWorld } from '../../../../test/support/http-world.ts'
+
+let world: HttpWorld
+let id: string
+const post = (body: object, token?: string) =>
+  world.call('POST', '/v1/leases', body, token === undefined ? undefined : { authorization: `Bearer ${token}` })
+
+async function boundLease(pool: string): Promise<string> {
+  const { body } = await post({ pool })
+  await world.bind(body.id)
+  return body.id
+}
+
+beforeEach(async () => {
+  world = await createHttpWorld({ deps: { supportsFork: ({ metadata }) => metadata.name === 'a' } })
+  await world.pool('a')
+  await world.pool('b')
+  await world.policy('admin', 'admin', { leases: ['view', 'release'] })
+  await world.synced()
+  id = await boundLease('a')
+})
+afterEach(() => world[Symbol.asyncDispose]())
+
+test('a fork is a lease of the same pool, and its key stands for its source too', async () => {
+  const { status, body } = await post({ from: id, idempotencyKey: 'k' })
+  expect([status, body]).toMatchObject([202, { profile: 'a', from: id, phase: 'Pending' }])
+  expect((await post({ from: id, idempotencyKey: 'k' })).body.id).toBe(body.id)
+  expect((await post({ pool: 'a', idempotencyKey: 'k' })).body.reason).toBe('idempotency_mismatch')
+})
+
+test("not even an administrator forks another's lease, or learns that it exists", async () => {
+  const foreign = await post({ from: id }, 'admin')
+  expect(foreign.status).toBe(404)
+  for (const from of ['lease-0', '../x', '']) expect((await post({ from }, 'admin')).body).toEqual(foreign.body)
+})
+
+test('a fork that cannot succeed is refused with the reason', async () => {
+  const refusal = async (body: object) => {
+    const answer = await post(body)
+    expect([answer.status, answer.body.reason]).toEqual([422, 'fork_refused'])
+    return answer.body.detail
+  }
+  expect(await refusal({ from: id, pool: 'b' })).toContain('a fork stays in its pool')
+  const other = (await post({ pool: 'b' })).body.id
+  expect(await refusal({ from: other })).toContain('it is Pending')
+  await world.bind(other)
+  expect(await refusal({ from: other })).toContain('cannot copy a running cluster')
+})
