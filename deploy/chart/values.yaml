@@ -101,6 +101,9 @@ rbac:
   nodes: false
   # Also let it run the Jobs of the provider `reboot` in kube-system. This amounts to root on every node.
   reboot: false
+  clusterApi:
+    # Let Kobe create and delete Cluster API clusters in its namespace, for pools of type capi.
+    pools: false
 
 serviceAccount:
   # Of the ServiceAccount kobe-operator, such as eks.amazonaws.com/role-arn.

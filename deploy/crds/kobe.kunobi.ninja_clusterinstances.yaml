@@ -167,28 +167,97 @@ spec:
                                   maximum: 65535
                                   type: integer
                     capi:
-                      description: "Not implemented: a pool of this type creates no members. Cluster API: which infrastructure object is created for a member."
+                      description: "Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers."
                       type: object
                       properties:
+                        topology:
+                          description: Creates each member from a ClusterClass, with the version and the number of servers of `spec.cluster`.
+                          type: object
+                          properties:
+                            class:
+                              description: Name of the ClusterClass.
+                              minLength: 1
+                              type: string
+                            classNamespace:
+                              description: "Namespace of the ClusterClass. Default: the pool's namespace."
+                              minLength: 1
+                              type: string
+                            workers:
+                              description: The worker nodes of each member.
+                              x-kubernetes-list-type: map
+                              x-kubernetes-list-map-keys:
+                                - name
+                              type: array
+                              items:
+                                description: One MachineDeployment.
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the MachineDeployment in the topology.
+                                    minLength: 1
+                                    type: string
+                                  class:
+                                    description: A worker class of the ClusterClass.
+                                    minLength: 1
+                                    type: string
+                                  replicas:
+                                    description: Number of machines.
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 2147483647
+                                    type: integer
+                                    default: 1
+                                required:
+                                  - name
+                                  - class
+                            variables:
+                              type: object
+                              description: Values for the variables of the ClusterClass, by name.
+                              x-kubernetes-preserve-unknown-fields: true
+                          required:
+                            - class
                         infrastructureApiVersion:
-                          description: Not implemented. apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
+                          description: apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta2`.
                           minLength: 1
                           type: string
                         infrastructureKind:
-                          description: Not implemented. Kind of the infrastructure object, such as `DockerCluster`.
+                          description: Kind of the infrastructure object, such as `AWSCluster`.
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Not implemented. Plural resource name of that kind; derived from the kind when left out.
+                          description: Plural resource name of that kind. If set, it must be the one that the host serves.
                           minLength: 1
                           type: string
                         infrastructureSpec:
                           type: object
-                          description: Not implemented. The `spec` of the infrastructure object, as its provider defines it.
+                          description: The `spec` of the infrastructure object, as its provider defines it.
                           x-kubernetes-preserve-unknown-fields: true
-                      required:
-                        - infrastructureApiVersion
-                        - infrastructureKind
+                        controlPlaneApiVersion:
+                          description: apiVersion of the control plane object.
+                          minLength: 1
+                          type: string
+                        controlPlaneKind:
+                          description: Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.
+                          minLength: 1
+                          type: string
+                        controlPlaneSpec:
+                          type: object
+                          description: The `spec` of the control plane object. `version` and `replicas` default to those of `spec.cluster`.
+                          x-kubernetes-preserve-unknown-fields: true
+                        clusterNetwork:
+                          type: object
+                          description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
+                          x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-validations:
+                        - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
+                          message: set topology, or both infrastructureApiVersion and infrastructureKind
+                          reason: FieldValueRequired
+                        - rule: "!has(self.topology) || !(has(self.infrastructureApiVersion) || has(self.infrastructureKind) || has(self.infrastructurePlural) || has(self.infrastructureSpec) || has(self.controlPlaneKind))"
+                          message: "with topology, the ClusterClass defines the infrastructure and the control plane: remove their fields"
+                          reason: FieldValueForbidden
+                        - rule: "has(self.controlPlaneKind) ? has(self.controlPlaneApiVersion) : !has(self.controlPlaneApiVersion) && !has(self.controlPlaneSpec)"
+                          message: a control plane needs both controlPlaneApiVersion and controlPlaneKind
+                          reason: FieldValueRequired
                     vkobe:
                       description: "vkobe: a control plane in one pod, whose workload runs on the host cluster."
                       type: object
@@ -495,7 +564,7 @@ spec:
                           type: integer
                   x-kubernetes-validations:
                     - rule: self.type != 'capi' || has(self.capi)
-                      message: "backend.capi is required when type is capi: it names the infrastructure object to create"
+                      message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"
                       reason: FieldValueRequired
                       fieldPath: .capi
                     - rule: "!has(self.embedded) || !has(self.embedded.nodes) || !has(self.embedded.workloads) || self.embedded.workloads != 'none'"
@@ -507,7 +576,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: "Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
+                      description: "Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -1449,28 +1518,97 @@ spec:
                                       maximum: 65535
                                       type: integer
                         capi:
-                          description: "Not implemented: a pool of this type creates no members. Cluster API: which infrastructure object is created for a member."
+                          description: "Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers."
                           type: object
                           properties:
+                            topology:
+                              description: Creates each member from a ClusterClass, with the version and the number of servers of `spec.cluster`.
+                              type: object
+                              properties:
+                                class:
+                                  description: Name of the ClusterClass.
+                                  minLength: 1
+                                  type: string
+                                classNamespace:
+                                  description: "Namespace of the ClusterClass. Default: the pool's namespace."
+                                  minLength: 1
+                                  type: string
+                                workers:
+                                  description: The worker nodes of each member.
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                  type: array
+                                  items:
+                                    description: One MachineDeployment.
+                                    type: object
+                                    properties:
+                                      name:
+                                        description: Name of the MachineDeployment in the topology.
+                                        minLength: 1
+                                        type: string
+                                      class:
+                                        description: A worker class of the ClusterClass.
+                                        minLength: 1
+                                        type: string
+                                      replicas:
+                                        description: Number of machines.
+                                        format: int32
+                                        minimum: 0
+                                        maximum: 2147483647
+                                        type: integer
+                                        default: 1
+                                    required:
+                                      - name
+                                      - class
+                                variables:
+                                  type: object
+                                  description: Values for the variables of the ClusterClass, by name.
+                                  x-kubernetes-preserve-unknown-fields: true
+                              required:
+                                - class
                             infrastructureApiVersion:
-                              description: Not implemented. apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.
+                              description: apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta2`.
                               minLength: 1
                               type: string
                             infrastructureKind:
-                              description: Not implemented. Kind of the infrastructure object, such as `DockerCluster`.
+                              description: Kind of the infrastructure object, such as `AWSCluster`.
                               minLength: 1
                               type: string
                             infrastructurePlural:
-                              description: Not implemented. Plural resource name of that kind; derived from the kind when left out.
+                              description: Plural resource name of that kind. If set, it must be the one that the host serves.
                               minLength: 1
                               type: string
                             infrastructureSpec:
                               type: object
-                              description: Not implemented. The `spec` of the infrastructure object, as its provider defines it.
+                              description: The `spec` of the infrastructure object, as its provider defines it.
                               x-kubernetes-preserve-unknown-fields: true
-                          required:
-                            - infrastructureApiVersion
-                            - infrastructureKind
+                            controlPlaneApiVersion:
+                              description: apiVersion of the control plane object.
+                              minLength: 1
+                              type: string
+                            controlPlaneKind:
+                              description: Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.
+                              minLength: 1
+                              type: string
+                            controlPlaneSpec:
+                              type: object
+                              description: The `spec` of the control plane object. `version` and `replicas` default to those of `spec.cluster`.
+                              x-kubernetes-preserve-unknown-fields: true
+                            clusterNetwork:
+                              type: object
+                              description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
+                              x-kubernetes-preserve-unknown-fields: true
+                          x-kubernetes-validations:
+                            - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
+                              message: set topology, or both infrastructureApiVersion and infrastructureKind
+                              reason: FieldValueRequired
+                            - rule: "!has(self.topology) || !(has(self.infrastructureApiVersion) || has(self.infrastructureKind) || has(self.infrastructurePlural) || has(self.infrastructureSpec) || has(self.controlPlaneKind))"
+                              message: "with topology, the ClusterClass defines the infrastructure and the control plane: remove their fields"
+                              reason: FieldValueForbidden
+                            - rule: "has(self.controlPlaneKind) ? has(self.controlPlaneApiVersion) : !has(self.controlPlaneApiVersion) && !has(self.controlPlaneSpec)"
+                              message: a control plane needs both controlPlaneApiVersion and controlPlaneKind
+                              reason: FieldValueRequired
                         vkobe:
                           description: "vkobe: a control plane in one pod, whose workload runs on the host cluster."
                           type: object
@@ -1777,7 +1915,7 @@ spec:
                               type: integer
                       x-kubernetes-validations:
                         - rule: self.type != 'capi' || has(self.capi)
-                          message: "backend.capi is required when type is capi: it names the infrastructure object to create"
+                          message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"
                           reason: FieldValueRequired
                           fieldPath: .capi
                         - rule: "!has(self.embedded) || !has(self.embedded.nodes) || !has(self.embedded.workloads) || self.embedded.workloads != 'none'"
@@ -1793,7 +1931,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: "Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
+                          description: "Version of k3s, such as `v1.34.3+k3s1`. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
                           minLength: 1
                           maxLength: 128
                           type: string

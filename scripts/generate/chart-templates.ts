@@ -16,6 +16,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   'members.yaml': '.Values.members.enabled',
   // `helm upgrade --reuse-values` leaves out values that the previous chart lacked.
   'vkobe.yaml': '(.Values.vkobe).enabled',
+  'cluster-api.yaml': '(.Values.rbac.clusterApi).pools',
   'nodes.yaml': '.Values.rbac.nodes',
   'reboot.yaml': '.Values.rbac.reboot',
 }
@@ -59,7 +60,9 @@ function rbacTemplate(file: string): [string, string][] {
     // Helm installs the CRDs, so the operator does not get permission to install them.
     .map((role) => ({
       ...role,
-      rules: role.rules?.filter(({ resources }) => !resources?.includes('customresourcedefinitions')),
+      rules: role.rules?.filter(
+        ({ resources }) => file !== 'operator.yaml' || !resources?.includes('customresourcedefinitions'),
+      ),
     }))
   if (manifests.length === 0) return []
   const condition = CONDITIONS[file]

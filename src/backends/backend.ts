@@ -70,7 +70,13 @@ export interface MemberProblem {
 export type MemberState =
   | MemberProblem
   /** The control plane answers. `creationManifest` is stored in the instance before it is offered. */
-  | { readonly state: 'Running'; readonly message: string; readonly creationManifest?: readonly ManifestEntry[] }
+  | {
+      readonly state: 'Running'
+      readonly message: string
+      readonly creationManifest?: readonly ManifestEntry[]
+      /** The kubeconfig differs from the one in `MemberTarget.provisioned`, and has to be published again. */
+      readonly kubeconfigChanged?: boolean
+    }
 
 export interface UnsupportedSetting {
   readonly path: string
@@ -101,7 +107,7 @@ export interface Backend {
   /** Returns the `workload` source of the spec hash: what this backend would create from a template, as plain JSON without names or secrets. */
   fingerprint(spec: BackendSpec, cluster: ClusterTemplate, poolAnnotations?: Readonly<Record<string, string>>): unknown
   /** Returns the gates of a pool that names none. With no gates, a member is ready once its API server responds. */
-  defaultGates(cluster: ClusterTemplate): readonly ReadinessGate[]
+  defaultGates(cluster: ClusterTemplate, spec?: BackendSpec): readonly ReadinessGate[]
   capabilities(spec: BackendSpec): BackendCapabilities
   /** Settings that no member can be made from. They stall a pool before anything is created. */
   unsupported?(template: Pick<MemberTarget, 'name' | 'backend' | 'cluster'>): readonly UnsupportedSetting[]

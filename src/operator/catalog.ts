@@ -5,6 +5,7 @@
 import type { BackendType } from '../api/v1alpha1/backend.ts'
 import type { ProviderType } from '../api/v1alpha1/managed-cluster.ts'
 import type { Backend } from '../backends/backend.ts'
+import { createCapiBackend } from '../backends/capi/capi-backend.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { createK3sBackend } from '../backends/k3s/k3s-backend.ts'
 import { createVkobeBackend } from '../backends/vkobe/vkobe-backend.ts'
@@ -72,9 +73,16 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     needsRealHost: true,
     create: createVkobeBackend,
   },
-  k0s: { summary: 'k0s in pods of the host cluster.', needsRealHost: true },
-  capi: { summary: 'A cluster provisioned by Cluster API.', needsRealHost: true },
-  vcluster: { summary: 'A virtual cluster installed by its Helm chart.', needsRealHost: true },
+  k0s: { summary: 'k0s in pods of the host cluster. Use `capi` with k0smotron instead.', needsRealHost: true },
+  capi: {
+    summary: 'A cluster of [Cluster API](../guides/cluster-api.md), on any of its providers.',
+    needsRealHost: true,
+    create: createCapiBackend,
+  },
+  vcluster: {
+    summary: 'A virtual cluster installed by its Helm chart. Use `vkobe`, or `capi` with its provider, instead.',
+    needsRealHost: true,
+  },
 }
 
 export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {

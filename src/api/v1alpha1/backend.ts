@@ -1,18 +1,7 @@
 /** `spec.backend` of a pool. */
 import type { Static } from '@sinclair/typebox'
-import {
-  anyObject,
-  choice,
-  count,
-  defaulted,
-  flag,
-  name,
-  notImplemented,
-  object,
-  optional,
-  text,
-  withRules,
-} from '../field.ts'
+import { choice, count, defaulted, flag, name, notImplemented, object, optional, text, withRules } from '../field.ts'
+import { CapiSchema } from './backend-capi.ts'
 import { K3sSchema } from './backend-k3s.ts'
 import { VkobeSchema } from './backend-vkobe.ts'
 
@@ -26,15 +15,6 @@ const DatastoreSchema = object('A PostgreSQL server on which each member gets a 
     notImplemented(flag('Copies each database from a template.'), 'every database starts empty'),
     false,
   ),
-})
-
-const CapiSchema = object('Cluster API: which infrastructure object is created for a member.', {
-  infrastructureApiVersion: name(
-    'apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta1`.',
-  ),
-  infrastructureKind: name('Kind of the infrastructure object, such as `DockerCluster`.'),
-  infrastructurePlural: optional(name('Plural resource name of that kind; derived from the kind when left out.')),
-  infrastructureSpec: optional(anyObject('The `spec` of the infrastructure object, as its provider defines it.')),
 })
 
 const VclusterSchema = object('vcluster: a virtual cluster installed by its Helm chart.', {
@@ -83,7 +63,7 @@ export const BackendSchema = withRules(
     ),
     datastore: optional(DatastoreSchema),
     k3s: optional(K3sSchema),
-    capi: optional(notImplemented(CapiSchema, 'a pool of this type creates no members')),
+    capi: optional(CapiSchema),
     vkobe: optional(VkobeSchema),
     vcluster: optional(notImplemented(VclusterSchema, 'a pool of this type creates no members')),
     embedded: optional(EmbeddedSchema),
@@ -91,7 +71,7 @@ export const BackendSchema = withRules(
   [
     {
       rule: "self.type != 'capi' || has(self.capi)",
-      message: 'backend.capi is required when type is capi: it names the infrastructure object to create',
+      message: 'backend.capi is required when type is capi: it names the ClusterClass or the objects to create',
       reason: 'FieldValueRequired',
       fieldPath: '.capi',
     },

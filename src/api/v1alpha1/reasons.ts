@@ -121,6 +121,16 @@ export const Reason = {
   DatastoreUnavailable: 'DatastoreUnavailable',
   /** The pods of the cluster run, but the operator cannot reach its API server. */
   MemberUnreachable: 'MemberUnreachable',
+  /** Cluster API is not installed, or its manager or a provider does not answer. */
+  ClusterApiUnavailable: 'ClusterApiUnavailable',
+  /** The host lacks the ClusterClass or the provider's kind that the pool names. */
+  ClassOrKindMissing: 'ClassOrKindMissing',
+  /** Cluster API has not brought up the control plane yet; the message has its conditions. */
+  ClusterNotReady: 'ClusterNotReady',
+  /** Cluster API does nothing for the Cluster, because it is paused. */
+  ClusterPaused: 'ClusterPaused',
+  /** Nothing creates a kubeconfig for the Cluster, or Kobe refuses the one that exists. */
+  KubeconfigUnusable: 'KubeconfigUnusable',
   /** A leased cluster is starting again. */
   Restarting: 'Restarting',
   /** The cluster lost its data, its credentials or its address. */

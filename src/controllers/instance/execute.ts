@@ -134,6 +134,7 @@ async function ensureMember(pass: InstancePass): Promise<void> {
   // The member changed during the call, so the result may be stale and no further notification would follow.
   if (pass.memory.changes !== before) return
   note(pass, { member: { ...state, at: pass.deps.clock.now() } })
+  if (state.state === 'Running' && state.kubeconfigChanged) note(pass, { kubeconfigPublished: false })
 }
 
 /** A failure becomes evidence, so that it is shown on the instance and its pool instead of only in the log. */

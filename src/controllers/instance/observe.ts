@@ -65,7 +65,9 @@ function sourceOf({ caches }: ControllerDeps, held: LeaseOfInstance): ForkSource
 
 function defaultGatesOf(deps: ControllerDeps, instance: ClusterInstance): readonly ReadinessGate[] {
   const made = madeWith(instance)
-  return made === undefined ? [] : (deps.backends.get(made.backend.type)?.defaultGates(made.cluster) ?? [])
+  return made === undefined
+    ? []
+    : (deps.backends.get(made.backend.type)?.defaultGates(made.cluster, made.backend) ?? [])
 }
 
 async function namedLease(

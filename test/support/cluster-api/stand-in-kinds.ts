@@ -127,3 +127,15 @@ export function standInWorkers(metadata: Named, clusterName: string, replicas: n
     { apiVersion: API_VERSION, kind: 'MachineDeployment', metadata, spec },
   ]
 }
+
+/** The published shape of `spec.backend.capi`, which has no control plane. */
+export const INFRASTRUCTURE_ONLY = {
+  infrastructureApiVersion: apiVersionOf(STAND_IN.cluster),
+  infrastructureKind: STAND_IN.cluster.kind,
+}
+
+export const FROM_REFERENCES = {
+  ...INFRASTRUCTURE_ONLY,
+  controlPlaneApiVersion: apiVersionOf(STAND_IN.controlPlane),
+  controlPlaneKind: STAND_IN.controlPlane.kind,
+}

@@ -1,0 +1,61 @@
+/** `spec.backend.capi` of a pool. */
+import { type Static, Type } from '@sinclair/typebox'
+import { anyObject, count, defaulted, keyedList, name, object, optional, withRules } from '../field.ts'
+
+const WorkersSchema = object('One MachineDeployment.', {
+  name: name('Name of the MachineDeployment in the topology.'),
+  class: name('A worker class of the ClusterClass.'),
+  replicas: defaulted(count('Number of machines.'), 1),
+})
+
+const TopologySchema = object(
+  'Creates each member from a ClusterClass, with the version and the number of servers of `spec.cluster`.',
+  {
+    class: name('Name of the ClusterClass.'),
+    classNamespace: optional(name("Namespace of the ClusterClass. Default: the pool's namespace.")),
+    workers: optional(keyedList('The worker nodes of each member.', WorkersSchema, ['name'])),
+    variables: optional(anyObject('Values for the variables of the ClusterClass, by name.')),
+  },
+)
+
+export const CapiSchema = withRules(
+  object('Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers.', {
+    // As an opaque type, because the type of a pool's input would otherwise be too deep for the compiler.
+    topology: optional(Type.Unsafe<Static<typeof TopologySchema>>(TopologySchema)),
+    infrastructureApiVersion: optional(
+      name('apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta2`.'),
+    ),
+    infrastructureKind: optional(name('Kind of the infrastructure object, such as `AWSCluster`.')),
+    infrastructurePlural: optional(
+      name('Plural resource name of that kind. If set, it must be the one that the host serves.'),
+    ),
+    infrastructureSpec: optional(anyObject('The `spec` of the infrastructure object, as its provider defines it.')),
+    controlPlaneApiVersion: optional(name('apiVersion of the control plane object.')),
+    controlPlaneKind: optional(
+      name('Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.'),
+    ),
+    controlPlaneSpec: optional(
+      anyObject('The `spec` of the control plane object. `version` and `replicas` default to those of `spec.cluster`.'),
+    ),
+    clusterNetwork: optional(anyObject('The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.')),
+  }),
+  [
+    {
+      rule: 'has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))',
+      message: 'set topology, or both infrastructureApiVersion and infrastructureKind',
+      reason: 'FieldValueRequired',
+    },
+    {
+      rule: `!has(self.topology) || !(${['ApiVersion', 'Kind', 'Plural', 'Spec'].map((field) => `has(self.infrastructure${field})`).join(' || ')} || has(self.controlPlaneKind))`,
+      message: 'with topology, the ClusterClass defines the infrastructure and the control plane: remove their fields',
+      reason: 'FieldValueForbidden',
+    },
+    {
+      rule: 'has(self.controlPlaneKind) ? has(self.controlPlaneApiVersion) : !has(self.controlPlaneApiVersion) && !has(self.controlPlaneSpec)',
+      message: 'a control plane needs both controlPlaneApiVersion and controlPlaneKind',
+      reason: 'FieldValueRequired',
+    },
+  ],
+)
+
+export type CapiSettings = Static<typeof CapiSchema>

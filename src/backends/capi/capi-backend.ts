@@ -1,0 +1,132 @@
+/** Backend `capi`: each member is a Cluster of Cluster API in the namespace of its pool. */
+import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { discoverClusterApi } from '../../kube/discovery.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { type Backend, BackendError, type DestroyState, type MemberState, type MemberTarget } from '../backend.ts'
+import { failed, held } from '../host/causes.ts'
+import type { HostDeps } from '../host/host-namespace.ts'
+import { FINGERPRINT_TARGET } from '../render/manifest.ts'
+import { refusalCause } from './causes.ts'
+import { type CapiMember, findCluster, isOwn } from './member.ts'
+import { type MemberWatch, watchMembers } from './member-watch.ts'
+import { findLoss, observe, readKubeconfig } from './observe.ts'
+import { nameTaken, provision } from './provision.ts'
+import { renderCluster, renderProviderObjects } from './render.ts'
+import { teardown } from './teardown.ts'
+import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
+
+const CAPABILITIES = {
+  supportsVerifiedDestroy: false,
+  gates: gatesFor('containers'),
+  runsBootstrapJobs: true,
+  // The work is done by a cloud, which limits the rate of its API.
+  maxConcurrentCreates: 8,
+}
+
+const NOT_INSTALLED = held(
+  Reason.ClusterApiUnavailable,
+  'the host does not serve cluster.x-k8s.io/v1beta2 or v1beta1. Install Cluster API and a provider with `clusterctl init`',
+)
+
+/** Sends no request until it is asked about a member, so an operator without such pools needs no rights for them. */
+export function createCapiBackend(deps: HostDeps): Backend {
+  const { client, clock } = deps
+  const listeners = new Set<(instance: string) => void>()
+  const watches = new Map<string, MemberWatch>()
+  /** Discovery is repeated, because Cluster API may be installed or upgraded while the operator runs. */
+  const memberOf = async (target: MemberTarget): Promise<CapiMember | undefined> => {
+    const kinds = await discoverClusterApi(client)
+    return kinds && { target, client, kinds, now: clock.now() }
+  }
+  const watch = async ({ target: { namespace }, kinds }: CapiMember): Promise<void> => {
+    const before = watches.get(namespace)
+    if (before?.kinds.version === kinds.version) return
+    watches.set(namespace, watchMembers(deps, { namespace, kinds }, listeners))
+    await before?.stop()
+  }
+  return {
+    type: 'capi',
+    fingerprint,
+    defaultGates,
+    capabilities: () => CAPABILITIES,
+    unsupported: unsupportedSettings,
+    ignoredSettings,
+    ensure: async (target) => ensure(await memberOf(target), watch),
+    async probe(target) {
+      const { state, message } = await inspectHealth(await memberOf(target))
+      return state === 'Running' ? { healthy: true } : { healthy: false, message }
+    },
+    kubeconfig: async (target) => kubeconfig(target, await memberOf(target)),
+    destroy: async (target) => destroy(await memberOf(target)),
+    subscribe(listener) {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    async close() {
+      await Promise.all([...watches.values()].map(({ stop }) => stop()))
+    },
+  }
+}
+
+/** Always in one API version, so that an upgrade of Cluster API rolls no pool. */
+const fingerprint: Backend['fingerprint'] = (backend, cluster) => {
+  const input = { ...FINGERPRINT_TARGET, backend, cluster }
+  return [...renderProviderObjects(input), renderCluster(input, 'v1beta2')]
+}
+
+/** Only workers are counted, because a control plane may have no nodes. */
+const defaultGates: Backend['defaultGates'] = (_cluster, backend) => {
+  const count = (backend?.capi?.topology?.workers ?? []).reduce((sum, { replicas }) => sum + replicas, 0)
+  return count === 0 ? [] : [{ type: 'NodesReady', count }]
+}
+
+async function ensure(
+  member: CapiMember | undefined,
+  watch: (member: CapiMember) => Promise<void>,
+): Promise<MemberState> {
+  if (member === undefined) return NOT_INSTALLED
+  // A pool is stalled before it gets here; a standalone instance is not.
+  const [setting] = unsupportedSettings(member.target)
+  if (setting !== undefined) return failed(Reason.Unsupported, `capi cannot provide ${setting.what} (${setting.path})`)
+  try {
+    const cluster = await findCluster(member)
+    // Informers retry for ever, so they start only after a read has shown that the operator has the rights.
+    await watch(member)
+    const loss = findLoss(member, cluster)
+    if (loss !== undefined) return loss
+    if (cluster === undefined) return await provision(member)
+    return isOwn(member, cluster) ? await observe(member, cluster) : nameTaken(cluster)
+  } catch (error) {
+    const cause = isKubeError(error) ? refusalCause(error) : undefined
+    if (cause === undefined) throw error
+    return cause
+  }
+}
+
+/** Throws if the host cannot be read: that must not count against a healthy cluster. */
+async function inspectHealth(member: CapiMember | undefined): Promise<MemberState> {
+  if (member === undefined) return NOT_INSTALLED
+  const cluster = await findCluster(member)
+  if (cluster === undefined || !isOwn(member, cluster)) return failed(Reason.DataLost, 'its Cluster does not exist')
+  return findLoss(member, cluster) ?? (await observe(member, cluster))
+}
+
+async function kubeconfig({ name }: MemberTarget, member: CapiMember | undefined): Promise<string> {
+  const cluster = member && (await findCluster(member))
+  if (!member || !cluster || !isOwn(member, cluster)) throw new BackendError('NotFound', `${name} does not exist`)
+  const found = await readKubeconfig(member)
+  if (typeof found === 'string') return found
+  throw new BackendError('NotReady', found?.message ?? `${name} has no kubeconfig yet`)
+}
+
+/** Without rights it fails rather than assuming that nothing was created, because a forgotten cluster keeps costing money. */
+async function destroy(member: CapiMember | undefined): Promise<DestroyState> {
+  if (member === undefined || unsupportedSettings(member.target).length > 0) return { gone: true, remaining: [] }
+  try {
+    return await teardown(member)
+  } catch (error) {
+    const cause = isKubeError(error) ? refusalCause(error) : undefined
+    throw cause === undefined ? error : new BackendError('NotReady', cause.message, error)
+  }
+}

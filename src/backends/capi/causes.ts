@@ -1,0 +1,83 @@
+/** Turns what Cluster API reports about a Cluster into a cause that a person can act on. Pure. */
+import { type CapiCluster, capiCondition, isPaused } from '../../api/cluster-api.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { KubeError } from '../../kube/errors.ts'
+import type { MemberProblem } from '../backend.ts'
+import { held, retrying } from '../host/causes.ts'
+
+/** Cluster API reports progress and trouble alike, so its conditions become a warning only after this time. */
+const QUIET_MS = 30_000
+const MAX_MESSAGE_LENGTH = 600
+const PAUSED = 'is paused. Remove spec.paused, or the annotation cluster.x-k8s.io/paused, from it'
+
+export const isSlow = (since: string | undefined, now: number): boolean => now - Date.parse(since ?? '') > QUIET_MS
+
+export const isInitialized = (cluster: CapiCluster): boolean =>
+  capiCondition(cluster, 'ControlPlaneInitialized')?.status === 'True'
+
+export const hasControlPlane = ({ spec }: CapiCluster): boolean => (spec.topology ?? spec.controlPlaneRef) !== undefined
+
+/** Why a Cluster has no control plane or no kubeconfig yet. */
+export function creationCause(cluster: CapiCluster, now: number): MemberProblem {
+  const { name, creationTimestamp } = cluster.metadata
+  if (isPaused(cluster)) return held(Reason.ClusterPaused, `Cluster ${name} ${PAUSED}`)
+  if (!hasControlPlane(cluster) && cluster.status?.phase === 'Provisioned') {
+    const message = `Cluster ${name} has its infrastructure but no control plane, so nothing creates its kubeconfig. Set spec.backend.capi.controlPlaneKind, or use topology`
+    return held(Reason.KubeconfigUnusable, message)
+  }
+  const waiting = isInitialized(cluster) ? `Secret ${name}-kubeconfig does not exist, or has no key "value"` : undefined
+  const why = waiting ?? reportedProblem(cluster) ?? 'Cluster API has not reported on it'
+  const message = `waiting for Cluster ${name}: ${why}`
+  return isSlow(creationTimestamp, now) ? retrying(Reason.ClusterNotReady, message) : { state: 'Provisioning', message }
+}
+
+function reportedProblem(cluster: CapiCluster): string | undefined {
+  const { status } = cluster
+  // `Available` summarises the others. Releases before 1.9 have `Ready` instead.
+  const conditions = ['Available', 'TopologyReconciled', 'Ready']
+    .flatMap((type) => capiCondition(cluster, type) ?? [])
+    .filter((condition) => condition.status !== 'True')
+  const messages = [
+    status?.failureMessage,
+    status?.deprecated?.v1beta1?.failureMessage,
+    ...conditions.map(({ message }) => message),
+    conditions[0]?.reason,
+  ]
+  return oneLine(messages.find(Boolean))
+}
+
+/** Names a Cluster that is being deleted, and what it waits for. */
+export function describeDeletion(cluster: CapiCluster): string {
+  const { name, finalizers = [] } = cluster.metadata
+  // A paused Cluster keeps `Deleting=False`.
+  if (isPaused(cluster)) return `Cluster ${name} (it ${PAUSED})`
+  const deleting = capiCondition(cluster, 'Deleting')
+  const reported = deleting?.status === 'True' ? oneLine(deleting.message || deleting.reason) : undefined
+  const parts = [reported, finalizers.length > 0 && `held by finalizer ${finalizers.join(', ')}`].filter(Boolean)
+  return parts.length === 0 ? `Cluster ${name}` : `Cluster ${name} (${parts.join('; ')})`
+}
+
+/** Cluster API writes nested lists with one item on each line. */
+function oneLine(message: string | undefined): string | undefined {
+  const line = message
+    ?.trim()
+    .replace(/^\* /, '')
+    .replace(/(:?)\s*\n\s*(?:\* )?/g, (_match, colon: string) => (colon ? ': ' : '; '))
+  return line !== undefined && line.length > MAX_MESSAGE_LENGTH ? `${line.slice(0, MAX_MESSAGE_LENGTH)}...` : line
+}
+
+/** Returns undefined for an error that does not come from a refusal by the host. */
+export function refusalCause(error: KubeError): MemberProblem | undefined {
+  if (error.code === 'ServerError') {
+    // Every write to a Cluster passes a webhook that the manager serves.
+    const message = `Cluster API does not answer. Check that its manager and its providers run: ${error.message}`
+    return held(Reason.ClusterApiUnavailable, message)
+  }
+  if (!['Forbidden', 'Invalid', 'BadRequest'].includes(error.code)) return undefined
+  // A webhook may also answer Forbidden, but it does not name the resource.
+  const lacksRights = error.code === 'Forbidden' && error.details.kind !== undefined
+  const fix = lacksRights
+    ? 'Set the chart value rbac.clusterApi.pools, or apply deploy/rbac/cluster-api.yaml'
+    : 'Check spec.backend.capi and spec.cluster.version'
+  return held(Reason.HostRefused, `the host refuses: ${error.message}. ${fix}`)
+}

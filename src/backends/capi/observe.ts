@@ -1,0 +1,78 @@
+/**
+ * The state of a member whose Cluster exists. It runs once its control plane answers. Cluster API's `Available` would come too late,
+ * because it waits for the nodes, which wait for a network plugin, which is often an addon.
+ */
+import { SECRETS } from '../../api/builtin/core.ts'
+import type { CapiCluster } from '../../api/cluster-api.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { entryOf } from '../../core/cleanup/object-state.ts'
+import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { kubeconfigConnection } from '../../kube/client/kubeconfig.ts'
+import { refuseKubeconfig } from '../../kube/client/kubeconfig-check.ts'
+import { systemClock } from '../../kube/clock.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { secretText } from '../../kube/secret-data.ts'
+import type { MemberProblem, MemberState, MemberTarget } from '../backend.ts'
+import { failed, held, retrying } from '../host/causes.ts'
+import { creationCause, hasControlPlane, isInitialized, isSlow } from './causes.ts'
+import { type CapiMember, findManagerOutage, isOwn, refOfMember } from './member.ts'
+import { kubeconfigNameOf } from './render.ts'
+
+const REQUEST_TIMEOUT_MS = 5000
+
+/** A member that has run is never created again: it would be an empty cluster under the same lease. */
+export function findLoss(member: CapiMember, cluster: CapiCluster | undefined): MemberProblem | undefined {
+  const { creationManifest, provisioned } = member.target
+  const isDeleted = cluster !== undefined && isOwn(member, cluster) && cluster.metadata.deletionTimestamp !== undefined
+  // The label identifies it rather than the UID, so that a Cluster that was restored from a backup is still the member.
+  const isGone = (creationManifest ?? provisioned) !== undefined && (cluster === undefined || !isOwn(member, cluster))
+  if (!isDeleted && !isGone) return undefined
+  return failed(Reason.DataLost, `Cluster ${refOfMember(member).name} was deleted from the host`)
+}
+
+export async function observe(member: CapiMember, cluster: CapiCluster): Promise<MemberState> {
+  const { target, now } = member
+  const isStarting = target.creationManifest === undefined && hasControlPlane(cluster) && !isInitialized(cluster)
+  const kubeconfig = isStarting ? undefined : await readKubeconfig(member)
+  if (kubeconfig === undefined) {
+    const outage = isSlow(cluster.metadata.creationTimestamp, now) ? await findManagerOutage(member) : undefined
+    return outage ?? creationCause(cluster, now)
+  }
+  return typeof kubeconfig === 'string' ? await reach(target, cluster, kubeconfig) : kubeconfig
+}
+
+async function reach(target: MemberTarget, cluster: CapiCluster, kubeconfig: string): Promise<MemberState> {
+  const client = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+  try {
+    // Unlike /readyz, this path needs the credential, and every provider serves it.
+    await client.raw('GET', '/api')
+  } catch (error) {
+    if (!isKubeError(error)) throw error
+    const fix = error.details.status === undefined ? '. The operator needs a route to that address' : ''
+    return retrying(Reason.MemberUnreachable, `cannot use the API server at ${client.server}: ${error.message}${fix}`)
+  } finally {
+    client.close()
+  }
+  return {
+    state: 'Running',
+    message: `the API server answers at ${client.server}`,
+    creationManifest: target.creationManifest ?? [entryOf(cluster)],
+    kubeconfigChanged: target.provisioned !== undefined && target.provisioned.kubeconfig !== kubeconfig,
+  }
+}
+
+/** Reads the Secret anew, because providers renew its credential. Returns undefined if there is none yet. */
+export async function readKubeconfig({ client, target }: CapiMember): Promise<string | MemberProblem | undefined> {
+  const name = kubeconfigNameOf(target.name)
+  const text = secretText(await getIfPresent(client, SECRETS, { namespace: target.namespace, name }), 'value')
+  if (text === undefined) return undefined
+  const why = refuseKubeconfig(text) ?? lacksAuthority(text)
+  return why === undefined ? text : held(Reason.KubeconfigUnusable, `cannot use Secret ${name}: ${why}`)
+}
+
+/** The connect proxy trusts nothing else. */
+const lacksAuthority = (text: string): string | undefined =>
+  kubeconfigConnection({ text }, systemClock).trust.ca === undefined
+    ? 'clusters[].cluster.certificate-authority-data is missing'
+    : undefined

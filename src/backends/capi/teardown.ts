@@ -1,0 +1,61 @@
+/**
+ * Deletes a member. IMPORTANT: only the Cluster is deleted while it exists, because Cluster API removes workers, control plane and
+ * infrastructure in that order. Then follows what it has never adopted, and the Secrets.
+ */
+import { SECRETS } from '../../api/builtin/core.ts'
+import { type CapiCluster, CLUSTER_NAME_LABEL } from '../../api/cluster-api.ts'
+import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { refOf } from '../../kube/client/request-path.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
+import { discoverKind } from '../../kube/discovery.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { DestroyState } from '../backend.ts'
+import { describeDeletion, isSlow } from './causes.ts'
+import { type CapiMember, findCluster, findManagerOutage, isOwn, refOfMember } from './member.ts'
+import { renderProviderObjects } from './render.ts'
+
+export async function teardown(member: CapiMember): Promise<DestroyState> {
+  const { client } = member
+  const cluster = await findCluster(member)
+  if (cluster !== undefined && isOwn(member, cluster)) return await deleteCluster(member, cluster)
+  const objects = await providerObjects(member)
+  // Providers may need the Secrets to clean up. While another Cluster has the name, they are not this member's.
+  const due = objects.length > 0 || cluster !== undefined ? objects : await secrets(member)
+  const remaining: string[] = []
+  for (const { type, object } of due) {
+    const { name, uid, deletionTimestamp, finalizers = [] } = object.metadata
+    if (deletionTimestamp === undefined) await deleteExact(client, type, refOf(object), uid)
+    remaining.push(
+      `${type.kind} ${name}${finalizers.length > 0 ? ` (held by finalizer ${finalizers.join(', ')})` : ''}`,
+    )
+  }
+  return { gone: remaining.length === 0, remaining }
+}
+
+async function deleteCluster(member: CapiMember, cluster: CapiCluster): Promise<DestroyState> {
+  const { name, uid, deletionTimestamp } = cluster.metadata
+  if (deletionTimestamp === undefined) await deleteExact(member.client, member.kinds.clusters, refOf(cluster), uid)
+  const outage = isSlow(deletionTimestamp, member.now) ? await findManagerOutage(member) : undefined
+  return { gone: false, remaining: [outage ? `Cluster ${name} (${outage.message})` : describeDeletion(cluster)] }
+}
+
+interface Found {
+  readonly type: ResourceType
+  readonly object: KubeObject
+}
+
+async function providerObjects(member: CapiMember): Promise<Found[]> {
+  const found: Found[] = []
+  for (const { apiVersion, kind } of renderProviderObjects(member.target)) {
+    const type = await discoverKind(member.client, apiVersion, kind)
+    const object = type && (await getIfPresent(member.client, type, refOfMember(member)))
+    if (type !== undefined && object !== undefined && isOwn(member, object)) found.push({ type, object })
+  }
+  return found
+}
+
+async function secrets(member: CapiMember): Promise<Found[]> {
+  const { namespace, name } = refOfMember(member)
+  const { items } = await member.client.list(SECRETS, { namespace, labelSelector: `${CLUSTER_NAME_LABEL}=${name}` })
+  return items.map((object) => ({ type: SECRETS, object }))
+}

@@ -1,0 +1,38 @@
+/** Settings that the schema accepts and the capi backend refuses or ignores. */
+import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
+import { type CapiTemplate, clusterNameOf, groupOf } from './render.ts'
+
+/** The name of a Cluster is a label value. */
+const MAX_NAME_LENGTH = 63
+/** With any other group, the author of a pool could create objects such as an AccessPolicy with the operator's rights. */
+const PROVIDER_GROUPS = ['infrastructure.cluster.x-k8s.io', 'controlplane.cluster.x-k8s.io']
+
+export function unsupportedSettings({ name, backend }: Pick<MemberTarget, 'name' | 'backend'>): UnsupportedSetting[] {
+  const { capi } = backend
+  if (capi === undefined) return [{ path: 'spec.backend.capi', what: 'a cluster without settings' }]
+  const excess = clusterNameOf(name).length - MAX_NAME_LENGTH
+  const groups = (['infrastructureApiVersion', 'controlPlaneApiVersion'] as const).flatMap((field) => {
+    const apiVersion = capi[field]
+    if (apiVersion === undefined || isProviderApi(apiVersion)) return []
+    const what = `objects of ${apiVersion}, only of ${PROVIDER_GROUPS.map((group) => `${group}/<version>`).join(' and ')}`
+    return { path: `spec.backend.capi.${field}`, what }
+  })
+  return excess > 0 ? [{ path: 'metadata.name', what: `a name this long; it must be ${excess} shorter` }] : groups
+}
+
+const isProviderApi = (apiVersion: string): boolean =>
+  PROVIDER_GROUPS.includes(groupOf(apiVersion)) && /^[^/]+\/[a-z0-9]+$/.test(apiVersion)
+
+export function ignoredSettings(template: CapiTemplate & Pick<MemberTarget, 'resources'>): string[] {
+  const { capi, datastore } = template.backend
+  const { version: _version, servers, serverArgs, ...others } = template.cluster
+  const hasControlPlane = (capi?.topology ?? capi?.controlPlaneKind) !== undefined
+  const paths = [
+    servers > 1 && !hasControlPlane && 'cluster.servers',
+    serverArgs.length > 0 && 'cluster.serverArgs',
+    ...Object.entries(others).map(([key, value]) => value && `cluster.${key}`),
+    template.resources && 'resources',
+    datastore && 'backend.datastore',
+  ].flatMap((path) => (path ? `spec.${path}` : []))
+  return paths.length === 0 ? [] : [`backend capi ignores ${paths.join(', ')}; use spec.backend.capi instead`]
+}
