@@ -8,7 +8,7 @@ import type { HttpDeps } from '../deps.ts'
 import { isOwn, oversees } from '../leases/own-lease.ts'
 import type { Entry, Source } from './feed.ts'
 import type { Item } from './overview-schema.ts'
-import { sharedEntry, watchCaches } from './sources.ts'
+import { namedLease, sharedEntry, watchCaches } from './sources.ts'
 
 export function eventSource(deps: HttpDeps): Source {
   const { client, namespace, clock, log, caches } = deps
@@ -38,7 +38,9 @@ function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
   const { kind = '', name: about = '' } = event.involvedObject
   const scope = scopeOf(deps, kind, about)
   if (scope === undefined) return []
-  const { maySee, ...place } = scope
+  const { maySee: maySeeObject, ...place } = scope
+  const lease = kind === 'ClusterInstance' ? namedLease(deps, event.message) : undefined
+  const maySee = (lease && scopeOf(deps, 'ClusterLease', lease)?.maySee) || maySeeObject
   const item: Item<'events'> = omitUndefined({
     name: event.metadata.name,
     at: momentOf(event),

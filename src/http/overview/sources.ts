@@ -93,19 +93,27 @@ function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
   )
 }
 
-function memberEntry({ caches, namespace }: HttpDeps, instance: ClusterInstance): Entry | Entry[] {
+/** Returns the lease that a message about a member names. Not everybody who may see the member may see that lease. */
+export function namedLease({ caches, namespace }: HttpDeps, message = ''): string | undefined {
+  const names = [...message.matchAll(/\blease ([a-z0-9][-a-z0-9.]*)/g)].map(([, name = '']) => name)
+  return names.find((name) => name.startsWith('lease-') || caches.leases.get(namespace, name) !== undefined)
+}
+
+function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[] {
+  const { caches, namespace } = deps
   const { poolRef } = instance.spec
   const pool = poolRef && caches.pools.get(namespace, poolRef.name)
   // A recreated pool does not own its predecessor's members.
   if (pool === undefined || (poolRef?.uid ?? pool.metadata.uid) !== pool.metadata.uid || isGolden(instance)) return []
   const { name, bucket, drifted, since, notice, message } = toMember(instance, currentHash(pool))
+  const trouble = notice?.message ?? (bucket === 'unhealthy' ? message : undefined)
   const item: Item<'members'> = omitUndefined({
     name,
     pool: pool.metadata.name,
     state: bucket,
     outdated: drifted || undefined,
     since: formatTimestamp(since),
-    message: notice?.message ?? (bucket === 'unhealthy' ? message : undefined),
+    message: namedLease(deps, trouble) === undefined ? trouble : undefined,
   })
   return sharedEntry(item, ({ rule }) => mayUsePool(rule, item.pool))
 }

@@ -36,7 +36,13 @@ export async function streamEvents(
 ): Promise<void> {
   reply.hijack()
   const { raw } = reply
-  raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store', 'x-request-id': request.id })
+  raw.writeHead(200, {
+    'content-type': 'text/event-stream',
+    'cache-control': 'no-store',
+    // Otherwise nginx holds events back until its buffer is full.
+    'x-accel-buffering': 'no',
+    'x-request-id': request.id,
+  })
   raw.flushHeaders()
   const follower = follow(onChange)
   raw.once('close', follower.stop)
