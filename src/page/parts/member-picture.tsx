@@ -30,12 +30,18 @@ export function MemberPicture({ pool, members }: { pool: Item<'pools'>; members:
         {failed.length > 0 && <Lane title="Failed" members={failed} />}
       </div>
       {members.some(({ outdated }) => outdated) && (
-        <ul class="legend">
+        <ul class={isDense ? 'legend dense' : 'legend'}>
           <li>
-            <span class="dot good" /> Current
+            <span class="tile good">
+              <Icon name="check" />
+            </span>
+            Current
           </li>
           <li>
-            <span class="dot warn outdated" /> Outdated
+            <span class="tile warn outdated">
+              <Icon name="outdated" />
+            </span>
+            Outdated
           </li>
           {places.floor > 0 && (
             <li>

@@ -45,7 +45,7 @@ export const ClusterNotices = ({ cluster: { frozen, lastError, policy, healthChe
 export function Clusters() {
   const { clusters, operations } = useOverview({ collections: 'clusters,operations' })
   return (
-    <View title="Clusters" about="Your own clusters, whose nodes Kobe rolls." tools={<Filter of="clusters" />}>
+    <View title="Clusters" about="Existing clusters whose nodes Kobe keeps fresh." tools={<Filter of="clusters" />}>
       {clusters && operations ? <Cards clusters={clusters} operations={operations} /> : <Loading what="clusters" />}
     </View>
   )

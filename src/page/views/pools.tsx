@@ -70,20 +70,31 @@ function headingOf(pool: PoolItem, members: Members) {
   }
 }
 
-function PoolState({ pool, members }: { pool: PoolItem; members: Members }) {
-  const { stalled, notice, notes, outdated } = pool
-  const cause = stalled ?? notice
+/** The planner's other notes report single steps, which the picture shows. */
+const WAITS = /^(AtCeiling|Backoff|CapacityBlocked|CreatesLimited|HoldingFor\w+|UpgradePaused)$/
+
+function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
   const delayed = members.find(({ state, message }) => state !== 'leased' && message !== undefined)
+  const lines = notes
+    .filter(({ reason, level }) => level === 'Warning' || WAITS.test(reason))
+    .map(({ reason, message }) =>
+      reason === 'HoldingForFloor' ? `The upgrade waits for a new member, so that ${floor} stay ready` : message,
+    )
+  // A line that came and went with every member would make the page jump.
+  if (lines.length === 0 && isUpgrading(members)) lines.push('Outdated members are being replaced')
+  return delayed ? [...lines, `${delayed.name}: ${delayed.message}`] : lines
+}
+
+function PoolState({ pool, members }: { pool: PoolItem; members: Members }) {
+  const cause = pool.stalled ?? pool.notice
   return (
     <>
       <MemberPicture pool={pool} members={members} />
-      {cause && <Notice tone={stalled ? 'bad' : 'warn'}>{sentence(cause.message)}</Notice>}
-      <Remarks
-        lines={[
-          ...notes.filter(({ level }) => level !== 'Debug' || outdated).map(({ message }) => message),
-          ...(delayed && !cause ? [`${delayed.name}: ${delayed.message}`] : []),
-        ].filter((line) => line !== cause?.message)}
-      />
+      {cause ? (
+        <Notice tone={pool.stalled ? 'bad' : 'warn'}>{sentence(cause.message)}</Notice>
+      ) : (
+        <Remarks lines={whyWaiting(pool, members)} />
+      )}
     </>
   )
 }
