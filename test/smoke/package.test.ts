@@ -29,7 +29,7 @@ afterAll(() => project.dispose())
 
 describe('the built package', () => {
   test('contains every source file and no test', () => {
-    const sources = globSync('**/*.ts', { cwd: join(ROOT, 'src') })
+    const sources = globSync('**/*.ts', { cwd: join(ROOT, 'src'), exclude: ['page'] })
     const isBuilt = (file: string) => existsSync(join(installed, 'dist', file.replace(/\.ts$/, '.js')))
     expect(sources.filter(isBuilt)).toEqual(sources.filter((file) => !file.endsWith('.test.ts')))
   })
@@ -69,6 +69,12 @@ describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
     running = await up()
   })
   afterAll(() => kobe.dispose())
+
+  test('serves the web page, and ships the licenses of its libraries', async () => {
+    const page = await fetch(/Web page: (\S+)/.exec(running.output())![1]!)
+    expect(await page.text()).toContain('Log in to Kobe')
+    expect(readFileSync(join(installed, 'dist', 'page.LICENSES.txt'), 'utf8')).toMatch(/^preact /m)
+  })
 
   test('leases a cluster that accepts and returns 60 KiB of YAML', async () => {
     await kobe.cliOk('lease', 'ci-small', '--kubeconfig', kubeconfig)

@@ -44,7 +44,7 @@ export async function openTab(browser: Browser, url: string, options: BrowserCon
     async see(text) {
       const found = page.getByText(text).filter({ visible: true }).first()
       await found.waitFor().catch(async (cause) => {
-        throw new Error(`${text} did not appear in:\n${await page.locator('body').textContent()}`, { cause })
+        throw new Error(`${text} did not appear in:\n${await page.locator('body').ariaSnapshot()}`, { cause })
       })
       return found
     },

@@ -1,0 +1,242 @@
+/** The web page of a real `kobe up`, in Chromium. The tests share one Kobe and run in order. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Browser } from 'playwright-core'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
+import { PATIENCE_MS, until } from '../../support/brisk-demo.ts'
+import { launchBrowser, openTab, type Tab } from '../../support/browser.ts'
+import { needs } from '../../support/needs.ts'
+import { type PageStage, startPageStage, UP_FLAGS } from '../../support/page-stage.ts'
+import { NODE, ok, ROOT } from '../../support/run.ts'
+
+const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>'
+const PATIENT = { timeout: PATIENCE_MS }
+
+describe.runIf(needs('chromium'))('the web page', () => {
+  const cleanup = new AsyncDisposableStack()
+  let stage: PageStage
+  let browser: Browser
+  let tab: Tab
+  let link: string
+
+  beforeAll(async () => {
+    stage = await startPageStage(cleanup)
+    browser = cleanup.adopt(await launchBrowser(), (it) => it.close())
+    link = (await stage.kobe.cliOk('open')).trim()
+    tab = await openTab(browser, link)
+  })
+  afterEach(() => expect(tab.problems).toEqual([]))
+  afterAll(() => cleanup.disposeAsync())
+
+  const lane = (name: string | RegExp) => tab.page.getByRole('img', { name }).waitFor()
+  const row = (name: string) =>
+    tab.page.getByRole('listitem').filter({ has: tab.page.getByText(name, { exact: true }) })
+
+  test('logs in by the link of `kobe open`, which works once', async () => {
+    await tab.see('No pools that you may use')
+    expect(tab.page.url()).toBe(`${stage.endpoint}/#/pools`)
+    await using second = await openTab(browser, link)
+    await second.see('This link was used already or has expired. Run `kobe open` for a new link.')
+    expect(await second.audit()).toEqual([])
+    await second.logIn('wrong')
+    await second.see('Kobe does not accept this token')
+  })
+
+  test('gets a link from `kobe up` only on a terminal', async () => {
+    expect(stage.running.output()).toContain(`Web page: ${stage.endpoint}/ `)
+    const command = `'${NODE}' '${ROOT}/bin/kobe.js' up --detach --memory --no-pool --http-port 0 --https-port 0 --state-dir other`
+    const options = {
+      cwd: stage.kobe.dir,
+      env: { ...stage.kobe.env, TERM: 'xterm', CI: '', NO_COLOR: '' },
+      timeoutMs: PATIENCE_MS,
+    }
+    try {
+      const printed = await ok('script', ['--quiet', '--return', '--command', command, '/dev/null'], options)
+      await using other = await openTab(browser, /Web page: (\S+#login=\S+)/.exec(printed)![1]!)
+      await other.see('No pools that you may use')
+      expect(readFileSync(/output goes to (\S+)\./.exec(printed)![1]!, 'utf8')).not.toContain('#login=')
+    } finally {
+      await stage.kobe.cli('down', '--state-dir', 'other')
+    }
+  })
+
+  test('leases a cluster by keyboard, and downloads a kubeconfig that works', async () => {
+    await stage.pool('ci', 8, { upgradePolicy: { maxRecycling: 0 } })
+    await lane('Ready: 8, of which 0 outdated')
+    await tab.page.getByRole('button', { name: 'Lease' }).focus()
+    for (const key of ['Enter', 'Tab']) await tab.page.keyboard.press(key)
+    await tab.page.keyboard.type('Mine')
+    await tab.page.keyboard.press('Enter')
+    await tab.see("alias 'Mine' is not a DNS label")
+    expect(await tab.audit()).toEqual([])
+    await tab.answer({ Name: 'mine' }, 'Lease')
+    await tab.see(/(1h 5\dm|2h) left/)
+    const [download] = await Promise.all([tab.page.waitForEvent('download'), tab.press('Kubeconfig')])
+    const kubeconfigPath = join(stage.kobe.dir, download.suggestedFilename())
+    await download.saveAs(kubeconfigPath)
+    const leased = cleanup.adopt(createKubeClient({ kubeconfigPath }), (it) => it.close())
+    expect(JSON.stringify(await leased.raw('GET', '/api/v1/namespaces'))).toContain('kube-system')
+    await tab.press('Extend')
+    await tab.answer({ 'Time to add': '1h' }, 'Extend')
+    await tab.see(/(2h 5\dm|3h) left/)
+    expect(await tab.audit()).toEqual([])
+  })
+
+  test('forks a lease', async () => {
+    await tab.press('Fork')
+    await tab.answer({ Name: 'copy' }, 'Fork')
+    await row('copy').getByRole('button', { name: 'Kubeconfig' }).waitFor()
+    await tab.see(/fork of lease-/)
+    await row('copy').getByRole('button', { name: 'Release' }).click()
+    await tab.answer({}, 'Release')
+    await row('copy').waitFor({ state: 'detached' })
+  })
+
+  test('shows an upgrade of 8 members while it rolls, and why it waits', async () => {
+    await tab.go('pools')
+    await stage.warm('ci', 8)
+    await stage.patchPool('ci', { cluster: { version: 'v1.36.0' } })
+    await lane('Ready: 8, of which 8 outdated')
+    await tab.see('The upgrade is paused with 8 outdated members')
+    await tab.see('Floor: the upgrade leaves 8 ready')
+    expect(await tab.audit()).toEqual([])
+    const recycle = (maxRecycling: number) => stage.patchPool('ci', { upgradePolicy: { maxRecycling } })
+    const outdated = async () => (await stage.api.call('getPool', { params: { name: 'ci' } })).outdated
+    await recycle(1)
+    await until('the upgrade is under way', async () => (await outdated())! < 9)
+    await recycle(0)
+    await until('the page shows how far it got', async () => {
+      return (await tab.page.locator('.tile.outdated').count()) === (await outdated())
+    })
+    await recycle(1)
+    await lane('Ready: 8, of which 0 outdated')
+    await lane('Leased: 1, of which 1 outdated')
+  })
+
+  test('keeps the view and its filter over a reload', async () => {
+    await tab.page.getByRole('link', { name: 'ci', exact: true }).click()
+    await tab.see('Members')
+    expect(await tab.audit()).toEqual([])
+    await tab.page.keyboard.press('/')
+    await tab.page.keyboard.type('!ready outdated')
+    await tab.page.reload()
+    await tab.see('Members')
+    await expect.poll(() => tab.page.locator('.rows > li').allInnerTexts()).toEqual([expect.stringContaining('Leased')])
+  })
+
+  test('plans a rollout before it starts it, and freezes it', async () => {
+    await stage.machinesTake('1s')
+    await tab.go('clusters/demo')
+    await tab.see('worker-5')
+    await tab.see('Zone c')
+    await tab.press('Roll nodes')
+    await tab.answer({ Offering: 'medium' }, 'Show the plan')
+    await tab.see(/^5 nodes in \d batches/)
+    await tab.see(/^default\/web-.* worker-\d$/)
+    expect(await tab.audit()).toEqual([])
+    // An edit takes the plan away, so this button is there again.
+    await tab.answer({ Offering: 'large' }, 'Show the plan')
+    await tab.see(/small.*large/)
+    expect((await stage.api.call('listOperations', {})).operations).toEqual([])
+    await stage.machinesTake('10m')
+    await tab.answer({}, 'Start the rollout')
+    await tab.see(/^Stopping for/)
+    await tab.see(/^default\/(web|api|db)-.* worker-\d$/)
+    await tab.press('Freeze')
+    await tab.answer({ Reason: MARKUP }, 'Freeze')
+    await tab.see(`Nothing new starts while the cluster is frozen: ${MARKUP}`)
+    expect(await tab.audit()).toEqual([])
+    await stage.machinesTake('50ms')
+    await until('the rollout is frozen', async () => {
+      const [operation] = (await stage.api.call('listOperations', {})).operations
+      return operation?.phase === 'Frozen' && operation.nodes.length === 0
+    })
+    await tab.see(/^[12] of 5 nodes done$/)
+  })
+
+  test('offers a viewer no action, and shows no lease of others', async () => {
+    const clusters = [{ names: ['*'], verbs: ['view' as const] }]
+    const viewer = await stage.user('viewer', MARKUP, { maxConcurrentLeases: 0, clusters })
+    const [lease] = await stage.api.call('listLeases', { query: { alias: 'mine' } })
+    await using other = await openTab(browser, stage.endpoint)
+    await other.logIn(viewer.token)
+    await other.see(MARKUP)
+    const views = {
+      pools: 'Keeps 8 warm',
+      'pools/ci': 'Show more',
+      leases: 'does not let you lease',
+      clusters: 'of 5 nodes done',
+      'clusters/demo': 'worker-5',
+      events: 'Frozen',
+      'pools/absent': 'There is no such pool',
+    }
+    for (const [view, text] of Object.entries(views)) {
+      await other.go(view)
+      await other.see(text)
+      const main = other.page.getByRole('main')
+      expect(await main.getByRole('button', { name: /^(?!Show more)/ }).allInnerTexts(), view).toEqual([])
+      expect(await main.textContent(), view).not.toMatch(new RegExp(`mine\\b|${lease!.id}`))
+      if (view === 'clusters' || view === 'events') expect(await other.audit(), view).toEqual([])
+    }
+    expect(await other.page.locator('img').count()).toBe(0)
+    await stage.client.delete(ACCESS_POLICIES, { name: 'viewer', namespace: 'kobe-system' })
+    await other.see('Kobe no longer accepts your token')
+    expect(other.problems).toEqual([])
+  })
+
+  test('catches up after a restart of the operator, and resumes the rollout', async () => {
+    stage.running.child.kill('SIGKILL')
+    await tab.see('What you see may be out of date')
+    await stage.kobe.up(UP_FLAGS)
+    await tab.see(/^Live$/)
+    await tab.press('Unfreeze')
+    await tab.answer({}, 'Unfreeze')
+    await tab.see(/^Succeeded$/)
+    await tab.see('large · 20 GB')
+    await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
+  })
+
+  test('cancels a rollout', async () => {
+    await stage.machinesTake('10m')
+    await tab.press('Roll nodes')
+    await tab.page.getByLabel('Change').selectOption('Restart every node')
+    await tab.answer({}, 'Show the plan')
+    await tab.answer({}, 'Start the rollout')
+    await tab.press('Cancel')
+    await tab.answer({}, 'Cancel the operation')
+    await stage.machinesTake('50ms')
+    await tab.see(/^Cancelled$/)
+  })
+
+  test("shows the queue, and releases one's own and another's lease", async () => {
+    const { api } = await stage.user('odd', MARKUP)
+    await stage.pool('full', 1, { maxClusters: 1 })
+    await api.call('createLease', { body: { pool: 'full', alias: 'first' } })
+    const queued = await api.call('createLease', { body: { pool: 'full', alias: 'second' } })
+    await tab.go('leases')
+    await tab.see('Number 1, waiting for')
+    expect(await row('first').textContent()).toContain(MARKUP)
+    expect(await row('first').getByRole('button').allInnerTexts()).toEqual(['Release'])
+    await row('second').getByRole('button', { name: 'Release' }).click()
+    await tab.answer({ Reason: MARKUP }, 'Release')
+    await tab.see('You released second')
+    expect((await api.call('getLease', { params: { id: queued.id } })).message).toContain(MARKUP)
+    await row('mine').getByRole('button', { name: 'Release' }).click()
+    await tab.answer({}, 'Release')
+    await row('mine').waitFor({ state: 'detached' })
+    expect(await tab.page.locator('img').count()).toBe(0)
+  })
+
+  test('has kept the token out of URLs, logs and lasting storage, and has asked only Kobe', async () => {
+    const code = link.split('#login=')[1]!
+    const sent = tab.requests.map((url) => url.split('#')[0]!)
+    const lasting = JSON.stringify(await tab.page.context().storageState({ indexedDB: true }))
+    for (const secret of [stage.token, code]) expect([...sent, stage.kobe.log(), lasting].join()).not.toContain(secret)
+    expect(sent.filter((url) => !url.startsWith(`${stage.endpoint}/`))).toEqual([])
+    await tab.press('Log out')
+    await tab.see('Log in to Kobe')
+    expect(await tab.page.evaluate('sessionStorage.length')).toBe(0)
+  })
+})
