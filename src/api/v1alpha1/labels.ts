@@ -12,6 +12,8 @@ export const Label = {
   instanceUid: `${GROUP}/instance-uid`,
   /** Backend objects: `server` or `agent`. */
   role: `${GROUP}/role`,
+  /** Namespaces of vkobe guests, and their bindings: the namespace of the member's pod. */
+  memberNamespace: `${GROUP}/member-namespace`,
   /** Bootstrap Jobs: name of the instance. */
   instance: `${GROUP}/instance`,
   /** Bootstrap Jobs: name of the BootstrapConfig. */

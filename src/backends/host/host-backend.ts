@@ -54,8 +54,8 @@ export function createHostBackend(driver: HostDriver, options: HostBackendOption
 
 async function ensure(member: HostMember): Promise<MemberState> {
   const { host, target, driver } = member
-  // A pool is stalled before it gets here; a standalone instance is not.
-  const [setting] = driver.unsupported(target)
+  // A pool is stalled before it gets here; a standalone instance is not. A member that has run is never given up for this.
+  const [setting] = target.creationManifest === undefined ? driver.unsupported(target) : []
   if (setting !== undefined)
     return failed(Reason.Unsupported, `${driver.type} cannot provide ${setting.what} (${setting.path})`)
   try {

@@ -20,7 +20,7 @@ import { typeOf } from '../host/kinds.ts'
 import { type HostMember, MemberProblemError, recorded } from '../host/member.ts'
 import { describeVolume } from '../host/teardown.ts'
 import type { Manifest } from '../render/manifest.ts'
-import { guestNamespaceOf, MEMBER_NAMESPACE_LABEL, type VkobeInput } from './render/input.ts'
+import { guestNamespaceOf, type VkobeInput } from './render/input.ts'
 import { guestIsolation } from './render/isolation.ts'
 import { guestAccess } from './render/manifests.ts'
 
@@ -118,7 +118,7 @@ function describe({ kind, metadata, status }: Namespace): string {
  * guest namespace and deleted after it.
  */
 export async function sweepGuestNamespaces(client: KubeClient, namespace: string): Promise<void> {
-  const guests = await client.list(NAMESPACES, { labelSelector: `${MEMBER_NAMESPACE_LABEL}=${namespace}` })
+  const guests = await client.list(NAMESPACES, { labelSelector: `${Label.memberNamespace}=${namespace}` })
   if (guests.items.length === 0) return
   const anchors = await client.list(CONFIG_MAPS, { namespace, labelSelector: Label.instanceUid })
   const living = new Set(anchors.items.map(instanceUidOf))

@@ -14,6 +14,7 @@ import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import { held } from '../host/causes.ts'
+import { instanceUidOf } from '../host/host-namespace.ts'
 import { findOwn, type HostMember, MemberProblemError, secretValue } from '../host/member.ts'
 import { ensureSecret } from '../host/provision.ts'
 import type { RenderTarget } from '../render/manifest.ts'
@@ -34,6 +35,11 @@ export async function joinStore(member: HostMember, input: RenderTarget): Promis
 const addressIn = (secret: Secret): StoreAddress => ({
   storeEndpoints: secretValue(secret, 'endpoints').split(','),
   storeTlsSecret: secretText(secret, 'tlsSecret'),
+})
+
+const addressOf = ({ spec }: KobeStore): StoreAddress => ({
+  storeEndpoints: spec.endpoints,
+  storeTlsSecret: spec.tls?.secretRef,
 })
 
 const nameOf = ({ target }: HostMember): string => target.backend.vkobe?.dataStoreRef?.name ?? ''
@@ -78,10 +84,9 @@ export async function reportStoreHealth(member: HostMember): Promise<void> {
   if (store !== undefined) await writeStatus(member, store, healthOf(member, store, await troubleOf(member, store)))
 }
 
-async function troubleOf(member: HostMember, { spec }: KobeStore): Promise<string | undefined> {
+async function troubleOf(member: HostMember, store: KobeStore): Promise<string | undefined> {
   try {
-    const access = await accessTo(member, { storeEndpoints: spec.endpoints, storeTlsSecret: spec.tls?.secretRef })
-    await checkAccess(access, storePrefixOf(member.target))
+    await checkAccess(await accessTo(member, addressOf(store)), storePrefixOf(member.target))
     return undefined
   } catch (error) {
     return errorMessage(error)
@@ -119,16 +124,21 @@ async function accessTo({ host }: HostMember, address: StoreAddress): Promise<Et
 
 /** Deletes the member's keys and frees its place. Describes what remains. */
 export async function leaveStore(member: HostMember): Promise<string[]> {
+  const { host, target } = member
+  const store = await findStore(member)
   const secret = await findOwn(member, SECRETS, 'store')
-  const prefix = storePrefixOf(member.target)
+  // After a foreground deletion, the garbage collector has taken the Secret already.
+  const address = secret ? addressIn(secret) : target.creationManifest && store && addressOf(store)
+  const prefix = storePrefixOf(target)
   try {
-    if (secret !== undefined) await deleteKeys(await accessTo(member, addressIn(secret)), prefix)
+    if (address !== undefined) await deleteKeys(await accessTo(member, address), prefix)
   } catch (error) {
-    const way = `if the store is gone for good, delete Secret ${secret?.metadata.name}`
+    const way = `if the store is gone for good, delete the KobeStore and the Secret ${target.name}-store`
     return [`keys ${prefix} in KobeStore ${nameOf(member)} (${errorMessage(error)}; ${way})`]
   }
-  // Without its anchor, this member has never had a place, and the name may be that of another one.
-  const store = (await findOwn(member, CONFIG_MAPS, 'member')) && (await findStore(member))
-  const freed = store === undefined || (await writeStatus(member, store, { usedBy: await otherUsers(member, store) }))
+  const anchor = await host.find(CONFIG_MAPS, `${target.name}-member`)
+  // The name, and with it the place, may belong to another member.
+  if (store === undefined || (anchor !== undefined && instanceUidOf(anchor) !== target.uid)) return []
+  const freed = await writeStatus(member, store, { usedBy: await otherUsers(member, store) })
   return freed ? [] : [`its place in KobeStore ${nameOf(member)}`]
 }

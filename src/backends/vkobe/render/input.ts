@@ -1,7 +1,6 @@
 /** What a vkobe member is rendered from. */
 import { VKOBE_DEFAULTS, type VkobeSettings } from '../../../api/v1alpha1/backend-vkobe.ts'
 import type { Backend, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
-import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { sha256Hex } from '../../../base/sha256.ts'
 import { usesClaim } from '../../render/claim.ts'
 import { FINGERPRINT_NAME, type PodInput } from '../../render/manifest.ts'
@@ -53,9 +52,6 @@ export const usesStore = ({ backend }: Pick<VkobeInput, 'backend'>): boolean =>
 
 export const isEphemeral = (input: Pick<VkobeInput, 'backend' | 'cluster'>): boolean =>
   !usesStore(input) && !usesClaim(input)
-
-/** Of what belongs to a member outside the namespace of its pod: that namespace. */
-export const MEMBER_NAMESPACE_LABEL = `${GROUP}/member-namespace`
 
 /** The admission policy of deploy/rbac/vkobe.yaml knows the prefix. The UID keeps a name from being used twice. */
 export const guestNamespaceOf = ({ name, uid }: { name: string; uid: string }): string =>

@@ -1,5 +1,5 @@
 /** What the vkobe backend creates for one member besides its Secrets. Each list is in the order of creation. */
-import { OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import {
   type Block,
   disruptionBudget,
@@ -9,7 +9,7 @@ import {
   SERVER_ROLE,
   selectorOf,
 } from '../../render/manifest.ts'
-import { isEphemeral, MEMBER_NAMESPACE_LABEL, PORTS, settingsOf, type VkobeInput } from './input.ts'
+import { isEphemeral, PORTS, settingsOf, type VkobeInput } from './input.ts'
 import { guestIsolation, memberPolicy } from './isolation.ts'
 import { serverStatefulSet, syncerAccountOf, syncerConfigMap } from './server.ts'
 
@@ -36,7 +36,7 @@ export function services(input: VkobeInput): { api: Manifest; dns: Manifest } {
 /** The namespace of the guest's pods, and who may do what there. The ClusterRoles are those of deploy/rbac/vkobe.yaml. */
 export function guestAccess(input: VkobeInput): [Manifest, ...Manifest[]] {
   const { guestNamespace: namespace } = input
-  const labels = { ...labelsOf(input), [MEMBER_NAMESPACE_LABEL]: input.namespace }
+  const labels = { ...labelsOf(input), [Label.memberNamespace]: input.namespace }
   const binding = (kind: string, metadata: Manifest['metadata'], role: string, account: string): Manifest => ({
     apiVersion: `${RBAC}/v1`,
     kind,
