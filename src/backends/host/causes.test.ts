@@ -77,6 +77,10 @@ describe('the cause in Events', () => {
     expect(sandboxCause(pod({}), [unmounted])?.reason).toBe('VolumePending')
     expect(sandboxCause(pod({}), [event('Normal', 'Pulling'), unmounted])).toBeUndefined()
   })
+
+  it('is not the failing probe of a sidecar that is still starting', () => {
+    expect(sandboxCause(pod({}), [event('Warning', 'Unhealthy')])).toBeUndefined()
+  })
 })
 
 describe('an unready pod whose containers are ready', () => {

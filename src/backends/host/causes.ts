@@ -18,6 +18,8 @@ export const failed = (reason: Reason, message: string): MemberProblem => ({ sta
 const PULL_FAILURES = new Set(['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'])
 const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerError'])
 const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
+/** A pod is Pending while its sidecars start, and their probes fail until they have. */
+const NO_SANDBOX_EVENTS = new Set(['FailedScheduling', 'Unhealthy', 'BackOff'])
 /** Every dynamically provisioned claim is pending for a while. */
 const PROVISIONING_GRACE_MS = 60_000
 
@@ -112,8 +114,7 @@ const specOf = ({ spec }: Pod, { name }: ContainerStatus): Container | undefined
 
 /** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
 export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {
-  if (latest?.type !== 'Warning' || latest.reason === undefined || latest.reason === 'FailedScheduling')
-    return undefined
+  if (latest?.type !== 'Warning' || latest.reason === undefined || NO_SANDBOX_EVENTS.has(latest.reason)) return undefined
   const reason = VOLUME_EVENTS.has(latest.reason) ? Reason.VolumePending : Reason.HostRefused
   return retrying(reason, `the host cannot start pod ${metadata.name}: ${latest.message}`)
 }

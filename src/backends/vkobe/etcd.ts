@@ -4,6 +4,7 @@
  */
 import { connect, type IncomingHttpHeaders } from 'node:http2'
 import { errorMessage } from '../../base/error-message.ts'
+import { isRecord } from '../../base/is-record.ts'
 
 export interface EtcdAccess {
   readonly endpoints: readonly string[]
@@ -42,11 +43,15 @@ async function callAny({ endpoints, tls }: EtcdAccess, method: string, message: 
     try {
       return await call(endpoint, tls, method, frame)
     } catch (error) {
-      failures.push(`${endpoint}: ${errorMessage(error).trim()}`)
+      failures.push(`${endpoint}: ${reasonOf(error)}`)
     }
   }
   throw new Error(failures.join('; '))
 }
+
+/** OpenSSL wraps its reason in codes and the name of a source file. */
+const reasonOf = (error: unknown): string =>
+  isRecord(error) && typeof error['reason'] === 'string' ? error['reason'] : errorMessage(error)
 
 async function call(endpoint: string, tls: EtcdAccess['tls'], method: string, frame: Buffer): Promise<void> {
   const session = connect(endpoint, { ...tls })
