@@ -114,7 +114,8 @@ const specOf = ({ spec }: Pod, { name }: ContainerStatus): Container | undefined
 
 /** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
 export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {
-  if (latest?.type !== 'Warning' || latest.reason === undefined || NO_SANDBOX_EVENTS.has(latest.reason)) return undefined
+  if (latest?.type !== 'Warning' || latest.reason === undefined || NO_SANDBOX_EVENTS.has(latest.reason))
+    return undefined
   const reason = VOLUME_EVENTS.has(latest.reason) ? Reason.VolumePending : Reason.HostRefused
   return retrying(reason, `the host cannot start pod ${metadata.name}: ${latest.message}`)
 }
