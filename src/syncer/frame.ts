@@ -7,7 +7,7 @@ import { createInformer, type Informer } from '../kube/cache/informer.ts'
 import type { KubeClient, ObjectRef } from '../kube/client/client.ts'
 import type { Connection } from '../kube/client/connection.ts'
 import type { Clock } from '../kube/clock.ts'
-import type { Controller } from '../kube/controller/controller.ts'
+import type { Controller, ControllerRuntime } from '../kube/controller/controller.ts'
 import type { EventRecorder } from '../kube/events/event-recorder.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
 import type { Log } from '../kube/log.ts'
@@ -21,7 +21,7 @@ export interface Side {
   cache<T extends KubeObject>(type: ResourceType<T>): Informer<T>
 }
 
-export interface Frame {
+export interface Frame extends Pick<ControllerRuntime, 'controllerMetrics'> {
   readonly settings: SyncerSettings
   readonly guest: Side
   readonly host: Side

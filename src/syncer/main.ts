@@ -10,6 +10,7 @@ import { connectionOf, createKubeClient, type KubeClientOptions } from '../kube/
 import { systemClock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import { SyncerError } from './frame.ts'
+import { createSyncerMetrics } from './metrics.ts'
 import { PARTS } from './parts.ts'
 import { runSyncer } from './syncer.ts'
 
@@ -34,9 +35,11 @@ export async function runSyncCommand({ settingsPath, env, log }: SyncCommand, si
   const toHost = hostKubeconfig === undefined ? { inCluster: true, env } : { kubeconfigPath: hostKubeconfig }
   const host = createKubeClient({ ...toHost, userAgent: 'kobe-syncer' })
   const guest = createKubeClient({ kubeconfigPath: guestKubeconfig, userAgent: 'kobe-syncer' })
+  const { controllerMetrics, render } = createSyncerMetrics()
   let waiting: string | undefined = 'Starting.'
   const health = createServer(({ url }, response) => {
-    if (url !== '/healthz' && url !== '/readyz') response.writeHead(404).end()
+    if (url === '/metrics') response.setHeader('content-type', 'text/plain; version=0.0.4').end(render())
+    else if (url !== '/healthz' && url !== '/readyz') response.writeHead(404).end()
     else if (url === '/readyz' && waiting !== undefined) response.writeHead(503).end(waiting)
     else response.end('ok')
   })
@@ -45,8 +48,11 @@ export async function runSyncCommand({ settingsPath, env, log }: SyncCommand, si
   }
   try {
     await once(health.listen(settings.ports.health), 'listening')
-    const hostConnection = connectionOf(toHost)
-    await runSyncer({ settings, guest, host, hostConnection, parts: PARTS, clock: systemClock, log, onWaiting }, signal)
+    const clients = { guest, host, hostConnection: connectionOf(toHost) }
+    await runSyncer(
+      { settings, ...clients, parts: PARTS, clock: systemClock, log, onWaiting, controllerMetrics },
+      signal,
+    )
   } finally {
     health.close()
     guest.close()

@@ -3,6 +3,7 @@
  * that a twin without a guest object gets its pass too.
  */
 import { PODS } from '../api/builtin/pod.ts'
+import { VOLUME_CLAIMS } from '../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import { guestOf, hostName } from '../core/sync/names.ts'
 import { type Action, NOTHING, type Pair, type Plan, warning } from '../core/sync/plan.ts'
@@ -36,6 +37,7 @@ export function createPairController<T extends KubeObject>(frame: Frame, spec: P
     name: type.plural,
     clock: frame.clock,
     log: frame.log,
+    ...(frame.controllerMetrics && { metrics: frame.controllerMetrics(type.plural) }),
     reconcile: (key) => syncPair(frame, spec, key),
     sources: (controller) => [
       enqueueOnChange(guests, controller),
@@ -93,10 +95,10 @@ export async function syncPair<T extends KubeObject>(
   return { requeueAfterMs }
 }
 
-/** Whether a cache is too weak a reason: nothing brings back what was deleted, and a pod must not run a second time. */
+/** Whether a cache is too weak a reason: nothing brings back what was deleted, and a pod or claim that was lost must not be created again. */
 const isFinal = (action: Action): boolean =>
   action.kind === 'Delete' ||
-  (action.kind === 'Create' && action.type === PODS) ||
+  (action.kind === 'Create' && (action.type === PODS || action.type === VOLUME_CLAIMS)) ||
   (action.kind === 'SetStatus' && 'phase' in action.status && action.status.phase === 'Lost')
 
 async function planAfresh<T extends KubeObject>(

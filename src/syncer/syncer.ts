@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap, NAMESPACES } from '../api/builtin/core.ts'
 import { ownerReference } from '../api/resource.ts'
 import type { SyncerSettings } from '../core/sync/settings.ts'
+import { isNewer } from '../kube/cache/resource-version.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Connection } from '../kube/client/connection.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -12,7 +13,7 @@ import type { Log } from '../kube/log.ts'
 import { claimNamespace, lostClaim } from './claim-namespace.ts'
 import { type CreatePart, createSide, dataLost, type Frame } from './frame.ts'
 
-export interface SyncerOptions {
+export interface SyncerOptions extends Pick<Frame, 'controllerMetrics'> {
   readonly settings: SyncerSettings
   readonly guest: KubeClient
   readonly host: KubeClient
@@ -28,7 +29,7 @@ const RETRY_MS = 250
 
 /** Resolves after the signal has aborted. Stopping deletes nothing. @throws SyncerError if it must not go on */
 export async function runSyncer(options: SyncerOptions, signal: AbortSignal): Promise<void> {
-  const { settings, hostConnection, clock, log, onWaiting } = options
+  const { settings, clock, log, onWaiting } = options
   const claimed = await claim(options, signal)
   if (claimed === undefined) return
   const failed = new AbortController()
@@ -39,7 +40,7 @@ export async function runSyncer(options: SyncerOptions, signal: AbortSignal): Pr
   const owner = { ...ownerReference(CONFIG_MAPS, claimed.metadata), controller: true }
   const place = { namespace: settings.hostNamespace, owner }
   const storeUid = claimed.data?.['storeUid'] ?? ''
-  const frame = { settings, guest, host, hostConnection, place, storeUid, events, clock, log }
+  const frame: Frame = { ...options, guest, host, place, storeUid, events }
   stopWhenUnsafe(frame, claimed, failed)
   const parts = options.parts.map((create) => create(frame))
   const caches = [...guest.caches(), ...host.caches()]
@@ -81,7 +82,9 @@ async function claim(options: SyncerOptions, signal: AbortSignal): Promise<Confi
 
 function stopWhenUnsafe({ guest, host, storeUid }: Frame, claimed: ConfigMap, failed: AbortController): void {
   host.cache(CONFIG_MAPS).on(({ type, object }) => {
-    if (object.metadata.name !== claimed.metadata.name) return
+    const { name, resourceVersion } = object.metadata
+    // The first list may come from an API server that has not seen the claim yet.
+    if (name !== claimed.metadata.name || isNewer(claimed.metadata.resourceVersion, resourceVersion)) return
     const error = lostClaim(claimed, type === 'DELETED' ? undefined : object)
     if (error !== undefined) failed.abort(error)
   })

@@ -68,10 +68,10 @@ function release(object: PersistentVolume): Action[] {
   return isTerminating(object) ? [status] : [status, { ...write, kind: 'Delete' }]
 }
 
-function planWithoutHost({ classes, place }: ObservedClaim, guest: PersistentVolumeClaim): Plan {
+function planWithoutHost({ classes, place, standIns }: ObservedClaim, guest: PersistentVolumeClaim): Plan {
   if (isTerminating(guest) || guest.status?.phase === 'Lost') return NOTHING
   // A new claim on the host would be an empty volume under the name of one that had data.
-  if (guest.spec.volumeName === standInName(guest)) {
+  if ([guest.spec.volumeName, ...standIns.map(({ metadata }) => metadata.name)].includes(standInName(guest))) {
     return {
       actions: [{ kind: 'SetStatus', side: 'guest', type: VOLUME_CLAIMS, object: guest, status: { phase: 'Lost' } }],
       notes: [

@@ -34,7 +34,7 @@ export interface SyncerSettings {
   readonly clusterDomain?: string
   /** The name at which the guest's API server reaches the syncer, such as `localhost`. The certificate must carry it. */
   readonly syncerHost: string
-  /** Where the syncer listens. `health` serves `/readyz` and `/healthz` over plain HTTP. */
+  /** Where the syncer listens. `health` serves `/readyz`, `/healthz` and `/metrics` over plain HTTP. */
   readonly ports: { readonly health: number; readonly kubelet: number; readonly webhook: number; readonly dns: number }
   /** Paths of PEM files. The CA has signed this serving certificate and the API server's kubelet client certificate. */
   readonly tls: { readonly certFile: string; readonly keyFile: string; readonly caFile: string }
