@@ -3,6 +3,7 @@
  * `npm run explore -- leases`: of small queues, with two operators and the requests of two people.
  * `npm run explore -- nodes`: of small standing clusters whose nodes are rolled.
  * `npm run explore -- rotation`: of a node group whose machines are replaced.
+ * `npm run explore -- syncer`: of a guest's pod and claim, and their twins on the host.
  * `npm run explore -- crash`: the operator dies after every single write of some scenarios, over a real API server.
  *   --scenario NAME only this one; may be given more than once
  *   --fault KIND    after (default), before: dies at each write; lost: never gets the answer to it
@@ -22,6 +23,7 @@ import { DEFECTS } from './mutants/defects.ts'
 import { NODE_DEFECTS } from './mutants/node-defects.ts'
 import { ROTATION_DEFECTS } from './mutants/rotation-defects.ts'
 import { runMutants } from './mutants/run-mutants.ts'
+import { SYNCER_DEFECTS } from './mutants/syncer-defects.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/update.ts'
 
@@ -52,7 +54,7 @@ export async function main(args: readonly string[]): Promise<number> {
     return 2
   }
   if (values.mutants) {
-    const defects = [...DEFECTS, ...NODE_DEFECTS, ...ROTATION_DEFECTS].filter(
+    const defects = [...DEFECTS, ...NODE_DEFECTS, ...ROTATION_DEFECTS, ...SYNCER_DEFECTS].filter(
       (defect) => positionals.length === 0 || defect.worlds.some((name) => worlds.includes(name)),
     )
     return runMutants({ defects, lanes: LANES, json: values.json })

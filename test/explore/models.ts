@@ -10,6 +10,7 @@ import { WORLDS } from './pools/worlds.ts'
 import { rotationModel } from './rotation/rotation-model.ts'
 import { ROTATION_WORLDS } from './rotation/worlds.ts'
 import { SCALE_UPGRADE_WORLDS, scaleUpgradeModel } from './scale-upgrade/scale-upgrade-model.ts'
+import { SYNCER_WORLDS, syncerModel } from './syncer/syncer-model.ts'
 
 /** The worlds of each subject, by name. */
 export const SUBJECTS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -18,6 +19,7 @@ export const SUBJECTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['nodes', NODE_WORLDS.map(({ name }) => name)],
   ['rotation', ROTATION_WORLDS.map(({ name }) => name)],
   ['scale-upgrade', SCALE_UPGRADE_WORLDS.map(({ name }) => name)],
+  ['syncer', SYNCER_WORLDS.map(({ name }) => name)],
 ])
 
 /** Explores the world of that name, of whatever subject. */
@@ -32,5 +34,7 @@ export async function exploreNamed(name: string, bounds: Bounds): Promise<Explor
   if (rotation !== undefined) return await explore(rotationModel(rotation), bounds)
   const scaleUpgrade = SCALE_UPGRADE_WORLDS.find((world) => world.name === name)
   if (scaleUpgrade !== undefined) return await explore(scaleUpgradeModel(scaleUpgrade), bounds)
+  const syncer = SYNCER_WORLDS.find((world) => world.name === name)
+  if (syncer !== undefined) return await explore(syncerModel(syncer), bounds)
   throw new RangeError(`there is no world ${name}`)
 }

@@ -5,6 +5,7 @@ import { startVkobeWorld, TEST_MS, type VkobeWorld } from '../../support/vkobe/w
 import { contractTests } from './contract.ts'
 import { isolationTests } from './isolation.ts'
 import { netTests } from './net.ts'
+import { podTests } from './pods.ts'
 import { poolTests } from './pools.ts'
 
 describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('vkobe', { timeout: TEST_MS }, () => {
@@ -17,6 +18,7 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('vkobe', { t
   beforeEach(({ onTestFailed }) => onTestFailed(() => started.report()))
   afterAll(() => started?.dispose(), TEST_MS)
 
+  podTests(world)
   netTests(world)
   isolationTests(world)
   contractTests(world)
