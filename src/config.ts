@@ -20,6 +20,10 @@ export interface Environment {
   readonly configHome: string
   /** `VISUAL`, else `EDITOR`; used by `kobe config edit`. */
   readonly editor?: string
+  /** `BROWSER`: the program with which `kobe login` opens an address. */
+  readonly browser?: string
+  /** `SSH_AUTH_SOCK`: the socket of the SSH agent. */
+  readonly sshAgent?: string
   /** `NO_COLOR` is set (to anything but the empty string). */
   readonly noColor: boolean
   /** `NO_COLOR` or `CI` is set, or `TERM` is `dumb`: print lines instead of redrawing. */
@@ -65,6 +69,8 @@ export function readEnvironment(env: Variables): Environment {
     home,
     configHome: env['XDG_CONFIG_HOME'] || `${home}/.config`,
     ...optional('editor', env['VISUAL'] || env['EDITOR']),
+    ...optional('browser', env['BROWSER']),
+    ...optional('sshAgent', env['SSH_AUTH_SOCK']),
     noColor: isSet(env['NO_COLOR']),
     plainTerminal: isSet(env['NO_COLOR']) || isSet(env['CI']) || env['TERM'] === 'dumb',
     namespace: env['OPERATOR_NAMESPACE'] || 'kobe-system',

@@ -4,6 +4,7 @@ import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { whyNoCluster, whyNoClusterNow } from '../cluster/clusters.ts'
 import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
+import { actionlintPath, ensureActionlint } from './actionlint.ts'
 import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
@@ -13,6 +14,7 @@ import { buildKobectl, kobectlPath } from './kobectl.ts'
 import { ensureKubectl } from './kubectl.ts'
 import { assetsDir, ensureKubernetes } from './kubernetes.ts'
 import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
+import { ensureOpenssh, opensshProgram } from './openssh.ts'
 import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
 import { ensureShells, findShells } from './shells.ts'
 
@@ -80,6 +82,11 @@ export const TOOLS = {
   'cluster-api': {
     whyMissing: () => whyNoNetworkNamespace() ?? unless(clusterApiDir(), '`npm run e2e -- capi` builds it'),
     fetch: () => whyNoNetworkNamespace() ?? ensureClusterApi(),
+  },
+  openssh: { whyMissing: () => unless(opensshProgram('ssh-keygen'), 'install openssh-client'), fetch: ensureOpenssh },
+  actionlint: {
+    whyMissing: () => unless(existsSync(actionlintPath()), '`npm run e2e -- action` fetches it'),
+    fetch: ensureActionlint,
   },
   kobectl: { whyMissing: () => unless(kobectlPath(), '`npm run assets -- kobectl` builds it'), fetch: buildKobectl },
   shells: { whyMissing: () => unless(findShells(), 'install zsh and fish'), fetch: ensureShells },

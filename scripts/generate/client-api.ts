@@ -50,7 +50,7 @@ export const clientApi: Generator = {
 /** Returns only the routes that a client calls, which excludes probes, metrics and the OpenAPI document itself. */
 function routesOf(description: { readonly paths: Readonly<Record<string, Record<string, Operation>>> }): Route[] {
   return Object.entries(description.paths)
-    .filter(([path]) => path.startsWith('/v1/'))
+    .filter(([path]) => ['/v1/', '/oidc/', '/.well-known/'].some((start) => path.startsWith(start)))
     .flatMap(([path, operations]) =>
       Object.entries(operations).map(([method, operation]) => ({ method: method.toUpperCase(), path, operation })),
     )

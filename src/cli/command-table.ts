@@ -98,6 +98,16 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/node.ts')).nodeCommand,
   },
   {
+    name: 'login',
+    summary: 'Log in with OIDC or an SSH key',
+    load: async () => (await import('./commands/login.ts')).loginCommand,
+  },
+  {
+    name: 'logout',
+    summary: 'Remove your login',
+    load: async () => (await import('./commands/login.ts')).logoutCommand,
+  },
+  {
     name: 'config',
     summary: 'Manage named endpoints (targets)',
     load: async () => (await import('./commands/config.ts')).configCommand,

@@ -207,8 +207,9 @@ function fixFor(status: number, body: ErrorBody, target: ApiTarget): string | un
   return 'if an ingress or load balancer is in front of Kobe, its log says why it cannot reach the operator'
 }
 
-function tokenFix({ token, source }: ApiTarget): string {
+function tokenFix({ token, credentials, source }: ApiTarget): string {
+  if (token === undefined && credentials !== undefined) return credentials.fix
   return token === undefined
-    ? `no token is configured for this endpoint (from ${source}); set KOBE_TOKEN or --token-file`
+    ? `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`
     : 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
 }

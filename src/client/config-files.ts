@@ -13,19 +13,21 @@ export const LOCAL_CONFIG = '.kobe.toml'
 export const LOCK_FILE = 'up.json'
 
 export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
-const TARGET_FIELDS = ['endpoint', 'auth', 'token', 'ca', 'ca_data']
+const TARGET_FIELDS = ['endpoint', 'auth', 'token', 'ca', 'ca_data', 'ssh_fingerprint']
 /** The published CLI shares these files and writes these fields. */
-const OTHER_CLIENTS_FIELDS = ['ssh_fingerprint', 'override_current_target']
+const OTHER_CLIENTS_FIELDS = ['override_current_target']
 
 export interface TargetConfig {
   readonly endpoint: string
-  /** `none`, `token`, or a method that only other clients support (`oidc`, `ssh`). Default: `token` if one is set. */
+  /** `none`, `token`, `oidc` or `ssh`. Default: `token` if one is set. */
   readonly auth?: string
   readonly token?: string
   /** File with the CA of an https endpoint, PEM. */
   readonly ca?: string
   /** The PEM itself, instead of `ca`. */
   readonly ca_data?: string
+  /** With `auth: ssh`, the key to sign with. */
+  readonly ssh_fingerprint?: string
   readonly [other: string]: unknown
 }
 

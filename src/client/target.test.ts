@@ -30,7 +30,7 @@ const TARGETS = {
   targets: {
     a: { endpoint: 'http://a', auth: 'token', token: 'token-a' },
     b: { endpoint: 'http://b', auth: 'none' },
-    o: { endpoint: 'http://o', auth: 'oidc' },
+    o: { endpoint: 'http://o', auth: 'kerberos' },
   },
 }
 
@@ -110,7 +110,7 @@ describe('the token', () => {
 describe('an unusable target is an error with a fix', () => {
   test.each<[string, TargetFlags, string]>([
     ['an unknown target', { target: 'x' }, 'there is no target x'],
-    ['a target that signs in another way', { target: 'o' }, 'signs in with oidc'],
+    ['a target that signs in another way', { target: 'o' }, 'signs in with kerberos'],
     ['no URL', { endpoint: 'ftp://x' }, 'not an http or https URL'],
     ['nothing at all', {}, 'no endpoint is known'],
   ])('%s', async (_title, flags, message) => {

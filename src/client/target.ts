@@ -1,19 +1,28 @@
 /**
- * Which endpoint to talk to, and with which token. The first of these that is there:
+ * Which endpoint to talk to, and with which token or login. The first of these that is there:
  * 1. `--endpoint`, `--target`
  * 2. `KOBE_ENDPOINT`, `KOBE_TARGET`
  * 3. the nearest of this folder and those above it: `current_target` of a `.kobe.toml`, `.kobe/client.json` of a `kobe up`
  * 4. `current_target` of the user's `config.json`
  */
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { once } from '../base/once.ts'
 import type { Environment } from '../config.ts'
-import { type ConfigFile, findUpwards, readGlobalConfig, readLocalConfig, type TargetConfig } from './config-files.ts'
+import {
+  type ConfigFile,
+  findUpwards,
+  globalConfigPath,
+  readGlobalConfig,
+  readLocalConfig,
+  type TargetConfig,
+} from './config-files.ts'
 import { KobeError } from './errors.ts'
-import type { ApiTarget } from './transport.ts'
+import { sshCredentials, storedCredentials } from './login/credentials.ts'
+import { loginPath, type SshLogin } from './login/logins.ts'
+import type { ApiTarget, Credentials } from './transport.ts'
 import { parseCertificates, parseToken, readUserFile, type UserFile } from './user-file.ts'
 
 export interface TargetFlags {
@@ -44,8 +53,10 @@ interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
   /** Belongs to this endpoint and is sent nowhere else. */
   readonly token?: string
   readonly ca?: UserFile
-  /** Selected by a flag, so its token takes precedence over KOBE_TOKEN. */
+  /** Selected by a flag, so its login or token takes precedence over KOBE_TOKEN. */
   readonly explicit?: boolean
+  /** Applies if `kobe login` has stored nothing. */
+  readonly ssh?: SshLogin
 }
 
 type Warn = (message: string) => void
@@ -60,17 +71,25 @@ export async function resolveTarget(
   const candidate = await find(flags, createSearch(env, cwd, warn))
   const read = (flag: string, path: string | undefined) =>
     path === undefined ? undefined : readUserFile(path, { flag, cwd })
-  const [own, inherited] = [inline(candidate.source, candidate.token), inline('KOBE_TOKEN', env.token)]
-  const token = read('--token-file', flags.tokenFile) ?? (candidate.explicit ? (own ?? inherited) : (inherited ?? own))
+  const tokenFile = read('--token-file', flags.tokenFile)
   const ca = read('--ca', flags.ca) ?? candidate.ca ?? read('KOBE_CA', env.ca)
   const endpoint = checkedUrl(candidate.endpoint, candidate.source)
-  return omitUndefined({
+  const target: ApiTarget = omitUndefined({
     endpoint,
     source: candidate.source,
     name: candidate.name,
-    token: token && parseToken(token),
     ca: new URL(endpoint).protocol === 'https:' ? ca && parseCertificates(ca) : ca?.text,
   })
+  const own = loginAt(target, candidate, env) ?? inline(candidate.source, candidate.token)
+  const inherited = inline('KOBE_TOKEN', env.token)
+  const chosen = tokenFile ?? (candidate.explicit ? (own ?? inherited) : (inherited ?? own))
+  if (chosen === undefined) return target
+  return 'authorize' in chosen ? { ...target, credentials: chosen } : { ...target, token: parseToken(chosen) }
+}
+
+function loginAt(target: ApiTarget, { ssh }: TargetCandidate, env: Environment): Credentials | undefined {
+  const path = loginPath(env.configHome, target.endpoint)
+  return existsSync(path) ? storedCredentials(path, target, env) : ssh && sshCredentials(ssh, target, env)
 }
 
 const inline = (name: string, text: string | undefined): UserFile | undefined =>
@@ -136,7 +155,12 @@ const depth = (path: string): number => dirname(resolve(path)).length
 
 async function namedTarget(name: string, search: Search, chosenBy: string): Promise<TargetCandidate> {
   const { target, path } = findTarget(await search.files(), name, `selected by ${chosenBy}; `)
-  return ofTarget(name, target, path)
+  // A checked-out file must not get requests signed for its own server, which could pass them on to the user's.
+  const signs = target.auth === 'ssh' && path === globalConfigPath(search.env.configHome)
+  return {
+    ...ofTarget(name, target, path),
+    ...(signs && { ssh: { method: 'ssh', fingerprint: target.ssh_fingerprint } }),
+  }
 }
 
 /** Throws `KobeError` `config`, whose `why` begins with `origin`. */
@@ -153,9 +177,10 @@ export function findTarget(files: readonly ConfigFile[], name: string, origin = 
 
 function ofTarget(name: string, target: TargetConfig, path: string): TargetCandidate {
   const { auth, token, ca } = target
-  if (auth !== undefined && auth !== 'none' && auth !== 'token') {
+  const logsIn = auth === 'oidc' || auth === 'ssh'
+  if (auth !== undefined && auth !== 'none' && auth !== 'token' && !logsIn) {
     throw new KobeError('config', `target ${name} signs in with ${auth}`, {
-      why: `this client supports only tokens (${path})`,
+      why: `this client supports token, oidc and ssh (${path})`,
       fix: `\`kobe config set ${name} --endpoint ${target.endpoint} --token-file <path>\`, or another target`,
     })
   }
@@ -167,7 +192,7 @@ function ofTarget(name: string, target: TargetConfig, path: string): TargetCandi
     endpoint: target.endpoint,
     source: `target ${name} in ${path}`,
     name,
-    token: token === undefined || auth === 'none' ? undefined : token,
+    token: auth === 'none' || logsIn ? undefined : token,
     ca: pem,
   })
 }

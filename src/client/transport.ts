@@ -7,10 +7,26 @@ import { isLoopback, ProxyError } from '../net/proxy.ts'
 import { codeOf, KobeError } from './errors.ts'
 import { openRequest } from './open-request.ts'
 
+/** A credential that changes from request to request. */
+export interface Credentials {
+  /** Returns the `Authorization` header. Throws `KobeError`. */
+  authorize(request: {
+    readonly method: string
+    readonly path: string
+    readonly body: Buffer | undefined
+  }): Promise<string>
+  /** Called with a header that got a 401. If it resolves true, the request is sent once more. */
+  renew?(refused: string): Promise<boolean>
+  /** What to do about a 401. */
+  readonly fix: string
+}
+
 export interface ApiTarget {
   /** Base URL, such as `http://127.0.0.1:7080`. */
   readonly endpoint: string
   readonly token?: string
+  /** Used if there is no `token`. */
+  readonly credentials?: Credentials
   /** PEM of the CA that signed an https endpoint; absent: the system's. */
   readonly ca?: string
   /** Where the endpoint came from, for error messages. */
@@ -60,14 +76,29 @@ export const exchangeStream = (
   onText: (text: string) => void,
 ): Promise<ApiResponse> => transfer(target, request, (incoming) => readPieces(incoming, onText))
 
-async function transfer(
+type Reader = (incoming: IncomingMessage) => Promise<ApiResponse>
+
+async function transfer(target: ApiTarget, request: ApiRequest, read: Reader): Promise<ApiResponse> {
+  const { method, path } = request
+  const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
+  const credentials = target.token === undefined ? target.credentials : undefined
+  if (credentials === undefined) return await send(target, request, body, read)
+  const sendWith = (authorization: string) =>
+    send(target, { ...request, headers: { ...request.headers, authorization } }, body, read)
+  const first = await credentials.authorize({ method, path, body })
+  const response = await sendWith(first)
+  if (response.status !== 401 || !(await credentials.renew?.(first))) return response
+  return await sendWith(await credentials.authorize({ method, path, body }))
+}
+
+async function send(
   target: ApiTarget,
   request: ApiRequest,
-  read: (incoming: IncomingMessage) => Promise<ApiResponse>,
+  payload: Buffer | undefined,
+  read: Reader,
 ): Promise<ApiResponse> {
   request.signal?.throwIfAborted()
   const url = new URL(request.path.replace(/^\/+/, ''), target.endpoint.replace(/\/*$/, '/'))
-  const payload = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
   const { method, signal, timeoutMs = ANSWER_TIMEOUT_MS } = request
   const headers = { ...headersOf(target, payload), ...request.headers }
   const connectMs = Math.min(timeoutMs, CONNECT_TIMEOUT_MS)

@@ -25,10 +25,8 @@ export interface TestIssuer extends AsyncDisposable {
   readonly url: string
   /** The path of every request so far. */
   readonly requests: string[]
-  /** `down` cuts every connection, and `silent` never answers. */
-  state: 'up' | 'down' | 'silent'
-  /** The lifetime of ID tokens from now on. */
-  idTokenSeconds: number
+  /** `down` cuts every connection. */
+  state: 'up' | 'down'
   /** A token of GitHub's shape, which the provider issues. */
   jobToken(audience?: string): Promise<string>
   /** The same shape with claims or a header that the provider would not issue, signed with its key. */
@@ -46,7 +44,7 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
   const server = createServer((request, response) => {
     issuer.requests.push(request.url!.split('?')[0]!)
     if (issuer.state === 'down') request.socket.destroy()
-    else if (issuer.state === 'up') handle(request, response)
+    else handle(request, response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
@@ -54,7 +52,6 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
     url,
     requests: [],
     state: 'up',
-    idTokenSeconds: 3600,
     async jobToken(audience = 'kobe') {
       const form = { grant_type: 'client_credentials', client_id: JOB, client_secret: 'secret' }
       const body = new URLSearchParams({ ...form, resource: `urn:audience:${audience}` })
@@ -71,8 +68,8 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
     rotate() {
       key = { kid: randomUUID(), ...generateKeyPairSync('rsa', { modulusLength: 2048 }) }
       const jwks = { keys: [{ ...key.privateKey.export({ format: 'jwk' }), kid: key.kid }] }
-      const callback = new Provider(url, {
-        ...configuration(redirectUris, () => issuer.idTokenSeconds),
+      const callback = createProvider(url, {
+        ...configuration(redirectUris),
         jwks,
       }).callback()
       handle = (request, response) => {
@@ -89,9 +86,26 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
   return issuer
 }
 
+/** The provider warns that its storage and its login pages are for development only. */
+function createProvider(url: string, settings: Configuration): Provider {
+  const { warn } = console
+  console.warn = () => undefined
+  try {
+    const provider = new Provider(url, settings)
+    // Its pages would make a browser load a font from the internet.
+    provider.use(async (context, next) => {
+      await next()
+      if (typeof context.body === 'string') context.body = context.body.replace(/@import url\([^)]*\);/g, '')
+    })
+    return provider
+  } finally {
+    console.warn = warn
+  }
+}
+
 const DEVICE_GRANT = 'urn:ietf:params:oauth:grant-type:device_code'
 
-function configuration(redirectUris: readonly string[], idTokenSeconds: () => number): Configuration {
+function configuration(redirectUris: readonly string[]): Configuration {
   const lasting = ['AccessToken', 'ClientCredentials', 'DeviceCode', 'Grant', 'Interaction', 'RefreshToken', 'Session']
   return {
     clients: [
@@ -135,7 +149,7 @@ function configuration(redirectUris: readonly string[], idTokenSeconds: () => nu
       }),
     }),
     issueRefreshToken: () => true,
-    ttl: { ...Object.fromEntries(lasting.map((name) => [name, 600])), IdToken: idTokenSeconds },
+    ttl: { ...Object.fromEntries(lasting.map((name) => [name, 600])), IdToken: 3600 },
     cookies: { keys: ['for tests'] },
   }
 }

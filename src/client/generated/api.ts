@@ -7716,6 +7716,105 @@ export interface Operations {
     }
   }
   /**
+   * How to log in with OpenID Connect.
+   */
+  getAuthDiscovery: {
+    /**
+     * The login.
+     */
+    answer: {
+      /**
+       * URL of the issuer.
+       */
+      issuer: string
+      /**
+       * ID of a public client.
+       */
+      clientId: string
+      /**
+       * The audience to ask for; absent if it is the client ID.
+       */
+      audience?: string
+      /**
+       * The scopes to ask for.
+       *
+       * Items: One scope.
+       */
+      scopes: string[]
+    }
+  }
+  /**
+   * Where a browser logs in.
+   */
+  getOidcAuthorization: {
+    /**
+     * The login.
+     */
+    answer: {
+      /**
+       * URL of the issuer.
+       */
+      issuer: string
+      /**
+       * ID of a public client.
+       */
+      clientId: string
+      /**
+       * The audience to ask for; absent if it is the client ID.
+       */
+      audience?: string
+      /**
+       * The scopes to ask for.
+       *
+       * Items: One scope.
+       */
+      scopes: string[]
+      /**
+       * Where the code flow begins.
+       */
+      authorizationEndpoint: string
+    }
+  }
+  /**
+   * Get a browser's tokens from the issuer.
+   */
+  redeemOidcGrant: {
+    /**
+     * Either the three fields of a code, or `refreshToken`.
+     */
+    body: {
+      /**
+       * The authorization code.
+       */
+      code?: string
+      /**
+       * Its PKCE verifier.
+       */
+      codeVerifier?: string
+      /**
+       * The address to which the issuer sent it.
+       */
+      redirectUri?: string
+      /**
+       * From an earlier response.
+       */
+      refreshToken?: string
+    }
+    /**
+     * The issuer's tokens.
+     */
+    answer: {
+      /**
+       * The bearer token for this API.
+       */
+      idToken: string
+      /**
+       * Renews it.
+       */
+      refreshToken?: string
+    }
+  }
+  /**
    * Get the collections that the web page shows.
    */
   getOverview: {

@@ -13,7 +13,7 @@ import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { eventually, kubectl } from '../../support/run.ts'
 import { createSshKey, signWith, type TestKey } from '../../support/ssh-keys.ts'
 
-describe.runIf(needs('kubectl', 'kubernetes'))('logins on two replicas', () => {
+describe.runIf(needs('kubectl', 'kubernetes', 'openssh'))('logins on two replicas', () => {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-login-'))
   const issuers: TestIssuer[] = []
   let host: RealPair

@@ -32,7 +32,7 @@ export const setCommand = defineCommand({
     {
       flags: '--auth <method>',
       description: 'authentication method (default: token, if one is set)',
-      choices: ['none', 'token'],
+      choices: ['none', 'token', 'oidc', 'ssh'],
     },
     { flags: '--token-file <path>', description: 'read the token from this file', complete: 'file' },
     { flags: '--token <token>', description: 'the token itself; visible in the process list' },
@@ -65,15 +65,17 @@ async function changeTargets(
 function targetOf(context: CommandContext, input: CommandInput, before: TargetConfig | undefined): TargetConfig {
   const endpoint = endpointOf(input, before)
   // The token of another endpoint is not carried over to a new one.
-  const { auth: _, token: oldToken, ...rest }: Partial<TargetConfig> = before ?? {}
-  const token = tokenOf(context, input) ?? (endpoint === before?.endpoint ? oldToken : undefined)
-  const auth = stringOption(input, 'auth') ?? (token === undefined ? 'none' : 'token')
+  const { auth: oldAuth, token: oldToken, ...rest }: Partial<TargetConfig> = before ?? {}
+  const given = tokenOf(context, input)
+  const token = given ?? (endpoint === before?.endpoint ? oldToken : undefined)
+  const kept = ['oidc', 'ssh'].find((method) => method === oldAuth && given === undefined)
+  const auth = stringOption(input, 'auth') ?? kept ?? (token === undefined ? 'none' : 'token')
   const ca = stringOption(input, 'ca')
   return {
     ...rest,
     endpoint,
     auth,
-    ...(token === undefined || auth === 'none' ? {} : { token }),
+    ...(token === undefined || auth !== 'token' ? {} : { token }),
     ...(ca === undefined ? {} : { ca: resolve(context.cwd, ca) }),
   }
 }

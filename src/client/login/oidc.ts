@@ -1,0 +1,92 @@
+/** The client's requests to an OIDC issuer. Kobe's bearer token is the ID token. */
+import { once } from 'node:events'
+import { utimes } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { text } from 'node:stream/consumers'
+import * as oidc from 'openid-client'
+import { errorMessage } from '../../base/error-message.ts'
+import { isPrivateChannel } from '../../net/private-channel.ts'
+import { KobeError } from '../errors.ts'
+import { openRequest } from '../open-request.ts'
+import { withLock, writePrivate } from '../save-file.ts'
+import { notLoggedIn, type OidcLogin, readLogin } from './logins.ts'
+
+type Issuer = Pick<OidcLogin, 'issuer' | 'clientId'>
+export type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
+
+const TIMEOUT_SECONDS = 15
+const RENEW_EARLY_MS = 30_000
+
+/** Discovers the issuer and runs `action`. Throws `KobeError`: `refused` if the issuer says no, otherwise `unreachable`. */
+export async function withIssuer<T>(
+  { issuer, clientId }: Issuer,
+  action: (config: oidc.Configuration) => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
+  try {
+    // `send` allows plain http on loopback only.
+    const options = { [oidc.customFetch]: send, execute: [oidc.allowInsecureRequests], timeout: TIMEOUT_SECONDS }
+    return await action(await oidc.discovery(new URL(issuer), clientId, undefined, oidc.None(), options))
+  } catch (error) {
+    signal?.throwIfAborted()
+    throw error instanceof KobeError ? error : failureOf(issuer, error)
+  }
+}
+
+function failureOf(issuer: string, error: unknown): KobeError {
+  if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError)
+    return notLoggedIn(`${issuer} refused the login`, [error.error, error.error_description].filter(Boolean).join(': '))
+  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
+  return new KobeError('unreachable', `cannot log in at ${issuer}`, {
+    why: errorMessage(cause),
+    fix: 'check the network path to the issuer; a private CA belongs in the system store or in NODE_EXTRA_CA_CERTS',
+    // Kobe itself has received nothing, so every request may be repeated.
+    cause: { connected: false },
+  })
+}
+
+/** `fetch` would ignore the proxy variables and the system's CAs. */
+const send: oidc.CustomFetch = async (url, { method, headers, body, signal }) => {
+  if (!isPrivateChannel(url)) throw new KobeError('config', `the issuer's address ${url} is not an https URL`)
+  const request = await openRequest(new URL(url), { method, headers, signal }, undefined)
+  const [response]: IncomingMessage[] = await once(request.end(body ? String(body) : undefined), 'response')
+  const { statusCode: status = 500, headers: received = {} } = response ?? {}
+  const content = response && (await text(response))
+  return new Response(content || null, { status, headers: { 'content-type': received['content-type'] ?? '' } })
+}
+
+/** The token's lifetime is used instead of its expiry, because this machine's clock may be wrong. */
+export function loginOf({ issuer, clientId }: Issuer, tokens: Tokens, refreshToken?: string): OidcLogin {
+  const [idToken, claims] = [tokens.id_token, tokens.claims()]
+  if (idToken === undefined || claims === undefined) throw notLoggedIn(`${issuer} returned no ID token`)
+  const lifetimeMs = (claims.exp - claims.iat) * 1000
+  const renewAt = Date.now() + lifetimeMs - Math.min(RENEW_EARLY_MS, lifetimeMs / 2)
+  return { method: 'oidc', issuer, clientId, idToken, refreshToken: tokens.refresh_token ?? refreshToken, renewAt }
+}
+
+/** Many issuers end a session whose refresh token is used twice, so one process renews while the others wait for its result. */
+export function renewLogin(path: string, used: OidcLogin): Promise<OidcLogin> {
+  return withLock(path, async () => {
+    const stored = readLogin(path)
+    if (stored?.method !== 'oidc') throw notLoggedIn('you have logged out')
+    if (stored.renewAt !== used.renewAt && Date.now() < stored.renewAt) return stored
+    const { refreshToken } = stored
+    if (refreshToken === undefined) throw notLoggedIn('your login has expired', 'the issuer gave no refresh token')
+    // A lock that is not touched is taken for that of a dead process.
+    const holding = setInterval(() => utimes(`${path}.lock`, new Date(), new Date(), () => undefined), 1_000)
+    const refreshing = withIssuer(stored, (config) => oidc.refreshTokenGrant(config, refreshToken))
+    const login = loginOf(stored, await refreshing.finally(() => clearInterval(holding)), refreshToken)
+    writePrivate(path, JSON.stringify(login))
+    return login
+  })
+}
+
+/** Resolves false if there is nothing that the issuer could revoke. */
+export async function revokeLogin({ refreshToken, ...issuer }: OidcLogin): Promise<boolean> {
+  if (refreshToken === undefined) return false
+  return await withIssuer(issuer, async (config) => {
+    if (config.serverMetadata().revocation_endpoint === undefined) return false
+    await oidc.tokenRevocation(config, refreshToken, { token_type_hint: 'refresh_token' })
+    return true
+  })
+}

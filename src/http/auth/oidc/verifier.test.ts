@@ -1,0 +1,111 @@
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { FakeClock } from '../../../../test/support/fake-clock.ts'
+import { createHttpWorld } from '../../../../test/support/http-world.ts'
+import { examplePolicy } from '../../../../test/support/login-policies.ts'
+import { startIssuer, type TestIssuer } from '../../../../test/support/oidc-issuer.ts'
+import type { OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
+import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
+
+const HOUR_MS = 3_600_000
+const DEFAULTS: Partial<OidcAuth> = { algorithms: ['RS256'], authorizedParties: [] }
+let issuer: TestIssuer
+beforeAll(async () => {
+  issuer = await startIssuer()
+})
+beforeEach(() => {
+  issuer.state = 'up'
+  issuer.requests.length = 0
+})
+afterAll(() => issuer[Symbol.asyncDispose]())
+
+async function newWorld() {
+  const clock = new FakeClock(Date.now())
+  const world = await createHttpWorld({ deps: { clock } })
+  onTestFinished(() => world[Symbol.asyncDispose]())
+  return {
+    world,
+    clock,
+    async add(name: string, oidc: Partial<OidcAuth> = {}, example: 'github' | 'people' = 'github', isOpen = false) {
+      const policy = examplePolicy(example, { ...DEFAULTS, issuer: issuer.url, ...oidc })
+      if (isOpen) delete policy.spec.rules[0]!.match
+      await world.kube.create(ACCESS_POLICIES, { ...policy, metadata: { ...policy.metadata, name } })
+      await world.synced()
+    },
+    /** `accepted`, or the audit line's code. */
+    async outcome(token: Promise<string> | string) {
+      const { status } = await world.call('GET', '/v1/pools', undefined, { authorization: `Bearer ${await token}` })
+      return status === 200 ? 'accepted' : world.logs.findLast(({ fields }) => fields['refusal'])?.fields['refusal']
+    },
+  }
+}
+const inSeconds = (seconds: number) => Math.floor(Date.now() / 1000) + seconds
+const lasting = () => issuer.sign({ exp: inSeconds(86_400) })
+
+test('claims are checked against each policy of the issuer, and another issuer is never asked', async () => {
+  const { add, outcome } = await newWorld()
+  await add('a', { audience: ['first'] })
+  await add('b', { authorizedParties: ['app'] })
+  await add('c', {}, 'people')
+  const person = { aud: 'kobe-cli', groups: ['staff', 'developers'], email: 'ada@example.com' }
+  expect(await outcome(issuer.sign({ iss: `${issuer.url}/other` }))).toBe('no_matching_policy')
+  expect(issuer.requests).toEqual([])
+  for (const [claims, expected] of [
+    [{ aud: ['other', 'kobe'], azp: 'app' }, 'accepted'],
+    [{ azp: 'other' }, 'token_audience'],
+    [{ aud: undefined }, 'token_audience'],
+    [{ aud: 'first', exp: inSeconds(-10), nbf: inSeconds(10) }, 'accepted'],
+    [{ aud: 'first', repository_owner: 'other' }, 'no_matching_rule'],
+    [{ aud: 'first', repository: undefined }, 'no_matching_rule'],
+    [person, 'accepted'],
+    [{ ...person, email_verified: false }, 'no_matching_rule'],
+  ] as const)
+    expect(await outcome(issuer.sign(claims)), JSON.stringify(claims)).toBe(expected)
+  expect(await outcome(issuer.sign({ aud: 'first' }, { alg: 'PS256' }))).toBe('token_algorithm')
+  expect(await outcome(issuer.sign({ aud: 'first' }, { kid: undefined }))).toBe('accepted')
+  expect(issuer.requests).toEqual(['/.well-known/openid-configuration', '/jwks'])
+})
+
+test('a withdrawn key ends after five minutes, and known keys outlast an outage for twelve hours', async () => {
+  const { add, outcome, clock, world } = await newWorld()
+  await add('a', { jwksUrl: `${issuer.url}/jwks` })
+  const old = await lasting()
+  expect(await outcome(old)).toBe('accepted')
+  issuer.rotate()
+  await clock.advance(300_000)
+  expect(await outcome(old)).toBe('token_key_unknown')
+  expect(new Set(issuer.requests)).toEqual(new Set(['/jwks']))
+  issuer.state = 'down'
+  await clock.advance(11 * HOUR_MS)
+  expect(await outcome(lasting())).toBe('accepted')
+  await clock.advance(HOUR_MS)
+  expect(await outcome(lasting())).toBe('issuer_unavailable')
+  expect(world.logs.filter(({ level }) => level === 'warn' || level === 'error')).toHaveLength(1)
+  issuer.state = 'up'
+  expect(await outcome(lasting())).toBe('accepted')
+})
+
+test('a policy that admits everybody, or nobody, is reported and offers no login', async () => {
+  const { add, outcome, world } = await newWorld()
+  await add('a', { audience: [], clientId: 'cli' })
+  expect(await outcome(lasting())).toBe('no_matching_policy')
+  // No token of these two issuers is sent, so nothing is fetched from them.
+  await add('b', { issuer: 'http://login.invalid' })
+  await add('c', { issuer: 'https://token.actions.githubusercontent.com' }, 'github', true)
+  const { notes } = (await world.call('GET', '/v1/status')).body
+  expect(notes).toEqual([
+    { reason: 'SpecIgnored', message: expect.stringContaining('it needs `audience`') },
+    { reason: 'SpecIgnored', message: expect.stringContaining('`issuer` must be an https URL') },
+    { reason: 'OpenToEverybody', message: expect.stringContaining('c: spec.rules[0] admits every repository') },
+  ])
+  expect(world.logs.filter(({ level }) => level === 'warn')).toHaveLength(3)
+  expect((await world.call('GET', '/.well-known/kunobi-auth')).status).toBe(404)
+})
+
+test("the login has the policy's scopes, and the relay passes on the issuer's refusal", async () => {
+  const { add, world } = await newWorld()
+  await add('a', { scopes: ['openid', 'groups'] }, 'people')
+  const login = { issuer: issuer.url, clientId: 'kobe-cli', scopes: ['openid', 'groups'] }
+  expect((await world.call('GET', '/.well-known/kunobi-auth')).body).toEqual(login)
+  expect((await world.call('POST', '/oidc/token', { code: 'alone' })).status).toBe(422)
+  expect((await world.call('POST', '/oidc/token', { refreshToken: 'unknown' })).body.reason).toBe('login_refused')
+})
