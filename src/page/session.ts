@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals'
 import { errorMessage } from '../base/error-message.ts'
 import type { Answer, Input, OperationId } from '../client/operations.ts'
+import { finishLogin, isBackFromIssuer, redeem } from './oidc-login.ts'
 import { RequestError, request } from './request.ts'
 
 type Session =
@@ -13,26 +14,36 @@ export const session = signal<Session>({ state: 'starting' })
 
 const STORAGE_KEY = 'kobe.session'
 let token: string | undefined
+/** Only after a single sign-on. */
+let refreshToken: string | undefined
+let renewal: Promise<void> | undefined
 
 /** Throws an error with a message for the user if Kobe does not accept the token. */
-export async function logIn(given: string): Promise<void> {
+export async function logIn(given: string, renewWith?: string): Promise<void> {
   if (!/^[!-~]+$/.test(given)) throw new Error('A token has no spaces or special characters. Paste only the token.')
   const { auth }: Answer<'getStatus'> = await (await request('getStatus', {}, { token: given })).json()
   const identity = auth.sessions[0]?.identity
   if (identity === undefined) throw new Error('Kobe does not accept this token. Check it, or ask for a new one.')
-  token = given
-  sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ token, identity }))
+  keep(given, renewWith, identity)
   session.value = { state: 'in', identity }
+}
+
+function keep(bearer: string, renewWith: string | undefined, identity: string): void {
+  token = bearer
+  refreshToken = renewWith
+  sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ token, refreshToken, identity }))
 }
 
 export function logOut(why?: string): void {
   token = undefined
+  refreshToken = undefined
   sessionStorage.removeItem(STORAGE_KEY)
   session.value = { state: 'out', why }
 }
 
-/** Logs in by the link in the address, or continues the session of this tab. */
+/** Logs in by the link or the issuer's answer in the address, or continues the session of this tab. */
 export async function resume(): Promise<void> {
+  if (isBackFromIssuer()) return await logInByIssuer().catch((error) => restore(errorMessage(error)))
   const code = /^#login=(.*)$/.exec(location.hash)?.[1]
   if (code === undefined) return restore()
   location.replace('#/pools')
@@ -44,25 +55,62 @@ export async function resume(): Promise<void> {
   }
 }
 
+async function logInByIssuer(): Promise<void> {
+  const tokens = await finishLogin()
+  // The status would not say why the token is refused.
+  await request('listPools', {}, { token: tokens.idToken })
+  await logIn(tokens.idToken, tokens.refreshToken)
+}
+
 function restore(whyNot?: string): void {
-  const stored: { token: string; identity: string } | null = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? 'null')
+  const stored: { token: string; refreshToken?: string; identity: string } | null = JSON.parse(
+    sessionStorage.getItem(STORAGE_KEY) ?? 'null',
+  )
   token = stored?.token
+  refreshToken = stored?.refreshToken
   session.value = stored === null ? { state: 'out', why: whyNot } : { state: 'in', identity: stored.identity }
 }
 
-function onRefused(): void {
-  logOut('Kobe no longer accepts your token. Log in again.')
+/** An issuer that refuses leaves the token as it is. One that does not answer is an error, and ends no session. */
+async function renew(): Promise<void> {
+  const used = refreshToken
+  if (used === undefined) return
+  try {
+    const tokens = await redeem({ refreshToken: used })
+    const now = session.value
+    if (now.state === 'in' && used === refreshToken) keep(tokens.idToken, tokens.refreshToken ?? used, now.identity)
+  } catch (error) {
+    if (!(error instanceof RequestError && [400, 404].includes(error.status ?? 0))) throw error
+  }
 }
 
 /** Sends a request in the user's name. */
-export async function send<Id extends OperationId>(id: Id, input: Input<Id>, signal?: AbortSignal): Promise<Response> {
+export async function send<Id extends OperationId>(
+  id: Id,
+  input: Input<Id>,
+  signal?: AbortSignal,
+  mayRenew = refreshToken !== undefined,
+): Promise<Response> {
   const used = token
   try {
     return await request(id, input, { token: used, ...(signal && { signal }) })
   } catch (error) {
-    if (error instanceof RequestError && error.status === 401 && used === token) onRefused()
+    if (!(error instanceof RequestError && error.status === 401)) throw error
+    if (mayRenew && (await isRenewedSince(used))) return await send(id, input, signal, false)
+    if (used === token) logOut('Kobe no longer accepts your token. Log in again.')
     throw error
   }
+}
+
+/** Requests that are refused together share one renewal, because a refresh token may work only once. */
+async function isRenewedSince(used: string | undefined): Promise<boolean> {
+  if (used === token) {
+    renewal ??= renew().finally(() => {
+      renewal = undefined
+    })
+    await renewal
+  }
+  return token !== undefined && token !== used
 }
 
 export async function call<Id extends OperationId>(id: Id, input: Input<Id>): Promise<Answer<Id>> {

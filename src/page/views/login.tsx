@@ -1,11 +1,20 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
+import { beginLogin, isLoginOffered } from '../oidc-login.ts'
 import { Logo } from '../parts/icon.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { logIn } from '../session.ts'
 
 export function Login({ why }: { why: string | undefined }) {
   const [problem, setProblem] = useState<string>()
+  const [hasIssuer, setHasIssuer] = useState(false)
+  useEffect(() => {
+    // Without the answer, the form still takes a token.
+    isLoginOffered().then(setHasIssuer, () => setHasIssuer(false))
+  }, [])
+  const signOn = (): void => {
+    beginLogin().catch((error) => setProblem(errorMessage(error)))
+  }
   const onSubmit = (event: Event & { currentTarget: HTMLFormElement }): void => {
     event.preventDefault()
     const token = `${new FormData(event.currentTarget).get('token')}`.trim()
@@ -19,11 +28,18 @@ export function Login({ why }: { why: string | undefined }) {
           <Logo /> Log in to Kobe
         </h1>
         <div role="alert">{message && <Notice tone="warn">{message}</Notice>}</div>
+        {hasIssuer && (
+          <p>
+            <button type="button" class="primary" onClick={signOn}>
+              Log in with single sign-on
+            </button>
+          </p>
+        )}
         <label class="field">
           Token
           <input name="token" type="password" autocomplete="off" required />
         </label>
-        <button type="submit" class="primary">
+        <button type="submit" class={hasIssuer ? undefined : 'primary'}>
           Log in
         </button>
         <p class="muted">
