@@ -15,6 +15,7 @@ export default {
     'src/control-plane/{yaml/yaml-worker,cel/index}.ts!',
     // The build bundles the web page from here.
     'src/page/main.tsx!',
+    'action/main.ts!',
     // Generators and the build use parts of src that nothing else does.
     'scripts/*.{ts,js}!',
     'scripts/**/index.ts!',
@@ -26,7 +27,7 @@ export default {
     'test/smoke/*.fixture.mjs',
     'test/**/fake-kobe/{host,operator}.ts',
   ],
-  project: ['{src,scripts}/**/*.{ts,tsx}!', '{bench,test}/**/*.ts'],
+  project: ['{src,scripts}/**/*.{ts,tsx}!', 'action/*.ts!', '{bench,test}/**/*.ts'],
   // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
   // The build bundles the AWS SDK, the Kubernetes client and Preact, so src may import these devDependencies.
   ignoreDependencies: [

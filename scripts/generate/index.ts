@@ -6,6 +6,7 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { openApiFile } from '../generate-openapi.ts'
+import { actionBundle } from './action-bundle.ts'
 import { catalogFiles } from './catalog-files.ts'
 import { chartTemplates } from './chart-templates.ts'
 import { chartValuesSchema } from './chart-values-schema.ts'
@@ -51,8 +52,12 @@ if (findings.length > 0) {
   process.exitCode = 1
 } else {
   const changes = (await Promise.all(GENERATORS.map(changesOf))).flat()
-  if (process.argv.includes('--check')) await check(changes)
-  else await apply(changes)
+  if (process.argv.includes('--check')) await check([...changes, ...(await changesOf(actionBundle))])
+  else {
+    await apply(changes)
+    // The bundle contains generated files, so it is made after they are written.
+    await apply(await changesOf(actionBundle))
+  }
 }
 
 async function changesOf(generator: Generator): Promise<Change[]> {

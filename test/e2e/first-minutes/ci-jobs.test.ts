@@ -13,8 +13,8 @@ const INSTALL = 'npm install --global ./kobe-*.tgz'
 /** Other tests run beside these, so the default ports may be taken. */
 const onFreePorts = (script: string) => script.replace(/^kobe up\b/, '$& --http-port 0 --https-port 0')
 
-const github: Record<string, { steps: { run?: string }[] }> = pipelineOf('GitHub Actions').jobs
-const { default: defaults, ...rest } = pipelineOf('GitLab CI')
+const github: Record<string, { steps: { run?: string }[] }> = pipelineOf('The CLI in GitHub Actions').jobs
+const { default: defaults, ...rest } = pipelineOf('The CLI in GitLab CI')
 const gitlab: Record<string, { script: string[]; after_script?: string[] }> = rest
 
 function newRunner(): TestKobe {

@@ -1,0 +1,32 @@
+name: Lease a Kubernetes cluster
+description: Leases a cluster from Kobe for the rest of the job, and releases it afterwards.
+branding: { icon: box, color: blue }
+inputs:
+  endpoint:
+    description: URL of your Kobe server. Default is the variable KOBE_ENDPOINT. Without either, a Kobe is started on the runner.
+  pool:
+    description: The pool to lease from. Default is the only pool that you may use.
+  token:
+    description: A bearer token. Default is the variable KOBE_TOKEN if KOBE_ENDPOINT is used, and otherwise the job's OIDC token.
+  audience:
+    description: The audience of the OIDC token. Default is kobe.
+  ca:
+    description: The CA of the server, as PEM or as the path of a file. Default is the variable KOBE_CA, else the system's CAs.
+  ttl:
+    description: How long the lease lasts before it is extended, such as 30m. Default is the pool's TTL.
+  wait-timeout:
+    description: How long to wait for a cluster. Default is the pool's queue timeout.
+  idle-timeout:
+    description: How soon the lease ends if the runner is lost. Default is 2m.
+outputs:
+  kubeconfig:
+    description: Path of the kubeconfig, which is also in KUBECONFIG.
+  lease-id:
+    description: ID of the lease.
+  cluster:
+    description: Name of the cluster.
+runs:
+  using: node24
+  main: action/generated/main.js
+  post: action/generated/main.js
+  post-if: always()

@@ -1,0 +1,2009 @@
+// Generated from action/main.ts by `npm run generate`. Do not edit.
+import { homedir, tmpdir } from "node:os";
+import { X509Certificate, randomUUID } from "node:crypto";
+import * as fs from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
+import { BlockList, isIP } from "node:net";
+import tls from "node:tls";
+import { delimiter, dirname, join, resolve } from "node:path";
+import { setTimeout as setTimeout$1 } from "node:timers/promises";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+// \0rolldown/runtime.js
+var __defProp = Object.defineProperty;
+var __esmMin = (fn, res, err) => () => {
+	if (err) throw err[0];
+	try {
+		return fn && (res = fn(fn = 0)), res;
+	} catch (e) {
+		throw err = [e], e;
+	}
+};
+var __exportAll = (all, no_symbols) => {
+	let target = {};
+	for (var name in all) __defProp(target, name, {
+		get: all[name],
+		enumerable: true
+	});
+	if (!no_symbols) __defProp(target, Symbol.toStringTag, { value: "Module" });
+	return target;
+};
+// src/client/errors.ts
+function codeOf(error) {
+	if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
+	return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
+}
+var KobeError, ignoreError, isNotFound;
+var init_errors = __esmMin((() => {
+	KobeError = class extends Error {
+		name = "KobeError";
+		code;
+		why;
+		fix;
+		status;
+		reason;
+		retryAfterSeconds;
+		fromGateway;
+		constructor(code, message, details = {}) {
+			super(message, details.cause === void 0 ? void 0 : { cause: details.cause });
+			this.code = code;
+			this.fromGateway = details.fromGateway ?? false;
+			this.why = details.why;
+			this.fix = details.fix;
+			this.status = details.status;
+			this.reason = details.reason;
+			this.retryAfterSeconds = details.retryAfterSeconds;
+		}
+	};
+	ignoreError = (matches = () => true) => (error) => {
+		if (error instanceof KobeError && matches(error)) return void 0;
+		throw error;
+	};
+	isNotFound = ({ status }) => status === 404;
+}));
+// src/config.ts
+function readEnvironment(env) {
+	const home = env["HOME"] || env["USERPROFILE"] || systemHome();
+	return {
+		...optional("endpoint", env["KOBE_ENDPOINT"]),
+		...optional("token", env["KOBE_TOKEN"]),
+		...optional("ca", env["KOBE_CA"]),
+		...optional("target", env["KOBE_TARGET"]),
+		home,
+		configHome: env["XDG_CONFIG_HOME"] || `${home}/.config`,
+		...optional("editor", env["VISUAL"] || env["EDITOR"]),
+		...optional("browser", env["BROWSER"]),
+		...optional("sshAgent", env["SSH_AUTH_SOCK"]),
+		noColor: isSet(env["NO_COLOR"]),
+		plainTerminal: isSet(env["NO_COLOR"]) || isSet(env["CI"]) || env["TERM"] === "dumb",
+		namespace: env["OPERATOR_NAMESPACE"] || "kobe-system",
+		logLevel: parseLogLevel(env["KOBE_LOG_LEVEL"] || "info", "KOBE_LOG_LEVEL"),
+		...optional("kubeconfig", env["KUBECONFIG"]),
+		...optional("githubEnv", env["GITHUB_ENV"]),
+		...optional("syncImage", env["KOBE_SYNC_IMAGE"]),
+		...optional("nodeName", env["KOBE_NODE_NAME"]),
+		stateDir: env["KOBE_STATE_DIR"] || ".kobe",
+		inCluster: Boolean(env["KUBERNETES_SERVICE_HOST"])
+	};
+}
+function systemHome() {
+	try {
+		return homedir() || ".";
+	} catch {
+		return ".";
+	}
+}
+function parseLogLevel(text, source) {
+	const level = LOG_LEVELS.find((known) => known === text);
+	if (level !== void 0) return level;
+	throw new ConfigError(`${source}=${text} is not a log level; use one of ${LOG_LEVELS.join(", ")}`);
+}
+function optional(key, value) {
+	return value === void 0 || value === "" ? {} : { [key]: value };
+}
+var LOG_LEVELS, ConfigError, processEnv, isSet;
+var init_config = __esmMin((() => {
+	LOG_LEVELS = [
+		"debug",
+		"info",
+		"warn",
+		"error"
+	];
+	ConfigError = class extends Error {
+		name = "ConfigError";
+	};
+	processEnv = () => process.env;
+	isSet = (value) => (value ?? "") !== "";
+}));
+// src/base/is-record.ts
+function isRecord(value) {
+	return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+var init_is_record = __esmMin((() => {}));
+// src/base/error-message.ts
+function errorMessage(error) {
+	return error instanceof Error ? error.message : String(error);
+}
+var init_error_message = __esmMin((() => {}));
+// src/base/once.ts
+function once$1(make) {
+	let made;
+	return () => {
+		made ??= { value: make() };
+		return made.value;
+	};
+}
+var init_once = __esmMin((() => {}));
+// src/net/system-ca.ts
+var system_ca_exports = __exportAll({ systemCertificates: () => systemCertificates });
+var BUNDLES, systemCertificates;
+var init_system_ca = __esmMin((() => {
+	init_once();
+	init_config();
+	BUNDLES = [
+		"/etc/ssl/certs/ca-certificates.crt",
+		"/etc/pki/tls/certs/ca-bundle.crt",
+		"/etc/ssl/cert.pem"
+	];
+	systemCertificates = once$1(() => {
+		if (typeof tls.getCACertificates === "function") return [...new Set([...tls.getCACertificates(), ...tls.getCACertificates("system")])];
+		const env = processEnv();
+		const files = [env["SSL_CERT_FILE"] || BUNDLES.find(existsSync), env["NODE_EXTRA_CA_CERTS"]];
+		return [...tls.rootCertificates, ...files.flatMap((file) => file && existsSync(file) ? readFileSync(file, "utf8") : [])];
+	});
+}));
+// src/net/proxy.ts
+function proxyFor(url, env) {
+	const read = (name) => env[name] || env[name.toLowerCase()];
+	const variable = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
+	const value = read(variable);
+	if (!value) return void 0;
+	const exceptions = read("NO_PROXY")?.match(/[^\s,]+/g) ?? [];
+	if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return void 0;
+	const text = value.includes("://") ? value : `http://${value}`;
+	if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text);
+	throw new ProxyError(`${variable} is not an http:// or https:// URL`);
+}
+function matches(entry, url) {
+	if (entry === "*") return true;
+	const [, name = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
+	if (port !== void 0 && port !== portOf(url)) return false;
+	const host = hostOf(url);
+	if (isIP(host) !== 0) return inRange(host, name);
+	const domain = name.replace(/^\*\./, ".");
+	return host === domain || host.endsWith(domain.startsWith(".") ? domain : `.${domain}`);
+}
+function inRange(address, range) {
+	const [family, maxBits] = isIP(address) === 4 ? ["ipv4", 32] : ["ipv6", 128];
+	const [, network = range, bits = maxBits] = /^(.+)\/(\d+)$/.exec(range) ?? [];
+	if (isIP(network) !== isIP(address) || Number(bits) > maxBits) return false;
+	const list = new BlockList();
+	list.addSubnet(network, Number(bits), family);
+	return list.check(address, family);
+}
+function proxyHeaders({ username, password }) {
+	if (username === "") return {};
+	return { "proxy-authorization": `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString("base64")}` };
+}
+async function openTunnel(proxy, url, signal) {
+	const secure = proxy.protocol === "https:";
+	const send = secure ? (await import("node:https")).request : request;
+	const ca = secure ? (await Promise.resolve().then(() => (init_system_ca(), system_ca_exports))).systemCertificates() : void 0;
+	const path = `${url.hostname}:${portOf(url)}`;
+	const options = {
+		method: "CONNECT",
+		path,
+		headers: {
+			host: path,
+			...proxyHeaders(proxy)
+		},
+		signal,
+		ca,
+		servername: isIP(hostOf(proxy)) === 0 ? proxy.hostname : "",
+		agent: false,
+		timeout: TUNNEL_TIMEOUT_MS
+	};
+	return await new Promise((resolve, reject) => {
+		const request = send(proxy.origin, options);
+		request.on("timeout", () => request.destroy(new Error("timed out")));
+		request.on("error", (cause) => reject(new ProxyError(`cannot reach proxy ${proxy.origin}: ${cause.message}`, { cause })));
+		request.on("connect", ({ statusCode, statusMessage }, socket) => {
+			if (statusCode === 200) return resolve(socket.setTimeout(0));
+			socket.destroy();
+			reject(new ProxyError(`proxy ${proxy.origin} refused the connection: ${statusCode} ${statusMessage}`));
+		});
+		request.end();
+	});
+}
+var ProxyError, LOOPBACK, isLoopback, hostOf, portOf, TUNNEL_TIMEOUT_MS;
+var init_proxy = __esmMin((() => {
+	ProxyError = class extends Error {
+		name = "ProxyError";
+	};
+	LOOPBACK = [
+		"localhost",
+		"127.0.0.0/8",
+		"::1"
+	];
+	isLoopback = (url) => LOOPBACK.some((entry) => matches(entry, url));
+	hostOf = (url) => url.hostname.replace(/^\[|\]$/g, "");
+	portOf = (url) => url.port || (url.protocol === "https:" ? "443" : "80");
+	TUNNEL_TIMEOUT_MS = 3e4;
+}));
+// src/client/open-request.ts
+async function openRequest(url, options, ca) {
+	const proxy = proxyFor(url, processEnv());
+	if (url.protocol === "http:") return await openPlain(url, options, proxy);
+	const trust = ca === void 0 ? await systemTrust() : {
+		ca,
+		allowPartialTrustChain: true
+	};
+	const { request } = await import("node:https");
+	if (proxy === void 0) return request(url, {
+		...options,
+		...trust
+	});
+	const { connect } = await import("node:tls");
+	const socket = await openTunnel(proxy, url, options.signal);
+	const host = hostOf(url);
+	const createConnection = () => connect({
+		...trust,
+		socket,
+		host,
+		servername: isIP(host) === 0 ? host : ""
+	});
+	return request(url, {
+		...options,
+		defaultPort: 443,
+		createConnection
+	});
+}
+async function openPlain(url, options, proxy) {
+	if (proxy === void 0) return request(url, options);
+	if (proxy.protocol === "https:") {
+		const socket = await openTunnel(proxy, url, options.signal);
+		return request(url, {
+			...options,
+			createConnection: () => socket
+		});
+	}
+	const headers = {
+		...options.headers,
+		host: url.host,
+		...proxyHeaders(proxy)
+	};
+	return request(proxy.origin, {
+		...options,
+		path: url.href,
+		headers
+	});
+}
+var systemTrust;
+var init_open_request = __esmMin((() => {
+	init_once();
+	init_config();
+	init_proxy();
+	systemTrust = once$1(async () => {
+		const { systemCertificates } = await Promise.resolve().then(() => (init_system_ca(), system_ca_exports));
+		return {
+			secureContext: (await import("node:tls")).createSecureContext({ ca: systemCertificates() }),
+			agent: new (await (import("node:https"))).Agent({
+				keepAlive: true,
+				timeout: 5e3
+			})
+		};
+	});
+}));
+// src/client/transport.ts
+async function transfer(target, request, read) {
+	const { method, path } = request;
+	const body = request.body === void 0 ? void 0 : Buffer.from(JSON.stringify(request.body));
+	const credentials = target.token === void 0 ? target.credentials : void 0;
+	if (credentials === void 0) return await send(target, request, body, read);
+	const sendWith = (authorization) => send(target, {
+		...request,
+		headers: {
+			...request.headers,
+			authorization
+		}
+	}, body, read);
+	const first = await credentials.authorize({
+		method,
+		path,
+		body
+	});
+	const response = await sendWith(first);
+	if (response.status !== 401 || !await credentials.renew?.(first)) return response;
+	return await sendWith(await credentials.authorize({
+		method,
+		path,
+		body
+	}));
+}
+async function send(target, request, payload, read) {
+	request.signal?.throwIfAborted();
+	const url = new URL(request.path.replace(/^\/+/, ""), target.endpoint.replace(/\/*$/, "/"));
+	const { method, signal, timeoutMs = ANSWER_TIMEOUT_MS } = request;
+	const headers = {
+		...headersOf(target, payload),
+		...request.headers
+	};
+	const connectMs = Math.min(timeoutMs, CONNECT_TIMEOUT_MS);
+	try {
+		const outgoing = await openRequest(url, {
+			method,
+			headers,
+			signal,
+			timeout: connectMs
+		}, target.ca);
+		return await new Promise((resolve, reject) => {
+			outgoing.on("response", (incoming) => {
+				read(incoming).then(resolve, reject);
+			});
+			outgoing.setTimeout(timeoutMs, () => {
+				const connected = outgoing.socket?.connecting !== true;
+				const ms = connected ? timeoutMs : connectMs;
+				outgoing.destroy(Object.assign(new Error(`no response within ${ms / 1e3} s`), {
+					code: "ETIMEDOUT",
+					connected
+				}));
+			});
+			outgoing.on("error", reject);
+			outgoing.end(payload);
+		});
+	} catch (error) {
+		request.signal?.throwIfAborted();
+		throw unreachable(target, error);
+	}
+}
+async function readAnswer(incoming) {
+	const chunks = [];
+	let size = 0;
+	for await (const chunk of incoming) {
+		chunks.push(chunk);
+		size += chunk.length;
+		if (size > MAX_ANSWER_BYTES) throw new Error("the response is too large");
+	}
+	return {
+		...headOf(incoming),
+		body: parse(Buffer.concat(chunks).toString("utf8"))
+	};
+}
+async function readPieces(incoming, onText) {
+	const head = headOf(incoming);
+	if (head.status >= 300) return await readAnswer(incoming);
+	incoming.setEncoding("utf8");
+	for await (const text of incoming) onText(text);
+	return {
+		...head,
+		body: void 0
+	};
+}
+function headersOf(target, payload) {
+	return {
+		accept: "application/json",
+		...target.token === void 0 ? {} : { authorization: `Bearer ${target.token}` },
+		...payload === void 0 ? {} : {
+			"content-type": "application/json",
+			"content-length": payload.length
+		}
+	};
+}
+function parse(text) {
+	if (text === "") return void 0;
+	try {
+		return JSON.parse(text);
+	} catch {
+		return text;
+	}
+}
+function unreachable(target, error) {
+	return new KobeError("unreachable", `cannot reach Kobe at ${target.endpoint}`, {
+		why: `${textOf(error, codeOf(error))} (endpoint from ${target.source})`,
+		fix: fixFor$1(target, error),
+		cause: error
+	});
+}
+function wasSent(error) {
+	const { cause } = error;
+	return !(cause instanceof ProxyError || isRecord(cause) && cause["connected"] === false || isMisconfigured(error) || ["ECONNREFUSED", "EAI_AGAIN"].includes(codeOf(cause)));
+}
+function fixFor$1({ endpoint, name }, error) {
+	if (error instanceof ProxyError) return "check HTTPS_PROXY, HTTP_PROXY and NO_PROXY";
+	const code = codeOf(error);
+	if (!(name === void 0 && isLoopback(new URL(endpoint))) || code === "ETIMEDOUT") return FIX_BY_CODE[code] ?? CHECK_NETWORK;
+	if (code === "CERT_HAS_EXPIRED") return `${RENEW}; \`kobe up\` renews its own when it is restarted`;
+	if (["ECONNRESET", "EPIPE"].includes(code)) return "check the log of the server, and of any proxy in front of it";
+	return FIX_BY_CODE[code] ?? "start it with `kobe up` (`npm start` in a clone), or set --endpoint or KOBE_ENDPOINT";
+}
+function textOf(error, code) {
+	if (error instanceof AggregateError && error.errors.length > 0) return textOf(error.errors[0], code);
+	const text = errorMessage(error);
+	return text === "" ? code : text;
+}
+var ANSWER_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_ANSWER_BYTES, exchange, exchangeStream, headOf, PASS_THE_CA, CHECK_SCHEME, RENEW, CHECK_NETWORK, FIX_BY_CODE, isMisconfigured;
+var init_transport = __esmMin((() => {
+	init_error_message();
+	init_is_record();
+	init_proxy();
+	init_errors();
+	init_open_request();
+	ANSWER_TIMEOUT_MS = 9e4;
+	CONNECT_TIMEOUT_MS = 1e4;
+	MAX_ANSWER_BYTES = 67108864;
+	exchange = (target, request) => transfer(target, request, readAnswer);
+	exchangeStream = (target, request, onText) => transfer(target, request, (incoming) => readPieces(incoming, onText));
+	headOf = ({ statusCode = 0, headers }) => ({
+		status: statusCode,
+		headers
+	});
+	PASS_THE_CA = "pass the CA of the server with --ca or KOBE_CA; a self-issued one is tls/ca.crt in its state directory";
+	CHECK_SCHEME = "wrong protocol for this port: check http:// or https:// in the endpoint";
+	RENEW = "renew the certificate of the server, or of the CA given with --ca";
+	CHECK_NETWORK = "check the network path to the endpoint, and that the operator runs";
+	FIX_BY_CODE = {
+		DEPTH_ZERO_SELF_SIGNED_CERT: PASS_THE_CA,
+		SELF_SIGNED_CERT_IN_CHAIN: PASS_THE_CA,
+		UNABLE_TO_VERIFY_LEAF_SIGNATURE: PASS_THE_CA,
+		UNABLE_TO_GET_ISSUER_CERT: PASS_THE_CA,
+		UNABLE_TO_GET_ISSUER_CERT_LOCALLY: PASS_THE_CA,
+		CERT_SIGNATURE_FAILURE: PASS_THE_CA,
+		CERT_HAS_EXPIRED: RENEW,
+		CERT_NOT_YET_VALID: "compare the clocks of this machine and of the server",
+		ERR_TLS_CERT_ALTNAME_INVALID: "use a host name that the certificate covers, or start the server with this --public-url",
+		EPROTO: CHECK_SCHEME,
+		HPE_INVALID_CONSTANT: CHECK_SCHEME,
+		ENOTFOUND: "check the host name in the endpoint"
+	};
+	isMisconfigured = ({ cause }) => codeOf(cause) in FIX_BY_CODE;
+}));
+// src/cli/printable.ts
+init_transport();
+const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
+const printable = (text) => text.replace(CONTROLS, " ");
+// action/runner.ts
+const explain = ({ message, why, fix }) => [
+	message,
+	why && `why: ${why}`,
+	fix && `fix: ${fix}`
+].filter(Boolean).join("; ");
+const logLine = (text) => `kobe: ${printable(text).replaceAll("##[", "## [")}`;
+// action/github.ts
+init_is_record();
+init_errors();
+const TOKEN_REUSE_MS = 12e4;
+function command$1(name, value) {
+	const escaped = value.replace(/[%\r\n]/g, encodeURIComponent);
+	process.stdout.write(`::${name}::${escaped}\n`);
+}
+function githubRunner(env) {
+	const input = (name) => env[`INPUT_${name.toUpperCase()}`]?.trim() || void 0;
+	const append = (file, text) => appendFileSync(env[file] ?? "", text);
+	const assign = (file, values) => {
+		const end = randomUUID();
+		for (const [name, value] of Object.entries(values)) append(file, `${name}<<${end}\n${value}\n${end}\n`);
+	};
+	return {
+		input,
+		credentials: () => jobCredentials(env, input("audience") ?? "kobe"),
+		metadata: {
+			run: `${env["GITHUB_SERVER_URL"]}/${env["GITHUB_REPOSITORY"]}/actions/runs/${env["GITHUB_RUN_ID"]}`,
+			job: env["GITHUB_JOB"] ?? "",
+			commit: env["GITHUB_SHA"] ?? ""
+		},
+		savedFolder: env["STATE_folder"] || void 0,
+		temporaryFolder: env["RUNNER_TEMP"],
+		saveFolder: (folder) => assign("GITHUB_STATE", { folder }),
+		mask: (secret) => command$1("add-mask", secret),
+		publish(_folder, { variables, outputs, path }) {
+			assign("GITHUB_ENV", variables);
+			assign("GITHUB_OUTPUT", outputs);
+			if (path !== void 0) append("GITHUB_PATH", `${path}\n`);
+		},
+		report(level, text) {
+			if (level === "info") process.stdout.write(`${logLine(text)}\n`);
+			else command$1(level, logLine(text));
+		}
+	};
+}
+function jobCredentials(env, audience) {
+	const [address, token] = [env["ACTIONS_ID_TOKEN_REQUEST_URL"], env["ACTIONS_ID_TOKEN_REQUEST_TOKEN"]];
+	if (!address || !token) throw new KobeError("config", "the job has no OIDC token", {
+		why: "it lacks the permission, or runs for a pull request from a fork",
+		fix: "give it `permissions: {id-token: write}`, or set the input `token`"
+	});
+	const url = new URL(address);
+	url.searchParams.set("audience", audience);
+	let last;
+	return {
+		fix: `an AccessPolicy needs GitHub as its issuer, the audience ${audience}, and a rule for this repository`,
+		async authorize() {
+			if (last === void 0 || Date.now() - last.at > TOKEN_REUSE_MS) last = {
+				header: `Bearer ${await requestToken(url, token)}`,
+				at: Date.now()
+			};
+			return last.header;
+		},
+		async renew() {
+			last = void 0;
+			return true;
+		}
+	};
+}
+async function requestToken(url, token) {
+	const fail = (why) => {
+		throw new KobeError("unreachable", "cannot get the job's OIDC token from GitHub", {
+			why,
+			cause: { connected: false }
+		});
+	};
+	const request = {
+		method: "GET",
+		path: `./${url.pathname.slice(1)}${url.search}`,
+		timeoutMs: 15e3
+	};
+	const target = {
+		endpoint: url.origin,
+		token,
+		source: "ACTIONS_ID_TOKEN_REQUEST_URL"
+	};
+	const { status, body } = await exchange(target, request).catch((error) => fail(error.why));
+	const value = isRecord(body) && typeof body["value"] === "string" ? body["value"] : fail(`it answers ${status}`);
+	command$1("add-mask", value);
+	return value;
+}
+// src/base/short-duration.ts
+function shortDuration(ms) {
+	const seconds = Math.max(0, Math.round(ms / 1e3));
+	if (seconds < 60) return `${seconds}s`;
+	const minutes = Math.floor(seconds / 60);
+	if (minutes < 60) return `${minutes}m`;
+	return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
+}
+// src/base/backoff.ts
+function backoffMs(failures, options = DEFAULT_BACKOFF) {
+	const { baseMs, multiplier = 2, maxMs, random } = options;
+	if (failures <= 0 || baseMs === 0) return 0;
+	const full = Math.min(baseMs * multiplier ** (failures - 1), maxMs);
+	return random === void 0 ? full : full * (.5 + random() / 2);
+}
+var DEFAULT_BACKOFF;
+var init_backoff = __esmMin((() => {
+	DEFAULT_BACKOFF = {
+		baseMs: 5e3,
+		multiplier: 2,
+		maxMs: 12e4
+	};
+}));
+// src/client/retry.ts
+function isTransient(error) {
+	if (!(error instanceof KobeError)) return false;
+	const { code, status = 0, reason = "" } = error;
+	return code === "unreachable" || isBusy(error) || (status === 429 || status >= 500) && !FINAL_REASONS.includes(reason);
+}
+function isKnownToPass(error) {
+	return ["ETIMEDOUT", "EHOSTUNREACH"].includes(codeOf(error.cause)) || error.fromGateway || isBusy(error) || error.retryAfterSeconds !== void 0;
+}
+async function withRetry(send, options) {
+	const nextPauseMs = createSchedule(options.clock, options);
+	for (;;) try {
+		return await send();
+	} catch (error) {
+		const pauseMs = isTransient(error) && options.mayRepeat(error) ? nextPauseMs(error) : void 0;
+		if (pauseMs === void 0) throw error;
+		await options.clock.pause(pauseMs, { signal: options.signal });
+	}
+}
+function createSchedule(clock, options) {
+	const { patienceMs = DEFAULT_PATIENCE_MS, maxRetries = Number.POSITIVE_INFINITY } = options;
+	const deadline = clock.now() + patienceMs;
+	let failures = 0;
+	let isPatient = options.expectServer === true;
+	return (error) => {
+		failures += 1;
+		isPatient ||= isKnownToPass(error);
+		const [leftMs, advisedMs] = [deadline - clock.now(), (error.retryAfterSeconds ?? 0) * 1e3];
+		if (failures > maxRetries || leftMs <= advisedMs) return void 0;
+		if (!isPatient && (failures > BRIEF_RETRIES || isMisconfigured(error))) return void 0;
+		const pauseMs = Math.min(retryPauseMs(failures, advisedMs), leftMs);
+		options.onRetry?.(error, pauseMs, !isPatient);
+		return pauseMs;
+	};
+}
+function countDown(timeoutMs, clock = systemClock) {
+	const startedAt = clock.now();
+	return () => timeoutMs === void 0 ? void 0 : Math.max(0, startedAt + timeoutMs - clock.now());
+}
+var systemClock, DEFAULT_PATIENCE_MS, OUTAGE_PATIENCE_MS, ATTEMPT_TIMEOUT_MS, BRIEF_RETRIES, BACKOFF, BUSY_REASONS, FINAL_REASONS, isBusy, retryPauseMs, hadNoEffect;
+var init_retry = __esmMin((() => {
+	init_backoff();
+	init_errors();
+	init_transport();
+	systemClock = {
+		now: () => performance.now(),
+		pause: (ms, options) => setTimeout$1(ms, void 0, options)
+	};
+	DEFAULT_PATIENCE_MS = 3e4;
+	OUTAGE_PATIENCE_MS = 75e3;
+	ATTEMPT_TIMEOUT_MS = 15e3;
+	BRIEF_RETRIES = 4;
+	BACKOFF = {
+		baseMs: 125,
+		maxMs: 2e3
+	};
+	BUSY_REASONS = [
+		"admission_busy",
+		"conflict_retryable",
+		"rate_limited",
+		"server_busy",
+		"starting"
+	];
+	FINAL_REASONS = [
+		"capacity_blocked",
+		"cluster_unreachable",
+		"operation_not_started",
+		"pool_deleting",
+		"pool_exhausted",
+		"quota_exhausted",
+		"receipts_unacknowledged",
+		"too_many_clusters"
+	];
+	isBusy = ({ reason = "" }) => BUSY_REASONS.includes(reason);
+	retryPauseMs = (failures, shortestMs = 0) => Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2);
+	hadNoEffect = (error) => isBusy(error) || !wasSent(error);
+}));
+// src/client/poll.ts
+init_errors();
+init_retry();
+init_transport();
+async function poll({ clock = systemClock }, wait) {
+	const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait;
+	const deadline = clock.now() + timeoutMs;
+	const leftMs = () => Math.max(0, deadline - clock.now());
+	let last;
+	const timeout = (outage) => {
+		const { message, ...details } = wait.timedOut(last);
+		return new KobeError("timeout", message, {
+			...details,
+			...outage && {
+				why: outage.message,
+				cause: outage
+			}
+		});
+	};
+	for (let expectServer = wait.expectServer;; expectServer = true) {
+		const [readAt, patienceMs] = [clock.now(), Math.min(leftMs(), OUTAGE_PATIENCE_MS)];
+		const options = {
+			signal,
+			patienceMs,
+			expectServer,
+			leftMs: leftMs(),
+			timeoutMs: ATTEMPT_TIMEOUT_MS
+		};
+		const value = await wait.read(options, leftMs()).catch((error) => {
+			if (!isTransient(error)) throw error;
+			throw expectServer && patienceMs < 75e3 || leftMs() === 0 && wasSent(error) ? timeout(error) : error;
+		});
+		last = value;
+		if (await wait.isDone(value, leftMs())) return value;
+		if (leftMs() === 0) throw timeout();
+		const restMs = Math.max(0, readAt + wait.intervalMs - clock.now());
+		const isLast = wait.isLongPoll === true && restMs >= leftMs();
+		await clock.pause(Math.min(restMs, leftMs()), { signal });
+		if (isLast) throw timeout();
+	}
+}
+// src/client/wait-for-lease.ts
+init_errors();
+init_retry();
+const ENDED_PHASES = new Set([
+	"Released",
+	"Expired",
+	"Recycling",
+	"Quarantined"
+]);
+const STALL_CHECK_INTERVAL_MS = 1e4;
+async function waitForLease(api, id, options = {}) {
+	const { signal, timeoutMs, onWaiting } = options;
+	const failIfStalled = createStallCheck(api, signal);
+	return await poll(api, {
+		signal,
+		timeoutMs,
+		intervalMs: 1e3,
+		expectServer: true,
+		isLongPoll: true,
+		read(retries, leftMs) {
+			const seconds = leftMs > 1e3 ? 2 : 1;
+			const limits = {
+				...retries,
+				timeoutMs: seconds * 1e3 + ATTEMPT_TIMEOUT_MS
+			};
+			return api.call("getLease", {
+				params: { id },
+				query: { wait: `${seconds}s` }
+			}, limits);
+		},
+		async isDone(lease, leftMs) {
+			if (lease.phase === "Bound" && lease.kubeconfig !== void 0) return true;
+			if (ENDED_PHASES.has(lease.phase)) throw ended(lease);
+			await onWaiting?.(lease);
+			await failIfStalled(lease, leftMs);
+			return false;
+		},
+		timedOut: (last) => ({
+			message: `${id} was not ready in time`,
+			why: last && describeWait(last),
+			fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`
+		})
+	});
+}
+function createStallCheck(api, signal) {
+	let lastReason;
+	let dueAt = 0;
+	return async (lease, leftMs) => {
+		if (lease.phase !== "Pending" || lease.reason === lastReason && performance.now() < dueAt) return;
+		lastReason = lease.reason;
+		dueAt = performance.now() + STALL_CHECK_INTERVAL_MS;
+		const limits = {
+			signal,
+			leftMs,
+			timeoutMs: ATTEMPT_TIMEOUT_MS,
+			maxRetries: 0
+		};
+		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
+		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled);
+	};
+}
+function stalledPoolError(pool, { reason, message }) {
+	return new KobeError("stalled", `pool ${pool} is stalled: ${reason}`, {
+		why: message,
+		fix: `fix the pool and try again; \`kobe explain pool ${pool}\` shows the details`
+	});
+}
+function stallBlocksLease({ stalled, ready }, { reason }) {
+	if (stalled === void 0) return false;
+	return reason === "UpgradeFloor" || reason === "Paused" || reason === stalled.reason || ready === 0 && stalled.reason !== "FloorNeverSatisfied";
+}
+function describeWait(lease) {
+	const place = lease.queue_position ? `place ${lease.queue_position} in the queue` : "waiting";
+	const because = [lease.reason, lease.message].filter(Boolean).join(": ");
+	const estimate = lease.estimate_seconds === void 0 ? "" : `about ${shortDuration(lease.estimate_seconds * 1e3)}`;
+	return [
+		`${lease.id}: ${place}`,
+		because,
+		estimate,
+		describeDeadline(lease)
+	].filter(Boolean).join(" - ");
+}
+function describeDeadline({ queue_timeout_seconds: left, estimate_seconds: estimate = 0 }) {
+	if (left === void 0) return "";
+	const warning = estimate > left ? ", probably before a cluster is free" : "";
+	return `the queue times out in ${shortDuration(left * 1e3)}${warning}`;
+}
+function ended(lease) {
+	return new KobeError("ended", `${lease.id} ended before it was ready: ${lease.phase}`, {
+		why: lease.message,
+		fix: "check the pool with `kobe pools`, then try again"
+	});
+}
+// src/cli/progress.ts
+const FIRST_REPEAT_MS = 3e4;
+const MAX_REPEAT_MS = 3e5;
+function createLogProgress(stderr, now = () => performance.now()) {
+	const printed = new Set();
+	let intervalMs = FIRST_REPEAT_MS;
+	let printedAt = 0;
+	return {
+		show(text) {
+			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
+			if (printed.has(wording)) {
+				if (now() - printedAt < intervalMs) return;
+				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
+			}
+			printed.add(wording);
+			printedAt = now();
+			stderr.write(`${text}\n`);
+		},
+		done() {
+			printed.clear();
+			intervalMs = FIRST_REPEAT_MS;
+		}
+	};
+}
+// src/cli/show-lease.ts
+function quoted(path) {
+	return /^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}
+// src/client/make-folder.ts
+function makeFolder(path) {
+	const missing = [];
+	for (let at = resolve(path); !isFolder(at); at = dirname(at)) missing.unshift(at);
+	for (const folder of missing) makeOne(folder);
+}
+function statOf(path) {
+	try {
+		return statSync(path, { throwIfNoEntry: false });
+	} catch (error) {
+		if (INACCESSIBLE.has(codeOf(error))) return void 0;
+		throw error;
+	}
+}
+function makeOne(folder) {
+	try {
+		mkdirSync(folder, { mode: 448 });
+	} catch (error) {
+		if (codeOf(error) !== "EEXIST" || statOf(folder)?.isDirectory() !== true) throw error;
+	}
+}
+var isFolder, INACCESSIBLE;
+var init_make_folder = __esmMin((() => {
+	init_errors();
+	isFolder = (path) => path === dirname(path) || statOf(path)?.isDirectory() === true;
+	INACCESSIBLE = new Set([
+		"EACCES",
+		"ENOTDIR",
+		"ELOOP",
+		"ENAMETOOLONG"
+	]);
+}));
+// src/client/save-file.ts
+function writing(what, action) {
+	try {
+		return action();
+	} catch (cause) {
+		if (cause instanceof KobeError || !(cause instanceof Error)) throw cause;
+		const fix = ["ENOSPC", "EDQUOT"].includes(codeOf(cause)) ? "free some disk space and try again" : WRITE_FIX;
+		throw new KobeError("file", `cannot write ${what}`, {
+			why: cause.message,
+			fix,
+			cause
+		});
+	}
+}
+function contentOf(path) {
+	try {
+		return fs.statSync(path).isFile() ? fs.readFileSync(path) : void 0;
+	} catch (error) {
+		if (["ENOENT", "ENOTDIR"].includes(codeOf(error))) return void 0;
+		throw error;
+	}
+}
+function writePrivate(path, content) {
+	writing(path, () => replaceFile(path, Buffer.from(content)));
+}
+function replaceFile(path, content, like) {
+	makeFolder(dirname(path));
+	const temporary = `${path}.${randomUUID().slice(0, 8)}.tmp`;
+	const file = fs.openSync(temporary, "wx", 384);
+	try {
+		fs.writeFileSync(file, content);
+		fs.fchmodSync(file, like?.mode ?? 384);
+		if (like !== void 0) {
+			fs.fchownSync(file, like.uid, like.gid);
+			fs.fsyncSync(file);
+		}
+		fs.renameSync(temporary, path);
+	} finally {
+		fs.closeSync(file);
+		fs.rmSync(temporary, { force: true });
+	}
+}
+var WRITE_FIX;
+var init_save_file = __esmMin((() => {
+	init_errors();
+	init_make_folder();
+	WRITE_FIX = "choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME";
+}));
+// action/gitlab.ts
+init_errors();
+init_save_file();
+function gitlabRunner(env) {
+	return {
+		input: (name) => env[`KOBE_${name.toUpperCase().replaceAll("-", "_")}`]?.trim() || void 0,
+		credentials() {
+			const token = env["KOBE_ID_TOKEN"];
+			const fix = "an AccessPolicy needs your GitLab as its issuer, the audience kobe, and a rule for this project";
+			if (token) return {
+				fix,
+				authorize: async () => `Bearer ${token}`
+			};
+			throw new KobeError("config", "the job has no ID token", { fix: "declare KOBE_ID_TOKEN under `id_tokens`, or set KOBE_TOKEN" });
+		},
+		metadata: {
+			run: env["CI_JOB_URL"] ?? "",
+			job: env["CI_JOB_NAME"] ?? "",
+			commit: env["CI_COMMIT_SHA"] ?? ""
+		},
+		savedFolder: void 0,
+		temporaryFolder: void 0,
+		saveFolder: () => void 0,
+		mask: () => void 0,
+		publish(folder, { variables, path }) {
+			const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${quoted(value)}\n`);
+			if (path !== void 0) lines.push(`export PATH=${quoted(path)}:"$PATH"\n`);
+			writePrivate(join(folder, "variables"), lines.join(""));
+		},
+		report: (level, text) => process.stderr.write(`${logLine(level === "info" ? text : `${level}: ${text}`)}\n`)
+	};
+}
+// src/api/duration.ts
+const UNIT_MS = {
+	d: 864e5,
+	h: 36e5,
+	m: 6e4,
+	s: 1e3
+};
+const WHOLE = /^([0-9]+(\.[0-9]+)?[dhms])+$/;
+const MAX_MS = 31536e6;
+function parseDuration(text = "") {
+	const trimmed = text.trim();
+	if (!WHOLE.test(trimmed)) return void 0;
+	let total = 0;
+	for (const part of trimmed.match(/[0-9.]+[dhms]/g) ?? []) total += Number(part.slice(0, -1)) * (UNIT_MS[part.slice(-1)] ?? 0);
+	return total > 0 && total <= MAX_MS ? Math.max(1, Math.round(total / 1e3)) * 1e3 : void 0;
+}
+// src/base/omit-undefined.ts
+function omitUndefined(fields) {
+	const defined = {};
+	for (const key in fields) {
+		const value = fields[key];
+		if (value !== void 0) defined[key] = value;
+	}
+	return defined;
+}
+var init_omit_undefined = __esmMin((() => {}));
+// src/base/text-encoding.ts
+function decodeText(bytes) {
+	const encoding = encodingOf(bytes);
+	const decoded = encoding === "utf16be" ? Buffer.from(bytes).swap16().toString("utf16le") : bytes.toString(encoding);
+	const mark = [BOM, Buffer.from(BOM).toString("latin1")].find((start) => decoded.startsWith(start)) ?? "";
+	return {
+		text: decoded.slice(mark.length),
+		encode: (text) => encoding === "utf16be" ? Buffer.from(mark + text, "utf16le").swap16() : Buffer.from(mark + text, encoding)
+	};
+}
+function encodingOf(bytes) {
+	const start = bytes.length % 2 === 0 ? bytes.toString("hex", 0, 2) : "";
+	if (/^(fffe|..00)$/.test(start)) return "utf16le";
+	if (/^(feff|00..)$/.test(start)) return "utf16be";
+	return Buffer.from(bytes.toString("utf8")).equals(bytes) ? "utf8" : "latin1";
+}
+var BOM;
+var init_text_encoding = __esmMin((() => {
+	BOM = "﻿";
+}));
+// src/client/user-file.ts
+function readUserFile(path, { flag, cwd = "." } = {}) {
+	const name = [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
+	let bytes;
+	try {
+		bytes = readFileSync(path === "-" ? 0 : resolve(cwd, path));
+	} catch (cause) {
+		const why = cause instanceof Error ? cause.message : void 0;
+		throw new KobeError("config", `${name} cannot be read`, {
+			why,
+			fix: "check the path and its permissions",
+			cause
+		});
+	}
+	const text = decodeText(bytes).text.replace(/\r\n?/g, "\n");
+	if (path !== "-" || text.trim() !== "") return {
+		name,
+		text
+	};
+	throw new KobeError("config", `there is nothing on stdin${flag === void 0 ? "" : ` for ${flag}`}`, { fix: "check that the command before the pipe succeeds and prints something" });
+}
+function syntaxError({ name }, line, problem) {
+	return new KobeError("config", `${name} cannot be parsed`, {
+		why: `line ${line}: ${problem}`,
+		fix: "correct that line"
+	});
+}
+function parseCertificates(file) {
+	const blocks = [...file.text.matchAll(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(?:-----END [\w ]+-----)?/g)];
+	if (blocks.length === 0) throw new KobeError("config", `${file.name} ${file.text.trim() === "" ? "is empty" : "has no PEM certificate"}`, { fix: "use a file with a -----BEGIN CERTIFICATE----- line; `openssl x509 -inform der -in <file>` converts a binary one" });
+	return blocks.map(({ 0: block, index }) => {
+		const pem = `${block.replace(/\s*\n\s*/g, "\n")}\n`;
+		try {
+			new X509Certificate(pem);
+		} catch {
+			throw syntaxError(file, lineAt(file.text, index), "the certificate that starts here is incomplete or damaged");
+		}
+		return pem;
+	}).join("");
+}
+var lineAt;
+var init_user_file = __esmMin((() => {
+	init_text_encoding();
+	init_errors();
+	lineAt = (text, offset) => text.slice(0, offset).split("\n").length;
+}));
+// src/cli/dotenv.ts
+init_omit_undefined();
+function leaseVariables(lease, kubeconfigPath) {
+	return {
+		KUBECONFIG: kubeconfigPath,
+		KOBE_LEASE_ID: lease.id,
+		KOBE_POOL: lease.profile,
+		...lease.cluster_name === void 0 ? {} : { KOBE_CLUSTER: lease.cluster_name },
+		...lease.expires_at === void 0 ? {} : { KOBE_EXPIRES_AT: lease.expires_at }
+	};
+}
+// src/client/event-parser.ts
+function createEventParser() {
+	throw new Error("this bundle reads no event streams");
+}
+var init_event_parser = __esmMin((() => {}));
+// src/client/generated/routes.ts
+var ROUTES;
+var init_routes = __esmMin((() => {
+	ROUTES = {
+		createLease: {
+			method: "POST",
+			path: "/v1/leases"
+		},
+		listLeases: {
+			method: "GET",
+			path: "/v1/leases"
+		},
+		getLease: {
+			method: "GET",
+			path: "/v1/leases/{id}"
+		},
+		extendLease: {
+			method: "PATCH",
+			path: "/v1/leases/{id}"
+		},
+		releaseLease: {
+			method: "DELETE",
+			path: "/v1/leases/{id}"
+		},
+		heartbeatLease: {
+			method: "POST",
+			path: "/v1/leases/{id}/heartbeat"
+		},
+		watchLease: {
+			method: "GET",
+			path: "/v1/leases/{id}/events"
+		},
+		getLeaseDiagnostics: {
+			method: "GET",
+			path: "/v1/leases/{id}/diagnostics"
+		},
+		downloadLeaseDiagnostics: {
+			method: "GET",
+			path: "/v1/leases/{id}/diagnostics/bundle"
+		},
+		planLease: {
+			method: "GET",
+			path: "/v1/leases/{id}/plan"
+		},
+		explainLease: {
+			method: "GET",
+			path: "/v1/leases/{id}/explain"
+		},
+		getReceipt: {
+			method: "GET",
+			path: "/v1/leases/{id}/receipt"
+		},
+		acknowledgeReceipt: {
+			method: "POST",
+			path: "/v1/leases/{id}/receipt/acknowledge"
+		},
+		listPools: {
+			method: "GET",
+			path: "/v1/pools"
+		},
+		getPool: {
+			method: "GET",
+			path: "/v1/pools/{name}"
+		},
+		explainPool: {
+			method: "GET",
+			path: "/v1/pools/{name}/explain"
+		},
+		planPool: {
+			method: "GET",
+			path: "/v1/pools/{name}/plan"
+		},
+		listPoolLeases: {
+			method: "GET",
+			path: "/v1/pools/{name}/leases"
+		},
+		listQuarantine: {
+			method: "GET",
+			path: "/v1/quarantine"
+		},
+		getQuarantine: {
+			method: "GET",
+			path: "/v1/quarantine/{name}"
+		},
+		retryQuarantine: {
+			method: "POST",
+			path: "/v1/quarantine/{name}/retry"
+		},
+		releaseQuarantine: {
+			method: "POST",
+			path: "/v1/quarantine/{name}/release"
+		},
+		listClusters: {
+			method: "GET",
+			path: "/v1/clusters"
+		},
+		createCluster: {
+			method: "POST",
+			path: "/v1/clusters"
+		},
+		getCluster: {
+			method: "GET",
+			path: "/v1/clusters/{name}"
+		},
+		deleteCluster: {
+			method: "DELETE",
+			path: "/v1/clusters/{name}"
+		},
+		planRollout: {
+			method: "GET",
+			path: "/v1/clusters/{name}/plan"
+		},
+		planRolloutOfSettings: {
+			method: "POST",
+			path: "/v1/clusters/{name}/plan"
+		},
+		setClusterSettings: {
+			method: "PATCH",
+			path: "/v1/clusters/{name}/settings"
+		},
+		rotateCluster: {
+			method: "POST",
+			path: "/v1/clusters/{name}/rotate"
+		},
+		planRotation: {
+			method: "POST",
+			path: "/v1/clusters/{name}/rotate/plan"
+		},
+		freezeCluster: {
+			method: "POST",
+			path: "/v1/clusters/{name}/freeze"
+		},
+		unfreezeCluster: {
+			method: "DELETE",
+			path: "/v1/clusters/{name}/freeze"
+		},
+		listOperations: {
+			method: "GET",
+			path: "/v1/operations"
+		},
+		createOperation: {
+			method: "POST",
+			path: "/v1/operations"
+		},
+		getOperation: {
+			method: "GET",
+			path: "/v1/operations/{name}"
+		},
+		explainOperation: {
+			method: "GET",
+			path: "/v1/operations/{name}/explain"
+		},
+		cancelOperation: {
+			method: "POST",
+			path: "/v1/operations/{name}/cancel"
+		},
+		watchOperation: {
+			method: "GET",
+			path: "/v1/operations/{name}/events"
+		},
+		getStatus: {
+			method: "GET",
+			path: "/v1/status"
+		},
+		getAuthDiscovery: {
+			method: "GET",
+			path: "/.well-known/kunobi-auth"
+		},
+		getOidcAuthorization: {
+			method: "GET",
+			path: "/oidc/authorization"
+		},
+		redeemOidcGrant: {
+			method: "POST",
+			path: "/oidc/token"
+		},
+		getOverview: {
+			method: "GET",
+			path: "/v1/overview"
+		},
+		watchOverview: {
+			method: "GET",
+			path: "/v1/overview/events"
+		},
+		createLoginLink: {
+			method: "POST",
+			path: "/v1/login/links"
+		},
+		redeemLoginLink: {
+			method: "POST",
+			path: "/v1/login/links/redeem"
+		}
+	};
+}));
+// src/client/operations.ts
+function requestOf(id, { params, query, body }) {
+	const { method, path } = ROUTES[id];
+	return {
+		method,
+		path: pathOf(path, params, query),
+		body
+	};
+}
+function pathOf(template, params = {}, query = {}) {
+	const path = template.replaceAll(/\{(\w+)\}/g, (_, name) => encodeURIComponent(params[name] ?? ""));
+	const given = Object.entries(query).filter((entry) => entry[1] !== void 0);
+	return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
+}
+var init_operations = __esmMin((() => {
+	init_routes();
+}));
+// src/client/api.ts
+function createApi(target, defaults = {}) {
+	const { clock = systemClock } = defaults;
+	const send = async (options, mayRepeat, transfer) => {
+		const { graceMs, leftMs = Number.POSITIVE_INFINITY } = options;
+		const deadline = clock.now() + leftMs;
+		const signal = graceMs && options.signal ? delayed(options.signal, graceMs) : options.signal;
+		const rethrow = (error) => {
+			if (isTransient(error) ? !hadNoEffect(error) : signal?.aborted) options.onUnknownOutcome?.();
+			throw error;
+		};
+		let attempts = 0;
+		const attempt = async () => {
+			attempts += 1;
+			signal?.throwIfAborted();
+			const timeoutMs = attemptTimeoutMs(deadline - clock.now(), options.timeoutMs);
+			const response = await transfer({
+				signal,
+				timeoutMs
+			}).catch(rethrow);
+			return response.status >= 400 ? rethrow(errorOfResponse(response, target)) : response.body;
+		};
+		try {
+			return await withRetry(attempt, {
+				...defaults,
+				...omitUndefined(options),
+				clock,
+				mayRepeat
+			});
+		} finally {
+			if (attempts > 1) defaults.onRetriesOver?.();
+		}
+	};
+	return {
+		target,
+		clock,
+		async call(id, input, options = {}) {
+			const request = requestOf(id, input);
+			const mayRepeat = (error) => isIdempotent(id, request) || hadNoEffect(error);
+			try {
+				return await send(options, mayRepeat, (limits) => exchange(target, {
+					...request,
+					...limits
+				}));
+			} catch (error) {
+				throw isTransient(error) && !mayRepeat(error) ? withUnknownOutcome(error) : error;
+			}
+		},
+		async events(id, input, options) {
+			const { lastEventId } = options;
+			const headers = {
+				accept: "text/event-stream",
+				...lastEventId === void 0 ? {} : { "last-event-id": lastEventId }
+			};
+			const stream = createStream(options);
+			await send(options, stream.isUnopened, (limits) => exchangeStream(target, {
+				...requestOf(id, input),
+				headers,
+				...limits
+			}, stream.onText).catch(stream.rethrow));
+		}
+	};
+}
+function attemptTimeoutMs(leftMs, timeoutMs = ANSWER_TIMEOUT_MS) {
+	return Math.min(timeoutMs, Math.max(SHORTEST_ATTEMPT_MS, Math.ceil(leftMs / 1e3 + .1) * 1e3));
+}
+function createStream({ onEvent, onOpen }) {
+	const parser = createEventParser();
+	let isOpen = false;
+	let failure;
+	return {
+		isUnopened: () => !isOpen,
+		onText(text) {
+			try {
+				if (!isOpen) onOpen?.();
+				isOpen = true;
+				for (const event of parser.push(text)) onEvent(event);
+			} catch (error) {
+				failure = { error };
+				throw error;
+			}
+		},
+		rethrow(error) {
+			throw failure === void 0 ? error : failure.error;
+		}
+	};
+}
+function delayed(signal, ms) {
+	const late = new AbortController();
+	const abort = () => setTimeout(() => late.abort(signal.reason), ms).unref();
+	if (signal.aborted) late.abort(signal.reason);
+	else signal.addEventListener("abort", abort, { once: true });
+	return late.signal;
+}
+function isIdempotent(id, { method, body }) {
+	const hasKey = TAKE_A_KEY.includes(id) && isRecord(body) && Boolean(body["idempotencyKey"]);
+	return method === "GET" || IDEMPOTENT.includes(id) || hasKey;
+}
+function withUnknownOutcome(error) {
+	const fix = "the request may have taken effect, so it was not repeated; check before you send it again";
+	return new KobeError(error.code, error.message, {
+		...error,
+		fix,
+		cause: error.cause
+	});
+}
+function errorOfResponse(response, target) {
+	const { status, headers } = response;
+	const body = typeof response.body === "object" && response.body !== null ? response.body : {};
+	const advised = String(headers["retry-after"]);
+	const retryAfter = Number(advised) || (Date.parse(advised) - Date.now()) / 1e3;
+	const fromGateway = body.error === void 0 && [
+		502,
+		503,
+		504
+	].includes(status);
+	return new KobeError("refused", body.error ?? `the server returned ${status}`, {
+		status,
+		why: body.detail ?? (body.error === void 0 ? describeStranger(target, fromGateway, retryAfter) : void 0),
+		reason: body.reason,
+		fromGateway,
+		fix: fixFor(status, body, target),
+		retryAfterSeconds: retryAfter > 0 ? retryAfter : void 0
+	});
+}
+function describeStranger({ endpoint }, fromGateway, retryAfter) {
+	const proxy = `a proxy at ${endpoint} answered in place of Kobe`;
+	if (retryAfter > 0) return `${proxy}, and asks to retry after ${Math.ceil(retryAfter)} s`;
+	return fromGateway ? proxy : `${endpoint} does not look like a Kobe server`;
+}
+function fixFor(status, body, target) {
+	if (status === 401) return tokenFix(target);
+	if (status < 500 || body.error !== void 0) return void 0;
+	return "if an ingress or load balancer is in front of Kobe, its log says why it cannot reach the operator";
+}
+function tokenFix({ token, credentials, source }) {
+	if (token === void 0 && credentials !== void 0) return credentials.fix;
+	return token === void 0 ? `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file` : "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
+}
+var CREATE_OPTIONS, SHORTEST_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
+var init_api = __esmMin((() => {
+	init_is_record();
+	init_errors();
+	init_event_parser();
+	init_operations();
+	init_retry();
+	init_transport();
+	CREATE_OPTIONS = {
+		patienceMs: 12e4,
+		graceMs: 3e3
+	};
+	SHORTEST_ATTEMPT_MS = 5e3;
+	IDEMPOTENT = [
+		"planRolloutOfSettings",
+		"planRotation",
+		"heartbeatLease",
+		"releaseLease",
+		"cancelOperation"
+	];
+	TAKE_A_KEY = [
+		"createLease",
+		"createOperation",
+		"rotateCluster"
+	];
+}));
+// src/client/probe-cluster.ts
+init_api();
+init_is_record();
+init_omit_undefined();
+init_errors();
+init_transport();
+const PROBE_TIMEOUT_MS = 5e3;
+const ENDED_STATUSES = [
+	401,
+	409,
+	410
+];
+const DOWN_STATUSES = [
+	502,
+	503,
+	504
+];
+async function probeCluster({ server, caData, token }) {
+	if (!URL.canParse(server)) return { state: "unknown" };
+	const ca = caData && Buffer.from(caData, "base64").toString();
+	try {
+		const request = {
+			method: "GET",
+			path: "/version",
+			timeoutMs: PROBE_TIMEOUT_MS
+		};
+		return probeOf(await exchange(omitUndefined({
+			endpoint: server,
+			source: "the kubeconfig",
+			token,
+			ca
+		}), request));
+	} catch (error) {
+		if (!(error instanceof KobeError)) throw error;
+		return { state: isRecord(error.cause) && error.cause["connected"] === true ? "down" : "unknown" };
+	}
+}
+function probeOf({ status, body }) {
+	const message = isRecord(body) && typeof body["message"] === "string" ? body["message"] : void 0;
+	if (ENDED_STATUSES.includes(status)) return {
+		state: "ended",
+		message
+	};
+	return {
+		state: DOWN_STATUSES.includes(status) ? "down" : "up",
+		message
+	};
+}
+// src/client/keep-alive.ts
+init_errors();
+init_retry();
+const BEATS_PER_TIMEOUT = 4;
+const SHORTEST_PAUSE_MS = 500;
+const RETRY_MS = 1e3;
+const SHORTEST_MARGIN_MS = 5e3;
+const ENDED_REASONS = new Set([
+	"lease_not_found",
+	"lease_ended",
+	"lease_not_bound"
+]);
+const READ_INTERVAL_MS = 5e3;
+const READS_PER_PROBE = 6;
+const VERDICT_TIMEOUT_MS = 15e3;
+const SILENT = "its API server does not respond";
+function keepAlive(api, lease, options) {
+	const keeper = new LeaseKeeper(api, lease, options);
+	keeper.start();
+	return keeper;
+}
+var LeaseKeeper = class {
+	expiresAt;
+	#api;
+	#clock;
+	#lease;
+	#options;
+	#ended = new AbortController();
+	#stopped = new AbortController();
+	#extendBy;
+	#isFailing = false;
+	#isDown = false;
+	constructor(api, lease, options) {
+		this.#api = api;
+		this.#clock = api.clock ?? systemClock;
+		this.#lease = lease;
+		this.#options = options;
+		this.expiresAt = lease.expires_at;
+		this.#extendBy = options.extend === false ? void 0 : lease.ttl;
+	}
+	get signal() {
+		return this.#ended.signal;
+	}
+	start() {
+		this.#run().catch(this.#ignoreIfStopped);
+	}
+	stop() {
+		this.#stopped.abort();
+	}
+	async check() {
+		const deadline = this.#clock.now() + VERDICT_TIMEOUT_MS;
+		for (;;) {
+			this.signal.throwIfAborted();
+			const outage = await this.#observe(true);
+			this.signal.throwIfAborted();
+			if (outage === void 0) return;
+			if (this.#clock.now() > deadline) throw this.#notReady("ended", outage);
+			await this.#clock.pause(SHORTEST_PAUSE_MS, {});
+		}
+	}
+	async #run() {
+		const clock = this.#clock;
+		let [readAt, renewAt, reads] = [
+			clock.now() + READ_INTERVAL_MS,
+			clock.now() + this.#renewalPauseMs(),
+			0
+		];
+		for (;;) {
+			const dueAt = Math.min(readAt, renewAt);
+			await clock.pause(Math.max(0, dueAt - clock.now()), {
+				signal: this.#stopped.signal,
+				ref: false
+			});
+			if (dueAt === readAt) {
+				readAt = clock.now() + READ_INTERVAL_MS;
+				this.#observe(this.#isDown || ++reads % READS_PER_PROBE === 0).catch(this.#ignoreIfStopped);
+			} else {
+				await this.#renew().catch((error) => this.#fail(error));
+				renewAt = clock.now() + this.#renewalPauseMs();
+			}
+		}
+	}
+	#ignoreIfStopped = (error) => {
+		if (!this.#stopped.signal.aborted) throw error;
+	};
+	#renewalPauseMs() {
+		const beatMs = this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT;
+		if (this.#isFailing) return Math.min(RETRY_MS, beatMs);
+		return Math.max(SHORTEST_PAUSE_MS, Math.min(beatMs, this.#untilExtensionMs()));
+	}
+	#untilExtensionMs() {
+		if (this.#extendBy === void 0 || this.expiresAt === void 0) return Number.POSITIVE_INFINITY;
+		const marginMs = Math.max(SHORTEST_MARGIN_MS, (parseDuration(this.#extendBy) ?? 0) / 5);
+		return Date.parse(this.expiresAt) - marginMs - Date.now();
+	}
+	async #renew() {
+		const params = { id: this.#lease.id };
+		const timeoutMs = Math.min(this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT + 5e3, ATTEMPT_TIMEOUT_MS);
+		const limits = {
+			signal: this.#stopped.signal,
+			timeoutMs,
+			maxRetries: 0
+		};
+		this.expiresAt = (await this.#api.call("heartbeatLease", { params }, limits)).expires_at ?? this.expiresAt;
+		if (this.#extendBy !== void 0 && this.#untilExtensionMs() <= 0) await this.#extend(this.#extendBy);
+		this.#isFailing = false;
+	}
+	async #extend(ttl) {
+		try {
+			const input = {
+				params: { id: this.#lease.id },
+				body: { extend_ttl: ttl }
+			};
+			const limits = {
+				signal: this.#stopped.signal,
+				timeoutMs: ATTEMPT_TIMEOUT_MS,
+				maxRetries: 0
+			};
+			this.expiresAt = (await this.#api.call("extendLease", input, limits)).expires_at;
+			this.#options.onExtended?.(this.expiresAt);
+		} catch (error) {
+			if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason)) throw error;
+			this.#extendBy = void 0;
+			this.#options.onTrouble?.(error);
+		}
+	}
+	#fail(error) {
+		if (this.#stopped.signal.aborted) return;
+		const known = error instanceof KobeError ? error : new KobeError("unreachable", String(error), { cause: error });
+		if (ENDED_REASONS.has(known.reason)) this.#end(known);
+		else if (!this.#isFailing) this.#options.onTrouble?.(known);
+		this.#isFailing = true;
+	}
+	#end({ why, reason = "lease_ended", status }) {
+		if (this.#stopped.signal.aborted) return;
+		this.stop();
+		const cause = reason === "lease_not_found" ? "it was released, or it ended a while ago" : why;
+		const error = new KobeError("ended", `${this.#lease.id} has ended`, {
+			why: cause,
+			reason,
+			status
+		});
+		this.#ended.abort(error);
+		this.#options.onEnded?.(error);
+	}
+	#notReady(code, outage) {
+		return new KobeError(code, `the cluster of ${this.#lease.id} is not ready`, { ...outage });
+	}
+	async #observe(withProbe) {
+		const outage = await this.#findOutage(withProbe);
+		if (outage !== void 0 && !this.#isDown && !this.#stopped.signal.aborted) this.#options.onTrouble?.(this.#notReady("unreachable", outage));
+		this.#isDown = outage !== void 0;
+		return outage;
+	}
+	async #findOutage(withProbe) {
+		const probe = () => probeCluster(accessOf(this.#lease));
+		const limits = {
+			signal: this.#stopped.signal,
+			timeoutMs: PROBE_TIMEOUT_MS,
+			maxRetries: 0
+		};
+		const [now, probed] = await Promise.all([this.#api.call("getLease", { params: { id: this.#lease.id } }, limits).catch((error) => error instanceof KobeError ? error : this.#ignoreIfStopped(error)), withProbe ? probe() : void 0]);
+		if (now === void 0) return void 0;
+		if (now instanceof KobeError) {
+			if (now.reason === "lease_not_found") this.#end(now);
+			return now.status === 401 || now.status === 403 ? this.#byProbeAlone(probed ?? await probe()) : void 0;
+		}
+		if (ENDED_PHASES.has(now.phase)) this.#end({ why: now.message });
+		return outageOf(now, probed);
+	}
+	#byProbeAlone({ state, message }) {
+		if (state === "ended") this.#end({ why: message });
+		return state === "down" ? {
+			why: message ?? SILENT,
+			reason: void 0
+		} : void 0;
+	}
+};
+function outageOf({ ready, message, reason }, probed) {
+	return (probed === void 0 ? ready === false : probed.state === "down" || probed.state === "ended") ? {
+		why: ready === false ? message : probed?.message ?? SILENT,
+		reason
+	} : void 0;
+}
+function accessOf({ kubeconfig }) {
+	const field = (name) => new RegExp(` ${name}: "?([^"\\s]+)`).exec(kubeconfig)?.[1];
+	return {
+		server: field("server") ?? "",
+		caData: field("certificate-authority-data"),
+		token: field("token") ?? ""
+	};
+}
+// src/client/lease-cluster.ts
+init_omit_undefined();
+init_errors();
+init_retry();
+async function requestLease(api, options) {
+	const lease = await createLease(api, options);
+	if (options.from === void 0 || lease.from !== void 0) return lease;
+	await releaseQuietly(api, lease.id);
+	throw new KobeError("config", "this server cannot fork a lease", { fix: "upgrade the server" });
+}
+async function createLease(api, options) {
+	const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options;
+	const body = omitUndefined({
+		profile: pool,
+		from: options.from,
+		ttl,
+		alias: name,
+		metadata,
+		allow_stale: fresh === true ? false : void 0,
+		cleanup_mode: verified === true ? "VerifiedDestroy" : void 0,
+		diagnostics,
+		idle_timeout: options.idleTimeout,
+		idempotencyKey: `kobe-${randomUUID().replaceAll("-", "")}`
+	});
+	const patienceMs = options.waitTimeoutMs ?? CREATE_OPTIONS.patienceMs;
+	const limits = {
+		...CREATE_OPTIONS,
+		patienceMs,
+		leftMs: options.waitTimeoutMs,
+		timeoutMs: ATTEMPT_TIMEOUT_MS
+	};
+	let mayExist = false;
+	const onUnknownOutcome = () => {
+		mayExist = true;
+	};
+	try {
+		return await api.call("createLease", { body }, {
+			...limits,
+			signal,
+			onRetry,
+			onUnknownOutcome
+		});
+	} catch (error) {
+		if (!mayExist) throw error;
+		const advice = adviceOnUnknownLease(options);
+		if (isTransient(error)) {
+			const fix = [advice, error.fix].filter(Boolean).join("; ");
+			throw new KobeError(error.code, error.message, {
+				...error,
+				fix,
+				cause: error.cause
+			});
+		}
+		if (signal?.aborted) options.onTrouble?.(new KobeError("unreachable", advice));
+		throw error;
+	}
+}
+function adviceOnUnknownLease({ name, idleTimeout }) {
+	return `${name === void 0 ? "a lease" : `a lease named ${name}`} may have been created: look for it with \`kobe list\` and end it with \`kobe release <id>\`${idleTimeout === void 0 ? "" : ` (otherwise it ends after ${idleTimeout} without use)`}`;
+}
+async function releaseQuietly(api, id) {
+	await releaseLease(api, id).catch(() => void 0);
+}
+const RELEASE_OPTIONS = {
+	expectServer: true,
+	maxRetries: 5,
+	patienceMs: 6e4,
+	timeoutMs: ATTEMPT_TIMEOUT_MS
+};
+async function releaseLease(api, id, signal, reason) {
+	const input = {
+		params: { id },
+		query: reason === void 0 ? {} : { reason }
+	};
+	return await api.call("releaseLease", input, {
+		...RELEASE_OPTIONS,
+		signal
+	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;
+}
+// action/local-kobe.ts
+init_user_file();
+init_errors();
+init_config();
+const ROOT = join(import.meta.dirname, "..", "..");
+const KOBE = join(ROOT, "bin", "kobe.js");
+const stateOf = (folder) => join(folder, "state");
+async function run(what, args, signal) {
+	const env = {
+		...processEnv(),
+		PATH: [processEnv()["PATH"], dirname(process.execPath)].join(delimiter)
+	};
+	const [code] = await once(spawn(process.execPath, args, {
+		env,
+		signal,
+		stdio: [
+			"ignore",
+			"ignore",
+			"inherit"
+		]
+	}), "exit");
+	if (code !== 0) throw new KobeError("config", `cannot ${what}`, { why: "see the lines above" });
+}
+async function startLocalKobe(folder, signal) {
+	await run("install Kobe's dependencies", [join(ROOT, "scripts", "setup.js")], signal);
+	const flags = [
+		"--detach",
+		"--memory",
+		"--http-port=0",
+		"--https-port=0",
+		`--state-dir=${stateOf(folder)}`
+	];
+	await run("start Kobe", [
+		KOBE,
+		"up",
+		...flags
+	], signal);
+	const bin = join(folder, "bin");
+	mkdirSync(bin);
+	writeFileSync(join(bin, "kobe"), `#!/bin/sh\nexec ${quoted(process.execPath)} ${quoted(KOBE)} "$@"\n`, { mode: 493 });
+	return {
+		...JSON.parse(readFileSync(join(stateOf(folder), "client.json"), "utf8")),
+		bin
+	};
+}
+async function stopLocalKobe(folder) {
+	if (existsSync(stateOf(folder))) await run("stop Kobe", [
+		KOBE,
+		"down",
+		"--purge",
+		`--state-dir=${stateOf(folder)}`
+	]);
+}
+// action/steps.ts
+init_omit_undefined();
+init_api();
+init_errors();
+init_retry();
+init_save_file();
+init_config();
+const HELD = "lease.json";
+const [TROUBLE, LOSS] = ["trouble.txt", "loss.txt"];
+const read = (folder, name) => contentOf(join(folder, name))?.toString() ?? "";
+const heldIn = (folder) => JSON.parse(read(folder, HELD) || "null") ?? void 0;
+function connect(runner, target) {
+	return createApi(target.token === void 0 ? {
+		...target,
+		credentials: runner.credentials()
+	} : target, { onRetry(error, _pauseMs, isBrief) {
+		if (!isBrief) runner.report("info", `${error.message}; retrying`);
+	} });
+}
+async function lease(runner, given, signal) {
+	const folder = given ?? mkdtempSync(join(runner.temporaryFolder ?? tmpdir(), "kobe-"));
+	runner.saveFolder(folder);
+	mkdirSync(folder, {
+		recursive: true,
+		mode: 448
+	});
+	const idleTimeout = runner.input("idle-timeout") ?? "2m";
+	const idleTimeoutMs = durationOf("idle-timeout", idleTimeout);
+	const waitTimeout = runner.input("wait-timeout");
+	const waitTimeoutMs = waitTimeout === void 0 ? void 0 : durationOf("wait-timeout", waitTimeout);
+	const { target, ...local } = await chooseServer(runner, folder, signal);
+	const api = connect(runner, target);
+	const leftMs = countDown(waitTimeoutMs);
+	const pool = runner.input("pool") ?? await onlyPool(api, signal);
+	const { id } = await requestLease(api, {
+		pool,
+		ttl: runner.input("ttl"),
+		metadata: runner.metadata,
+		idleTimeout,
+		waitTimeoutMs,
+		signal
+	});
+	const save = (held) => writePrivate(join(folder, HELD), JSON.stringify(held));
+	save({
+		target,
+		id,
+		idleTimeoutMs
+	});
+	const bound = await awaitCluster(runner, api, id, {
+		signal,
+		timeoutMs: leftMs()
+	});
+	runner.mask(accessOf(bound).token);
+	save({
+		target,
+		id,
+		idleTimeoutMs,
+		bound
+	});
+	const kubeconfig = join(folder, "kubeconfig");
+	writePrivate(kubeconfig, bound.kubeconfig);
+	spawn(process.execPath, [
+		import.meta.filename,
+		"keep",
+		folder
+	], {
+		detached: true,
+		stdio: "ignore"
+	}).unref();
+	const outputs = {
+		kubeconfig,
+		"lease-id": id,
+		cluster: bound.cluster_name ?? ""
+	};
+	runner.publish(folder, {
+		...local,
+		variables: {
+			...local.variables,
+			...leaseVariables(bound, kubeconfig)
+		},
+		outputs
+	});
+	runner.report("info", `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`);
+}
+function durationOf(name, text) {
+	const ms = parseDuration(text);
+	if (ms !== void 0) return ms;
+	throw new KobeError("config", `${name} ${text} is not a duration`, { fix: "use a value such as 90s or 10m" });
+}
+async function chooseServer(runner, folder, signal) {
+	const env = readEnvironment(processEnv());
+	const endpoint = runner.input("endpoint") ?? env.endpoint;
+	if (endpoint === void 0) {
+		runner.report("info", "no endpoint is given, so a Kobe is started on this machine");
+		const { endpoint, token, bin } = await startLocalKobe(folder, signal);
+		runner.mask(token);
+		return {
+			target: {
+				endpoint,
+				token,
+				source: "this job"
+			},
+			variables: {
+				KOBE_ENDPOINT: endpoint,
+				KOBE_TOKEN: token
+			},
+			path: bin
+		};
+	}
+	if (!/^https?:\/\//.test(endpoint) || !URL.canParse(endpoint)) throw new KobeError("config", `${endpoint} is not an http or https URL`, { fix: "correct the endpoint" });
+	const token = runner.input("token") ?? (endpoint === env.endpoint ? env.token : void 0);
+	if (token !== void 0) runner.mask(token);
+	const ca = runner.input("ca") ?? env.ca;
+	return { target: omitUndefined({
+		endpoint,
+		token,
+		ca: ca && parseCertificates(ca.includes("-----BEGIN") ? {
+			name: "ca",
+			text: ca
+		} : readUserFile(ca, { flag: "ca" })),
+		source: "the job's settings"
+	}) };
+}
+async function onlyPool(api, signal) {
+	const names = (await api.call("listPools", {}, { signal })).map(({ name }) => name);
+	if (names[0] !== void 0 && names.length === 1) return names[0];
+	throw new KobeError("config", "no pool is given", {
+		why: `you may use: ${names.join(", ") || "none"}`,
+		fix: "name one"
+	});
+}
+async function awaitCluster(runner, api, id, limits) {
+	const progress = createLogProgress({ write: (line) => runner.report("info", line.trimEnd()) });
+	try {
+		return await waitForLease(api, id, {
+			...limits,
+			onWaiting: (waiting) => progress.show(describeWait(waiting))
+		});
+	} catch (error) {
+		if (!(error instanceof KobeError) || error.code !== "timeout") throw error;
+		throw new KobeError("timeout", error.message, {
+			why: error.why,
+			fix: "allow a longer wait, or enlarge the pool"
+		});
+	}
+}
+async function keep(runner, folder) {
+	const held = heldIn(folder);
+	if (held?.bound === void 0) return;
+	const isWanted = () => existsSync(join(folder, HELD));
+	const noteIn = (name) => (error) => {
+		if (isWanted()) appendFileSync(join(folder, name), `${new Date().toISOString()} ${explain(error)}\n`);
+	};
+	const options = {
+		idleTimeoutMs: held.idleTimeoutMs,
+		onTrouble: noteIn(TROUBLE),
+		onEnded: noteIn(LOSS)
+	};
+	const alive = keepAlive(connect(runner, held.target), held.bound, options);
+	while (isWanted() && !alive.signal.aborted) await setTimeout$1(500);
+	alive.stop();
+}
+async function post(runner, folder) {
+	try {
+		const held = heldIn(folder);
+		if (held !== void 0) await finish(runner, folder, held);
+	} finally {
+		await stopLocalKobe(folder).finally(() => rmSync(folder, {
+			recursive: true,
+			force: true,
+			maxRetries: 3
+		}));
+	}
+}
+async function finish(runner, folder, held) {
+	const api = connect(runner, held.target);
+	for (const line of read(folder, TROUBLE).split("\n").filter(Boolean)) runner.report("warning", line);
+	const loss = read(folder, LOSS).trim() || await findLoss(api, held);
+	rmSync(join(folder, HELD));
+	try {
+		await releaseLease(api, held.id);
+		runner.report("info", `${held.id} released`);
+	} catch (error) {
+		if (!(error instanceof KobeError)) throw error;
+		runner.report("warning", `${held.id} could not be released, and ends at its idle timeout: ${explain(error)}`);
+	}
+	if (loss !== void 0) throw new KobeError("ended", "the cluster was lost while the job ran", { why: loss });
+}
+async function findLoss(api, { bound, idleTimeoutMs }) {
+	if (bound === void 0) return void 0;
+	const alive = keepAlive(api, bound, {
+		idleTimeoutMs,
+		extend: false
+	});
+	try {
+		await alive.check();
+		return;
+	} catch (error) {
+		if (!(error instanceof KobeError)) throw error;
+		return explain(error);
+	} finally {
+		alive.stop();
+	}
+}
+// action/main.ts
+init_errors();
+init_config();
+const [command, folder] = process.argv.slice(2);
+const runner = processEnv()["GITHUB_ACTIONS"] === "true" ? githubRunner(processEnv()) : gitlabRunner(processEnv());
+const cancelled = new AbortController();
+try {
+	const started = folder ?? runner.savedFolder;
+	if (command === "keep" && started !== void 0) await keep(runner, started);
+	else if (command !== "lease" && started !== void 0) await post(runner, started);
+	else {
+		for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => cancelled.abort());
+		await lease(runner, folder, cancelled.signal);
+	}
+} catch (error) {
+	if (!(error instanceof KobeError || cancelled.signal.aborted)) throw error;
+	runner.report("error", error instanceof KobeError ? explain(error) : "the job was cancelled");
+	process.exitCode = 1;
+}
+export {};

@@ -1,0 +1,88 @@
+/** GitHub's runner: inputs and state come as variables, results go to files, and commands to stdout. */
+import { randomUUID } from 'node:crypto'
+import { appendFileSync } from 'node:fs'
+import { isRecord } from '../src/base/is-record.ts'
+import { KobeError } from '../src/client/errors.ts'
+import { type Credentials, exchange } from '../src/client/transport.ts'
+import type { Variables } from '../src/config.ts'
+import { logLine, type Runner } from './runner.ts'
+
+/** GitHub's tokens last five minutes. */
+const TOKEN_REUSE_MS = 120_000
+
+function command(name: string, value: string): void {
+  const escaped = value.replace(/[%\r\n]/g, encodeURIComponent)
+  process.stdout.write(`::${name}::${escaped}\n`)
+}
+
+export function githubRunner(env: Variables): Runner {
+  const input = (name: string) => env[`INPUT_${name.toUpperCase()}`]?.trim() || undefined
+  const append = (file: string, text: string) => appendFileSync(env[file] ?? '', text)
+  const assign = (file: string, values: object): void => {
+    const end = randomUUID()
+    for (const [name, value] of Object.entries(values)) append(file, `${name}<<${end}\n${value}\n${end}\n`)
+  }
+  return {
+    input,
+    credentials: () => jobCredentials(env, input('audience') ?? 'kobe'),
+    metadata: {
+      run: `${env['GITHUB_SERVER_URL']}/${env['GITHUB_REPOSITORY']}/actions/runs/${env['GITHUB_RUN_ID']}`,
+      job: env['GITHUB_JOB'] ?? '',
+      commit: env['GITHUB_SHA'] ?? '',
+    },
+    savedFolder: env['STATE_folder'] || undefined,
+    temporaryFolder: env['RUNNER_TEMP'],
+    saveFolder: (folder) => assign('GITHUB_STATE', { folder }),
+    mask: (secret) => command('add-mask', secret),
+    publish(_folder, { variables, outputs, path }) {
+      assign('GITHUB_ENV', variables)
+      assign('GITHUB_OUTPUT', outputs)
+      if (path !== undefined) append('GITHUB_PATH', `${path}\n`)
+    },
+    report(level, text) {
+      if (level === 'info') process.stdout.write(`${logLine(text)}\n`)
+      else command(level, logLine(text))
+    },
+  }
+}
+
+function jobCredentials(env: Variables, audience: string): Credentials {
+  const [address, token] = [env['ACTIONS_ID_TOKEN_REQUEST_URL'], env['ACTIONS_ID_TOKEN_REQUEST_TOKEN']]
+  if (!address || !token) {
+    throw new KobeError('config', 'the job has no OIDC token', {
+      why: 'it lacks the permission, or runs for a pull request from a fork',
+      fix: 'give it `permissions: {id-token: write}`, or set the input `token`',
+    })
+  }
+  const url = new URL(address)
+  url.searchParams.set('audience', audience)
+  let last: { readonly header: string; readonly at: number } | undefined
+  return {
+    fix: `an AccessPolicy needs GitHub as its issuer, the audience ${audience}, and a rule for this repository`,
+    async authorize() {
+      if (last === undefined || Date.now() - last.at > TOKEN_REUSE_MS)
+        last = { header: `Bearer ${await requestToken(url, token)}`, at: Date.now() }
+      return last.header
+    },
+    async renew() {
+      last = undefined
+      return true
+    },
+  }
+}
+
+async function requestToken(url: URL, token: string): Promise<string> {
+  const fail = (why: string | undefined): never => {
+    // Kobe itself has received nothing, so every request may be repeated.
+    throw new KobeError('unreachable', "cannot get the job's OIDC token from GitHub", {
+      why,
+      cause: { connected: false },
+    })
+  }
+  const request = { method: 'GET', path: `./${url.pathname.slice(1)}${url.search}`, timeoutMs: 15_000 }
+  const target = { endpoint: url.origin, token, source: 'ACTIONS_ID_TOKEN_REQUEST_URL' }
+  const { status, body } = await exchange(target, request).catch((error: KobeError) => fail(error.why))
+  const value = isRecord(body) && typeof body['value'] === 'string' ? body['value'] : fail(`it answers ${status}`)
+  command('add-mask', value)
+  return value
+}

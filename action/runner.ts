@@ -1,0 +1,33 @@
+import { printable } from '../src/cli/printable.ts'
+import type { KobeError } from '../src/client/errors.ts'
+import type { Credentials } from '../src/client/transport.ts'
+
+type Values = Readonly<Record<string, string>>
+
+/** What differs between CI systems. */
+export interface Runner {
+  /** Undefined if it is empty. */
+  input(name: string): string | undefined
+  /** The job's own identity, for an endpoint without a token. */
+  credentials(): Credentials
+  /** What the lease records about the job. */
+  readonly metadata: Values
+  /** In the post step, the folder that `saveFolder` was given. */
+  readonly savedFolder: string | undefined
+  readonly temporaryFolder: string | undefined
+  saveFolder(folder: string): void
+  /** Keeps a secret out of the job's log. */
+  mask(secret: string): void
+  /** Passes variables, outputs and a folder for the PATH on to later steps. */
+  publish(
+    folder: string,
+    values: { readonly variables: Values; readonly outputs: Values; readonly path?: string },
+  ): void
+  report(level: 'info' | 'warning' | 'error', text: string): void
+}
+
+export const explain = ({ message, why, fix }: KobeError): string =>
+  [message, why && `why: ${why}`, fix && `fix: ${fix}`].filter(Boolean).join('; ')
+
+/** A runner takes `::` at the start of a line, and `##[` anywhere, for a command. Text from a server must be neither. */
+export const logLine = (text: string): string => `kobe: ${printable(text).replaceAll('##[', '## [')}`

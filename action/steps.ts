@@ -1,0 +1,179 @@
+import { spawn } from 'node:child_process'
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { parseDuration } from '../src/api/duration.ts'
+import { omitUndefined } from '../src/base/omit-undefined.ts'
+import { leaseVariables } from '../src/cli/dotenv.ts'
+import { createLogProgress } from '../src/cli/progress.ts'
+import { createApi, type KobeApi } from '../src/client/api.ts'
+import { KobeError } from '../src/client/errors.ts'
+import { accessOf, DEFAULT_IDLE_TIMEOUT, keepAlive } from '../src/client/keep-alive.ts'
+import { releaseLease, requestLease } from '../src/client/lease-cluster.ts'
+import { countDown } from '../src/client/retry.ts'
+import { contentOf, writePrivate } from '../src/client/save-file.ts'
+import type { ApiTarget } from '../src/client/transport.ts'
+import { parseCertificates, readUserFile } from '../src/client/user-file.ts'
+import { describeWait, type UsableLease, waitForLease } from '../src/client/wait-for-lease.ts'
+import { processEnv, readEnvironment } from '../src/config.ts'
+import { startLocalKobe, stopLocalKobe } from './local-kobe.ts'
+import { explain, type Runner } from './runner.ts'
+
+/** What the later runs need. It is written as soon as the lease has an ID, so that a step that is killed leaves no lease behind. */
+interface Held {
+  readonly target: ApiTarget
+  readonly id: string
+  readonly idleTimeoutMs: number
+  /** Absent while the request waits. */
+  readonly bound?: UsableLease
+}
+
+const HELD = 'lease.json'
+/** What `keep` has noticed, one line each; and why the lease ended, if it did. */
+const [TROUBLE, LOSS] = ['trouble.txt', 'loss.txt']
+
+const read = (folder: string, name: string): string => contentOf(join(folder, name))?.toString() ?? ''
+const heldIn = (folder: string): Held | undefined => JSON.parse(read(folder, HELD) || 'null') ?? undefined
+
+function connect(runner: Runner, target: ApiTarget): KobeApi {
+  return createApi(target.token === undefined ? { ...target, credentials: runner.credentials() } : target, {
+    onRetry(error, _pauseMs, isBrief) {
+      if (!isBrief) runner.report('info', `${error.message}; retrying`)
+    },
+  })
+}
+
+export async function lease(runner: Runner, given: string | undefined, signal: AbortSignal): Promise<void> {
+  // Without a saved folder the post step would take itself for this one, so nothing may fail before it is saved.
+  const folder = given ?? mkdtempSync(join(runner.temporaryFolder ?? tmpdir(), 'kobe-'))
+  runner.saveFolder(folder)
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  const idleTimeout = runner.input('idle-timeout') ?? DEFAULT_IDLE_TIMEOUT
+  const idleTimeoutMs = durationOf('idle-timeout', idleTimeout)
+  const waitTimeout = runner.input('wait-timeout')
+  const waitTimeoutMs = waitTimeout === undefined ? undefined : durationOf('wait-timeout', waitTimeout)
+  const { target, ...local } = await chooseServer(runner, folder, signal)
+  const api = connect(runner, target)
+  const leftMs = countDown(waitTimeoutMs)
+  const pool = runner.input('pool') ?? (await onlyPool(api, signal))
+  const request = { pool, ttl: runner.input('ttl'), metadata: runner.metadata, idleTimeout, waitTimeoutMs, signal }
+  const { id } = await requestLease(api, request)
+  const save = (held: Held) => writePrivate(join(folder, HELD), JSON.stringify(held))
+  save({ target, id, idleTimeoutMs })
+  const bound = await awaitCluster(runner, api, id, { signal, timeoutMs: leftMs() })
+  runner.mask(accessOf(bound).token)
+  save({ target, id, idleTimeoutMs, bound })
+  const kubeconfig = join(folder, 'kubeconfig')
+  writePrivate(kubeconfig, bound.kubeconfig)
+  spawn(process.execPath, [import.meta.filename, 'keep', folder], { detached: true, stdio: 'ignore' }).unref()
+  const outputs = { kubeconfig, 'lease-id': id, cluster: bound.cluster_name ?? '' }
+  runner.publish(folder, { ...local, variables: { ...local.variables, ...leaseVariables(bound, kubeconfig) }, outputs })
+  runner.report('info', `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`)
+}
+
+function durationOf(name: string, text: string): number {
+  const ms = parseDuration(text)
+  if (ms !== undefined) return ms
+  throw new KobeError('config', `${name} ${text} is not a duration`, { fix: 'use a value such as 90s or 10m' })
+}
+
+interface Server {
+  readonly target: ApiTarget
+  /** With these, later steps reach a Kobe that was started for the job. */
+  readonly variables?: Readonly<Record<string, string>>
+  readonly path?: string
+}
+
+async function chooseServer(runner: Runner, folder: string, signal: AbortSignal): Promise<Server> {
+  const env = readEnvironment(processEnv())
+  const endpoint = runner.input('endpoint') ?? env.endpoint
+  if (endpoint === undefined) {
+    runner.report('info', 'no endpoint is given, so a Kobe is started on this machine')
+    const { endpoint, token, bin } = await startLocalKobe(folder, signal)
+    runner.mask(token)
+    const variables = { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token }
+    return { target: { endpoint, token, source: 'this job' }, variables, path: bin }
+  }
+  if (!/^https?:\/\//.test(endpoint) || !URL.canParse(endpoint))
+    throw new KobeError('config', `${endpoint} is not an http or https URL`, { fix: 'correct the endpoint' })
+  // The token of one server, such as one that an earlier step started, is never sent to another.
+  const token = runner.input('token') ?? (endpoint === env.endpoint ? env.token : undefined)
+  if (token !== undefined) runner.mask(token)
+  const ca = runner.input('ca') ?? env.ca
+  const pem =
+    ca && parseCertificates(ca.includes('-----BEGIN') ? { name: 'ca', text: ca } : readUserFile(ca, { flag: 'ca' }))
+  return { target: omitUndefined({ endpoint, token, ca: pem, source: "the job's settings" }) }
+}
+
+async function onlyPool(api: KobeApi, signal: AbortSignal): Promise<string> {
+  const names = (await api.call('listPools', {}, { signal })).map(({ name }) => name)
+  if (names[0] !== undefined && names.length === 1) return names[0]
+  throw new KobeError('config', 'no pool is given', {
+    why: `you may use: ${names.join(', ') || 'none'}`,
+    fix: 'name one',
+  })
+}
+
+/** The post step releases the request if the wait fails. */
+async function awaitCluster(runner: Runner, api: KobeApi, id: string, limits: Parameters<typeof waitForLease>[2]) {
+  const progress = createLogProgress({ write: (line) => runner.report('info', line.trimEnd()) })
+  try {
+    return await waitForLease(api, id, { ...limits, onWaiting: (waiting) => progress.show(describeWait(waiting)) })
+  } catch (error) {
+    if (!(error instanceof KobeError) || error.code !== 'timeout') throw error
+    throw new KobeError('timeout', error.message, { why: error.why, fix: 'allow a longer wait, or enlarge the pool' })
+  }
+}
+
+/** It is stopped through a file and not by its process ID, which means nothing in the container of GitLab's `after_script`. */
+export async function keep(runner: Runner, folder: string): Promise<void> {
+  const held = heldIn(folder)
+  if (held?.bound === undefined) return
+  const isWanted = () => existsSync(join(folder, HELD))
+  const noteIn = (name: string) => (error: KobeError) => {
+    if (isWanted()) appendFileSync(join(folder, name), `${new Date().toISOString()} ${explain(error)}\n`)
+  }
+  const options = { idleTimeoutMs: held.idleTimeoutMs, onTrouble: noteIn(TROUBLE), onEnded: noteIn(LOSS) }
+  const alive = keepAlive(connect(runner, held.target), held.bound, options)
+  while (isWanted() && !alive.signal.aborted) await pause(500)
+  alive.stop()
+}
+
+export async function post(runner: Runner, folder: string): Promise<void> {
+  try {
+    const held = heldIn(folder)
+    if (held !== undefined) await finish(runner, folder, held)
+  } finally {
+    await stopLocalKobe(folder).finally(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
+  }
+}
+
+async function finish(runner: Runner, folder: string, held: Held): Promise<void> {
+  const api = connect(runner, held.target)
+  for (const line of read(folder, TROUBLE).split('\n').filter(Boolean)) runner.report('warning', line)
+  const loss = read(folder, LOSS).trim() || (await findLoss(api, held))
+  rmSync(join(folder, HELD))
+  try {
+    await releaseLease(api, held.id)
+    runner.report('info', `${held.id} released`)
+  } catch (error) {
+    if (!(error instanceof KobeError)) throw error
+    runner.report('warning', `${held.id} could not be released, and ends at its idle timeout: ${explain(error)}`)
+  }
+  if (loss !== undefined) throw new KobeError('ended', 'the cluster was lost while the job ran', { why: loss })
+}
+
+async function findLoss(api: KobeApi, { bound, idleTimeoutMs }: Held): Promise<string | undefined> {
+  if (bound === undefined) return undefined
+  const alive = keepAlive(api, bound, { idleTimeoutMs, extend: false })
+  try {
+    await alive.check()
+    return undefined
+  } catch (error) {
+    if (!(error instanceof KobeError)) throw error
+    return explain(error)
+  } finally {
+    alive.stop()
+  }
+}

@@ -1,0 +1,239 @@
+/** The GitHub Action and the GitLab template, each under a stand-in for its runner. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { parse } from 'yaml'
+import { actionlintPath } from '../../../scripts/assets/actionlint.ts'
+import { examplePolicy } from '../../support/login-policies.ts'
+import { type LoginServer, startLoginServer } from '../../support/login-server.ts'
+import { blocksOf, pipelineOf, readFromRoot } from '../../support/manual.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl, ok, ROOT, run, start } from '../../support/run.ts'
+import { TOOL_PATH } from '../first-hour/shell.ts'
+import { copyOfAction, startJob } from './github-runner.ts'
+
+const TEST_SCRIPT = '#!/bin/sh\nkubectl get namespaces\n'
+const EMPTY_POOL = { scaling: { minReady: 0, maxClusters: 1 } }
+
+function newFolder(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'kobe-action-'))
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+  return dir
+}
+
+describe.runIf(needs('actionlint'))('actionlint', () => {
+  /** It knows the inputs of an action only if that lies in the workflow's repository. */
+  async function lint(workflow: string) {
+    const dir = copyOfAction(newFolder())
+    for (const folder of ['.git', '.github/workflows']) mkdirSync(join(dir, folder), { recursive: true })
+    writeFileSync(join(dir, '.github/workflows/test.yml'), workflow.replaceAll('my-org/kobe@main', './'))
+    return await run(actionlintPath(), [], { cwd: dir })
+  }
+  const workflows = blocksOf('docs/guides/ci-and-programs.md')
+    .map(({ lines }) => lines.join('\n'))
+    .filter((text) => text.includes('runs-on:'))
+
+  test('accepts the workflows of the guide, and would notice a wrong input', async () => {
+    expect(workflows).toHaveLength(2)
+    for (const workflow of workflows) expect(await lint(workflow)).toEqual({ code: 0, stdout: '', stderr: '' })
+    expect((await lint(workflows[0]!.replace('pool:', 'pol:'))).stdout).toContain('input "pol" is not defined')
+  })
+})
+
+describe.runIf(needs('kubectl'))('without an endpoint', () => {
+  test('the action starts a Kobe that a second use and the CLI share, and leaves nothing', async () => {
+    const job = await startJob({ inClone: true })
+    expect(await job.use()).toMatchObject({ code: 0 })
+    expect(await job.use()).toMatchObject({ code: 0, log: expect.not.stringContaining('is started') })
+    const { log } = await job.run('kubectl get namespaces; kobe list; echo "token: $KOBE_TOKEN"')
+    expect(log).toMatch(/kube-system.*Bound.*Bound.*token: \*\*\*/s)
+    const state = readdirSync(job.temp)
+      .map((name) => join(job.temp, name, 'state', 'up.json'))
+      .find(existsSync)!
+    const { pid } = JSON.parse(readFileSync(state, 'utf8'))
+    expect(await job.end()).toMatchObject([{ code: 0 }, { code: 0 }])
+    expect(readdirSync(job.temp)).toEqual([])
+    await eventually('Kobe has ended', 30_000, async () => !existsSync(`/proc/${pid}/exe`))
+  })
+})
+
+describe.runIf(needs('kubectl'))('with a team server', () => {
+  let server: LoginServer
+  const leaseOf = (id: string) => server.admin.call('getLease', { params: { id } })
+  const active = async () =>
+    (await server.admin.call('listLeases', { query: { all: 'true' } })).filter(({ phase }) =>
+      /Pending|Bound/.test(phase),
+    )
+  const holderOf = async (id: string | undefined) => (await active()).find((lease) => lease.id === id)
+  const newJob = () => startJob({ idToken: (audience) => server.issuer.jobToken(audience) })
+
+  beforeAll(async () => {
+    server = await startLoginServer()
+    const github = examplePolicy('github', { issuer: server.issuer.url })
+    github.spec.rules[0]!.maxExtensions = 20
+    await server.add(github)
+    await server.add(examplePolicy('gitlab', { issuer: server.issuer.url }))
+    // Its only member is leased for good, so every request waits.
+    const pool = parse(readFromRoot('examples/pool.yaml'))
+    const busy = { ...pool, metadata: { ...pool.metadata, name: 'ci-busy' }, spec: { ...pool.spec, ...EMPTY_POOL } }
+    await kubectl(server.kobe.hostKubeconfig, ['create', '-f', '-'], { input: JSON.stringify(busy) })
+    await eventually('the pool is known', 30_000, () => server.admin.call('getPool', { params: { name: 'ci-busy' } }))
+    await server.kobe.cliOk('lease', 'ci-busy')
+  }, 180_000)
+  afterAll(() => server[Symbol.asyncDispose]())
+
+  describe('the action', () => {
+    test("leases twice in the guide's job, by OIDC and by token, and releases both", async () => {
+      const job = await newJob()
+      writeFileSync(join(job.dir, 'test.sh'), TEST_SCRIPT, { mode: 0o755 })
+      const [, action, script] = pipelineOf('GitHub Actions').jobs['team-server'].steps
+      const first = await job.use({ ...action.with, endpoint: server.httpsEndpoint!, ca: server.ca! })
+      expect(first, first.log).toMatchObject({ code: 0 })
+      expect((await job.run(script.run)).log).toContain('kube-system')
+      const second = await job.use({ endpoint: server.endpoint, token: server.token, pool: 'ci-small' })
+      const ids = [first, second].map(({ outputs }) => outputs['lease-id'])
+      expect(await Promise.all(ids.map(holderOf))).toMatchObject([
+        { requester: 'my-org/shop' },
+        { requester: 'local-admin' },
+      ])
+      expect((await leaseOf(ids[1]!)).metadata).toMatchObject({
+        run: 'https://github.example/my-org/shop/actions/runs/4711',
+      })
+      expect(job.env).toMatchObject({ KUBECONFIG: second.outputs['kubeconfig'], KOBE_LEASE_ID: ids[1] })
+      const both = await job.run('KUBECONFIG="$FIRST" ./test.sh; ./test.sh; cat "$FIRST"', {
+        FIRST: first.outputs['kubeconfig']!,
+      })
+      expect(both.log).toMatch(/kube-system.*kube-system.*token: "?\*\*\*/s)
+      expect(job.masks).toEqual(expect.arrayContaining([server.token, expect.stringMatching(/^eyJ/)]))
+
+      expect(await job.end()).toMatchObject([{ code: 0 }, { code: 0 }])
+      for (const id of ids) await eventually('it is released', 30_000, async () => (await holderOf(id)) === undefined)
+      expect(readdirSync(job.temp)).toEqual([])
+      const keeps = async () => (await ok('ps', ['-eo', 'args'])).includes(job.temp)
+      await eventually('no process is left', 30_000, async () => !(await keeps()))
+    })
+
+    test('keeps the lease alive and releases it after its token has expired', async () => {
+      // The server allows 30 s for clocks, so each of these is refused after at most 4 s.
+      const idToken = (aud: string) => server.issuer.sign({ aud, exp: Math.floor(Date.now() / 1000) - 26 })
+      const job = await startJob({ idToken })
+      const { outputs, log } = await job.use({ endpoint: server.endpoint, pool: 'ci-small', 'idle-timeout': '10s' })
+      const lastUse = async () => (await holderOf(outputs['lease-id']))?.last_heartbeat
+      const expiries = () => server.kobe.log().split('"refusal":"token_expired"').length
+      const before = expiries()
+      await eventually(`a token of the background process expires: ${log}`, 60_000, async () => expiries() > before)
+      const then = Date.now()
+      await eventually('a heartbeat follows', 60_000, async () => Date.parse((await lastUse()) ?? '') > then)
+      expect(await job.end()).toMatchObject([{ code: 0, log: expect.stringMatching(/^kobe: \S+ released\n$/) }])
+    })
+
+    test.each(['SIGINT', 'SIGKILL'] as const)(
+      'shows its place in the queue, and gives it up after %s',
+      async (signal) => {
+        const job = await newJob()
+        const { running, done } = job.begin({ endpoint: server.endpoint, pool: 'ci-busy' })
+        const id = await eventually(
+          'it waits',
+          60_000,
+          async () => /(lease-\w+): place 1 in/.exec(running.output())?.[1],
+        )
+        running.child.kill(signal)
+        expect((await done).code).not.toBe(0)
+        expect(await job.end()).toMatchObject([{ code: 0, log: expect.stringContaining(`${id} released`) }])
+        await eventually('it has left the queue', 30_000, async () => (await holderOf(id)) === undefined)
+      },
+    )
+
+    test("fails the job when the cluster is lost, and another's text is no command", async () => {
+      const job = await newJob()
+      const { outputs } = await job.use({ endpoint: server.endpoint, pool: 'ci-small' })
+      const query = { reason: 'needed ##[stop-commands]x' }
+      await server.admin.call('releaseLease', { params: { id: outputs['lease-id']! }, query })
+      const [post] = await job.end()
+      expect(post).toMatchObject({ code: 1, log: expect.stringMatching(/^::error::kobe: the cluster was lost/m) })
+      expect(post!.log).not.toContain('##[')
+    })
+
+    test.each<[Record<string, string>, string]>([
+      [{ audience: 'vault', pool: 'ci-small' }, 'The token is for another audience'],
+      [{}, 'no pool is given; why: you may use: ci-busy, ci-small'],
+      [{ 'wait-timeout': 'soon' }, 'wait-timeout soon is not a duration'],
+      [{ pool: 'ci-busy', 'wait-timeout': '1s' }, 'was not ready in time'],
+    ])('fails with the cause for %j, and its post step does not', async (inputs, cause) => {
+      const job = await newJob()
+      expect(await job.use({ endpoint: server.endpoint, ...inputs })).toMatchObject({
+        code: 1,
+        log: expect.stringContaining(cause),
+      })
+      expect(await job.end()).toMatchObject([{ code: 0 }])
+    })
+
+    test("names the missing permission, and does not send another server's token instead", async () => {
+      const job = await startJob()
+      Object.assign(job.env, { KOBE_ENDPOINT: server.httpsEndpoint, KOBE_TOKEN: server.token })
+      expect((await job.use({ endpoint: server.endpoint })).log).toContain('id-token: write')
+    })
+  })
+
+  describe('the GitLab template', () => {
+    const template = parse(readFromRoot('action/gitlab-ci.yml'))['.kobe']
+    const guide = pipelineOf('GitLab CI')['team-server']
+    let repository: string
+    beforeAll(async () => {
+      repository = join(server.kobe.dir, 'repository')
+      for (const path of ['action', 'package.json'])
+        cpSync(join(ROOT, path), join(repository, path), { recursive: true })
+      const commit = 'git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm t'
+      await ok('sh', ['-c', commit], { cwd: repository })
+    })
+
+    /** Stands in for gitlab-runner, whose shells/bash.go frames `before_script` with `script`, and `after_script`, like this. */
+    async function newGitlabJob(variables: Record<string, string> = {}) {
+      const project = join(newFolder(), 'shop')
+      mkdirSync(project)
+      writeFileSync(join(project, 'test.sh'), TEST_SCRIPT, { mode: 0o755 })
+      const claims = { repository_owner: undefined, namespace_path: 'my-group', project_path: 'my-group/shop' }
+      const env = {
+        ...server.kobe.env,
+        ...guide.variables,
+        ...{ PATH: TOOL_PATH, GITHUB_ACTIONS: '', CI_PROJECT_DIR: project, CI_JOB_ID: '4711' },
+        ...{ KOBE_REPOSITORY: `file://${repository}`, KOBE_ENDPOINT: server.endpoint, ...variables },
+        KOBE_ID_TOKEN: await server.issuer.sign({ ...claims, aud: template.id_tokens.KOBE_ID_TOKEN.aud }),
+      }
+      const frame = `set -o pipefail; set -o errexit; (trap 'exit 1' TERM; eval "$1") < /dev/null`
+      const shell = (lines: string[]) =>
+        start('setsid', ['bash', '-c', frame, '-', lines.join('\n')], { cwd: project, env })
+      return {
+        script: (...lines: string[]) => shell([...template.before_script, ...lines]),
+        async afterScript() {
+          expect(await shell(template.after_script).exited).toBe(0)
+          expect(readdirSync(`${project}.tmp`)).toEqual([])
+        },
+      }
+    }
+
+    test("runs the guide's job as its project, keeps the script's exit code, and releases", async () => {
+      const job = await newGitlabJob()
+      const script = job.script(...guide.script, 'exit 7')
+      expect([await script.exited, script.output()]).toEqual([7, expect.stringMatching(/kube-system.* released/s)])
+      expect(server.kobe.log()).toMatch(/"audit":"lease.create".*"identity":"my-group\/shop"/)
+      await job.afterScript()
+    })
+
+    test('fails a job whose cluster was lost, although its script succeeded', async () => {
+      const script = (await newGitlabJob()).script(`KOBE_TOKEN=${server.token} kobe release "$KOBE_LEASE_ID"`)
+      expect([await script.exited, script.output()]).toEqual([1, expect.stringContaining('the cluster was lost')])
+    })
+
+    test('releases in after_script when the job is killed while it waits', async () => {
+      const job = await newGitlabJob({ KOBE_POOL: 'ci-busy' })
+      const script = job.script(...guide.script)
+      const id = await eventually('it waits', 60_000, async () => /(lease-\w+): place 1 in/.exec(script.output())?.[1])
+      process.kill(-script.pid, 'SIGKILL')
+      await script.exited
+      await job.afterScript()
+      await eventually('it has left the queue', 30_000, async () => (await holderOf(id)) === undefined)
+    })
+  })
+})
