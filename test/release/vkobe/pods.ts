@@ -1,5 +1,5 @@
 /** A guest's workloads on real kubelets: a Helm release, and what a drain and a power cut of the host do to it. */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { stringify } from 'yaml'
@@ -77,7 +77,7 @@ const TEMPLATES = [
     },
     {
       containers: [
-        shell(`hostname >> /data/starts; ${SERVE}`, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+        shell(`cat /etc/hostname >> /data/starts; ${SERVE}`, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
       ],
     },
   ),
@@ -122,7 +122,7 @@ export function podTests(world: () => VkobeWorld): void {
 
     it('Helm installs a Deployment, a StatefulSet with a claim, and a hook Job', async () => {
       expect(await space.kubectl(['logs', 'job/migrate'])).toBe('migrated\n')
-      expect(await space.exec('deployment/web', 'printenv', 'GREETING')).toBe('hello')
+      expect(await space.exec('deployment/web', 'sh', '-c', 'echo $GREETING')).toBe('hello')
       expect(await space.kubectl(['get', 'pvc/data-db-0', '-o=jsonpath={.status.phase}'])).toBe('Bound')
       expect((await space.twin(VOLUME_CLAIMS, 'data-db-0'))?.spec.volumeName).toBe(space.name)
       await space.kubectl(['delete', 'pod/db-0'])
@@ -177,7 +177,7 @@ export function podTests(world: () => VkobeWorld): void {
         `--reboot-command=${SAFE_REBOOT.command}`,
         `--reboot-image=${SAFE_REBOOT.image}`,
       ]
-      await cli('cluster', 'create', 'host', `--kubeconfig=${cluster.kubeconfigPath}`, ...reboot)
+      await cli('cluster', 'create', 'host', `--kubeconfig=${await kubeconfigForPods(world())}`, ...reboot)
       onTestFinished(async () => {
         await world().host('delete', 'managedcluster/host')
       }, STEP_MS)
@@ -214,6 +214,14 @@ export function podTests(world: () => VkobeWorld): void {
 }
 
 const isReady = ({ type, status }: { type: string; status: string }): boolean => type === 'Ready' && status === 'True'
+
+/** The cluster's own kubeconfig names the loopback interface, which is another one in the operator's pod. */
+async function kubeconfigForPods({ cluster, kobe }: VkobeWorld): Promise<string> {
+  const ip = await cluster.kubectl(['get', 'service/kubernetes', '-n=default', '-o=jsonpath={.spec.clusterIP}'])
+  const path = join(kobe.dir, 'host.yaml')
+  writeFileSync(path, readFileSync(cluster.kubeconfigPath, 'utf8').replace(/server: .*/, `server: https://${ip}`))
+  return path
+}
 
 function writeChart({ kobe }: VkobeWorld): string {
   const chart = join(kobe.dir, 'shop')
