@@ -28,17 +28,20 @@ const MAX_FORWARDED = 256
 
 export function createResponder(zone: Zone, host: HostDns, log: Log): Responder {
   let forwarded = 0
+  let isFailing = false
 
   async function forward(question: Question, aliases: readonly Answer[]): Promise<Reply> {
     if (forwarded >= MAX_FORWARDED) return { code: CODES.REFUSED }
     forwarded += 1
     try {
       const { flags = 0, answers = [], authorities } = await askUpstream(host.resolvers, question)
+      isFailing = false
       // A reverse lookup or an alias would otherwise reveal the Services of the host and of other guests.
       if (answers.some((record) => pointsInto(record, host.domain))) return { code: CODES.NXDOMAIN }
       return { code: flags & CODE_BITS, answers: [...aliases, ...answers], authorities }
     } catch (error) {
-      log.warn({ err: error }, 'cannot forward a DNS query')
+      if (!isFailing) log.warn({ err: error }, 'cannot forward DNS queries')
+      isFailing = true
       return { code: CODES.SERVFAIL }
     } finally {
       forwarded -= 1

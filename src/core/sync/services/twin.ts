@@ -59,7 +59,8 @@ export function withAllocations(
 ): ServiceSpec {
   const withNodePort = (port: ServicePort): ServicePort => {
     const { nodePort } = allocated.find((one) => one.port === port.port && one.protocol === port.protocol) ?? {}
-    return nodePort === undefined || (spec.type ?? 'ClusterIP') === 'ClusterIP' ? port : { ...port, nodePort }
+    const isOpen = !port.nodePort && (spec.type ?? 'ClusterIP') !== 'ClusterIP'
+    return isOpen && nodePort !== undefined ? { ...port, nodePort } : port
   }
   return { ...spec, clusterIP, clusterIPs: [clusterIP], ...(spec.ports && { ports: spec.ports.map(withNodePort) }) }
 }
