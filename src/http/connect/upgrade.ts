@@ -13,6 +13,8 @@ import { type Guest, requestOptions } from './guest.ts'
 import { responseHeaders, upgradeHeaders, valuesOf } from './headers.ts'
 import { ConnectError } from './status-body.ts'
 
+const LINGER_MS = 30_000
+
 interface UpgradeRequest {
   readonly incoming: IncomingMessage
   readonly client: Duplex
@@ -125,7 +127,7 @@ function join(client: Duplex, guest: Socket, signal: AbortSignal): Promise<void>
     guest.on('error', () => guest.destroy())
     client.on('error', () => client.destroy())
     guest.once('close', () => {
-      client.end(() => client.destroy())
+      if (!client.destroyed) linger(client)
       closed()
     })
     client.once('close', () => {
@@ -134,5 +136,17 @@ function join(client: Duplex, guest: Socket, signal: AbortSignal): Promise<void>
     })
     signal.addEventListener('abort', cut, { once: true })
     if (signal.aborted) cut()
+  })
+}
+
+/**
+ * Ends the connection, but reads on until the client closes too. A closed socket would answer the client's next ping with a
+ * reset, which discards the output that a slow client has not received yet.
+ */
+function linger(client: Duplex): void {
+  client.unpipe().resume()
+  client.end(() => {
+    const timer = setTimeout(() => client.destroy(), LINGER_MS).unref()
+    client.once('close', () => clearTimeout(timer))
   })
 }

@@ -14,6 +14,7 @@ import { HOST_NAMESPACE, SOON, type SyncerNetwork, startSyncerNetwork } from '..
 const POD = hostName('default', 'web')
 const HOST_PATH = `/api/v1/namespaces/${HOST_NAMESPACE}/pods/${POD}`
 const UPGRADE = { connection: 'Upgrade', upgrade: 'SPDY/3.1' }
+const ARCHIVE_BYTES = 500_000
 const received: IncomingMessage[] = []
 let followed: ServerResponse | undefined
 let hostApi: Server
@@ -38,7 +39,8 @@ async function startHostApi() {
       socket.end(`HTTP/1.1 400 Bad Request\r\ncontent-length: ${waiting.length}\r\n\r\n${waiting}`)
     } else {
       socket.write('HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: SPDY/3.1\r\n\r\n')
-      socket.pipe(socket)
+      if (incoming.url?.includes('command=tar')) socket.end(Buffer.alloc(ARCHIVE_BYTES)).resume()
+      else socket.pipe(socket)
     }
   })
   await once(hostApi.listen(0, '127.0.0.1'), 'listening')
@@ -119,6 +121,13 @@ describe("the kubelet of a guest's nodes", () => {
     expect(String(await once(socket, 'data'))).toBe('ping')
     socket.destroy()
     expect(received.map(({ url }) => url)).toEqual([`${HOST_PATH}/${target}`])
+  })
+
+  it('delivers all output to a slow client that sends a ping after the command has ended', async () => {
+    const [, socket, head] = await once(call('/exec/default/web/main?command=tar', UPGRADE), 'upgrade')
+    await expect.poll(() => received[0]?.socket.closed, SOON).toBe(true)
+    await new Promise((resolve) => socket.write('ping', resolve))
+    expect(head.length + (await text(socket)).length).toBe(ARCHIVE_BYTES)
   })
 
   it("passes on the host's refusal with the guest's names", async () => {
