@@ -6,7 +6,7 @@ import { ENDPOINT_SLICES, NETWORK_POLICIES } from '../../../src/api/builtin/netw
 import { PODS, type Pod } from '../../../src/api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { wrongFlows } from '../../contract/vkobe-flows.ts'
-import { NAMESPACE, ON_DEMAND, TEST_MS, type VkobeWorld } from '../../support/vkobe/world.ts'
+import { LIGHT, NAMESPACE, ON_DEMAND, TEST_MS, type VkobeWorld } from '../../support/vkobe/world.ts'
 import { createGuestNamespace, type GuestNamespace, type Item, POLL, pod, service, webPod } from './guest-namespace.ts'
 
 type World = () => VkobeWorld
@@ -49,7 +49,9 @@ export function isolationTests(world: World): void {
 function ownPool(world: World, pool: string, vkobe: object, namespace: () => string | undefined): Space {
   let space: GuestNamespace
   beforeAll(async () => {
-    await world().makePool(pool, { ...ON_DEMAND, vkobe })
+    // The default gate runs a pod, whose image would have to be pulled under `alwaysPullImages`.
+    const readinessGates = [{ type: 'DNSHealthy' }]
+    await world().makePool(pool, { ...ON_DEMAND, readinessGates, vkobe: { ...LIGHT, ...vkobe } })
     space = await createGuestNamespace(world(), await world().lease(pool), namespace())
   }, TEST_MS)
   afterAll(() => world().removePool(pool), TEST_MS)

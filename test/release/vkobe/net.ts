@@ -214,7 +214,8 @@ function copies(world: () => VkobeWorld, space: () => GuestNamespace): void {
     writeFileSync(sent, randomBytes(100_000_000))
     await space().kubectl(['cp', sent, 'client:/scratch/large'])
     expect(await space().exec('client', 'sha256sum', '/scratch/large')).toContain(digestOf(sent))
-    await space().kubectl(['cp', 'client:/scratch/large', received])
+    // Kubernetes itself can drop the end of a large download, in any cluster: a ping resets a connection that is closing.
+    await space().kubectl(['cp', '--retries=5', 'client:/scratch/large', received])
     expect(digestOf(received)).toBe(digestOf(sent))
   })
 }
