@@ -35,6 +35,7 @@ for (let pool = 0; pool < POOLS; pool += 1) {
   for (let index = 1; index <= size; index += 1) await world.instance(`team-${pool}`, index)
 }
 await world.synced()
+await world.app.ready()
 
 const sockets: Socket[] = []
 const server = createServer(world.app.routing).on('connection', (socket) => sockets.push(socket))
