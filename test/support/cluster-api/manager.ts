@@ -45,7 +45,8 @@ export async function installManager(
       metadata: { ...metadata, labels: CONTRACT_LABEL },
       spec: { ...spec, ...(spec.versions.length > 1 && { conversion: { strategy: 'Webhook', webhook } }) },
     }))
-  await installCustomResources(client, definitions, systemClock)
+  // One at a time, because these schemas are so large that a busy machine would not establish all of them in time.
+  for (const definition of definitions) await installCustomResources(client, [definition], systemClock)
   for (const { apiVersion, kind, webhooks } of manifests.filter((manifest) => manifest.webhooks)) {
     const local = webhooks!.map((hook) => ({ ...hook, clientConfig: at(hook.clientConfig.service.path) }))
     const body = { apiVersion, kind, metadata: { name }, webhooks: local }
