@@ -41,10 +41,13 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
 
   const patch = (object: string, body: object) =>
     world.onHost('patch', object, '--type=merge', '-p', JSON.stringify(body))
+  const grantRights = async () => {
+    await world.host.kubectl('apply', '-f', join(ROOT, 'deploy/rbac/cluster-api.yaml'))
+  }
   const objectsOf = (pool: string) => world.objects(`pool-${pool}-`)
   async function expectGone(pool: string, member: string): Promise<void> {
     await world.until(`${member} is gone`, () => !world.members(pool).includes(member))
-    expect(world.host.standIn.guest(`${member}-capi`)).toBeUndefined()
+    await world.until('its API server has stopped', () => world.host.standIn.guest(`${member}-capi`) === undefined)
     // Cluster API leaves its copies of templates to the garbage collector.
     await world.until(`nothing of ${member} is left`, async () => (await world.objects(`${member}-`)).length === 0)
   }
@@ -69,6 +72,8 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
   })
 
   describe.concurrent('side by side', () => {
+    beforeAll(grantRights)
+
     test('a pool from a ClusterClass installs its network plugin before it awaits nodes; a changed variable spares the lease', async () => {
       const apply = (image: string) =>
         world.applyPool('class', fromClass({ image, networkPlugin: 'network' }), { size: 2, addons: [NETWORK_PLUGIN] })
@@ -186,6 +191,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
   })
 
   test('a manager that is down is named, leases go on, and the pool recovers with the manager', async () => {
+    await grantRights()
     await world.applyPool('down', FROM_REFERENCES)
     await world.ready('down')
     await world.host.manager.stop()
@@ -205,6 +211,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
   })
 
   test('an operator that is killed in mid-creation and in mid-deletion finishes both', async () => {
+    await grantRights()
     const release = world.host.standIn.hold('pool-crash-')
     await world.applyPool('crash', FROM_REFERENCES)
     const clusters = async () =>

@@ -29,7 +29,7 @@ export const STAND_IN = {
   config: declare('bootstrap', 'StandInConfig'),
 }
 
-export const templateOf = (type: ResourceType): ResourceType =>
+const templateOf = (type: ResourceType): ResourceType =>
   kindsOf(type.group, type.version)(`${type.kind}Template`, `${type.kind.toLowerCase()}templates`)
 
 const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
