@@ -4,8 +4,11 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DEPLOYMENTS } from '../src/api/builtin/apps.ts'
+import { SECRETS } from '../src/api/builtin/core.ts'
 import type { ClusterPoolInput } from '../src/api/v1alpha1/cluster-pool.ts'
 import { withClusterPoolDefaults } from '../src/api/v1alpha1/defaults.ts'
+import { KUBECONFIG_KEY, kubeconfigSecretName } from '../src/api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../src/api/v1alpha1/resources.ts'
 import { createApi } from '../src/client/api.ts'
 import { leaseWith } from '../src/client/lease-cluster.ts'
@@ -88,11 +91,21 @@ try {
   )
   end.abort()
 
+  /** A member that is still starting its simulated workloads answers slowly, and its pods would be missing from the copy. */
+  async function workloadsAreUp(member: string): Promise<void> {
+    const { data } = await host.get(SECRETS, { name: kubeconfigSecretName(member), namespace })
+    using cluster = connect(atob(data?.[KUBECONFIG_KEY] ?? ''))
+    await eventually(`the workloads of ${member} are up`, 600_000, async () =>
+      (await cluster.list(DEPLOYMENTS)).items.every(({ status }) => status?.availableReplicas === 1),
+    )
+  }
+
   /** A warm member is free, and the pool starts its replacement meanwhile, as it does for any lease. */
   async function timeFork(pool: string): Promise<number> {
     await using source = await leaseWith(api, { pool })
     await eventually('the member is leased', 60_000, async () => inPhase('Leased').length === 1)
     await resize(pool, 1, 3)
+    for (const { metadata } of inPhase('Ready', 'Leased')) await workloadsAreUp(metadata.name)
     const before = performance.now()
     await using _fork = await leaseWith(api, { from: source.id })
     return performance.now() - before
