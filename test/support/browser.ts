@@ -1,6 +1,5 @@
 /** The web page in a real Chromium. */
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import axe from 'axe-core'
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core'
 import { findChromium } from '../../scripts/assets/tools.ts'
 
@@ -68,12 +67,11 @@ export async function openTab(browser: Browser, url: string, options: BrowserCon
   return tab
 }
 
-const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
 const RUN_AXE = `axe.run({ resultTypes: ['violations'] }).then(({ violations }) =>
   violations.flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => [id, html, failureSummary].join(' '))))`
 
 async function audit(page: Page): Promise<string[]> {
-  if (await page.evaluate('typeof axe === "undefined"')) await page.evaluate(readFileSync(AXE, 'utf8'))
+  if (await page.evaluate('typeof axe === "undefined"')) await page.evaluate(axe.source)
   const [findings, size] = [[] as string[], page.viewportSize()!]
   for (const colorScheme of ['dark', 'light'] as const) {
     // Text that is still fading in would have too little contrast.
