@@ -12,8 +12,13 @@ export function guestField(pod: Pod, path: string): string | undefined {
   if (map !== undefined) return new Map(Object.entries(map === 'labels' ? labels : annotations)).get(key) ?? ''
   if (path === 'metadata.labels') return asLines(labels)
   if (path === 'metadata.annotations') return asLines(annotations)
-  if (path === 'spec.serviceAccountName') return specOf(pod).serviceAccountName ?? 'default'
-  return { 'metadata.name': name, 'metadata.namespace': namespace, 'metadata.uid': uid }[path]
+  const { serviceAccountName = 'default' } = specOf(pod)
+  return new Map([
+    ['metadata.name', name],
+    ['metadata.namespace', namespace],
+    ['metadata.uid', uid],
+    ['spec.serviceAccountName', serviceAccountName],
+  ]).get(path)
 }
 
 const asLines = (map: Readonly<Record<string, string>>): string =>

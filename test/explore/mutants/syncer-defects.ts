@@ -23,7 +23,7 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'absence from a cache is taken for absence',
-    breaks: 'S4',
+    breaks: 'S3',
     file: PASS,
     find: "action.kind === 'Delete' ||",
     replace: '',
@@ -54,11 +54,11 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
     worlds: ['syncer-crash'],
   },
   {
-    name: 'a claim is created on the word of a cache',
+    name: 'a claim that the host has lost is taken for a new one',
     breaks: 'S7',
-    file: PASS,
-    find: '|| action.type === VOLUME_CLAIMS',
-    replace: '',
+    file: 'src/core/sync/plan-claim.ts',
+    find: '.includes(standInName(guest))',
+    replace: ".includes('')",
     worlds: ['syncer-claim-lost'],
   },
   {
