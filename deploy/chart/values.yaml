@@ -104,6 +104,8 @@ rbac:
   clusterApi:
     # Let Kobe create and delete Cluster API clusters in its namespace, for pools of type capi.
     pools: false
+    # Let Kobe resize MachineDeployments and delete Machines in these existing namespaces, for the provider clusterApi.
+    machineNamespaces: []
 
 serviceAccount:
   # Of the ServiceAccount kobe-operator, such as eks.amazonaws.com/role-arn.

@@ -17,6 +17,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   // `helm upgrade --reuse-values` leaves out values that the previous chart lacked.
   'vkobe.yaml': '(.Values.vkobe).enabled',
   'cluster-api.yaml': '(.Values.rbac.clusterApi).pools',
+  'cluster-api-machines.yaml': '(.Values.rbac.clusterApi).machineNamespaces',
   'nodes.yaml': '.Values.rbac.nodes',
   'reboot.yaml': '.Values.rbac.reboot',
 }

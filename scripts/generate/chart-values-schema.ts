@@ -28,6 +28,7 @@ const OVERRIDES: Readonly<Record<string, object>> = {
   'tls.source': { enum: ['kobe', 'secret', 'certManager', 'offload'] },
   'admin.rules': JSON.parse(JSON.stringify(AccessPolicySchema), closeObject).properties.spec.properties.rules,
   clientNamespaces: { type: 'array', items: NAMESPACE },
+  'rbac.clusterApi.machineNamespaces': { type: 'array', items: NAMESPACE },
   'members.namespace': NAMESPACE,
   'diagnostics.s3.url': emptyOr('s3://[a-z0-9.-]+(/.*)?'),
   'diagnostics.s3.endpoint': emptyOr('https?://.+'),

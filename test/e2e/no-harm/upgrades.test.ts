@@ -69,6 +69,22 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart', () => {
     expect((await kept('crds.keep=false')).sort()).toEqual(['Namespace', 'Secret'])
   })
 
+  test("rights on Cluster API's Machines are granted only in the namespaces that are named", async () => {
+    const granted = async (values: string): Promise<string[]> => {
+      const rendered = await helm('/dev/null', 'template', 'kobe', CHART, `--set=image.repository=kobe,${values}`)
+      return parseAllDocuments(rendered).flatMap((document) => {
+        const { kind, metadata } = document.toJS() ?? {}
+        return metadata?.name === 'kobe-cluster-api-machines' ? [`${kind} ${metadata.namespace ?? '-'}`] : []
+      })
+    }
+    expect(await granted('rbac.clusterApi.pools=true')).toEqual([])
+    expect((await granted('rbac.clusterApi.machineNamespaces={a,b}')).sort()).toEqual([
+      'ClusterRole -',
+      'RoleBinding a',
+      'RoleBinding b',
+    ])
+  })
+
   test('the previous default admin rule gains the new verbs, and a narrowed one does not', async () => {
     const rendered = async (rule: object): Promise<unknown> => {
       const values = [
