@@ -17,7 +17,7 @@ import {
   standInWorkers,
   VERSION,
 } from '../../support/cluster-api/stand-in-kinds.ts'
-import { type TestKobe } from '../../support/kobe.ts'
+import type { TestKobe } from '../../support/kobe.ts'
 import { blocksOf } from '../../support/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, NODE, ROOT, run } from '../../support/run.ts'
