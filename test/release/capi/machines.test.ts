@@ -208,7 +208,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))(
       test('a Machine that somebody else deletes is let go', async () => {
         using seen = prod.watch()
         await expect.poll(prod.hooked, POLL).toHaveLength(4)
-        const [{ metadata }] = (await prod.machines()) as [{ metadata: { name: string } }]
+        const { metadata } = (await prod.machines())[0]!
         await host.client.delete(CAPI.machines, { namespace, name: metadata.name })
         await expect.poll(async () => JSON.stringify(await prod.machines()), POLL).not.toContain(metadata.name)
         await prod.expectSettled('v3', 4)
