@@ -55,7 +55,7 @@ function wantedOn(context: Context, group: Group | undefined, machine: CapiMachi
 }
 
 /** Annotations with another value belong to somebody else, such as a second registration, and stay. */
-export function annotationChanges(context: Context, group: Group | undefined, machine: CapiMachine): Changes {
+function annotationChanges(context: Context, group: Group | undefined, machine: CapiMachine): Changes {
   const wanted = wantedOn(context, group, machine)
   const changes: Changes = {}
   for (const key of OWN_ANNOTATIONS) {
