@@ -13,6 +13,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'own-cluster.md': 'test/e2e/first-hour/own-cluster.test.ts',
   'k3s-pools.md': 'test/cluster/k3s-lease.test.ts',
   'cluster-api.md': 'test/release/capi/pools.test.ts',
+  'vkobe.md': 'test/release/vkobe/guide.ts',
   'aws.md': 'test/e2e/aws/rotation.test.ts',
 }
 const REAL_NODES = ['test/release/real-nodes.test.ts', 'test/support/real-nodes/world.ts']

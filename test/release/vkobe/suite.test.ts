@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe } from 'vitest'
 import { needs } from '../../support/needs.ts'
 import { startVkobeWorld, TEST_MS, type VkobeWorld } from '../../support/vkobe/world.ts'
 import { contractTests } from './contract.ts'
+import { guideTests } from './guide.ts'
 import { isolationTests } from './isolation.ts'
 import { netTests } from './net.ts'
 import { podTests } from './pods.ts'
@@ -21,6 +22,7 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('vkobe', { t
   podTests(world)
   netTests(world)
   isolationTests(world)
+  guideTests(world)
   contractTests(world)
   // These come last, because they upgrade the chart.
   poolTests(world)

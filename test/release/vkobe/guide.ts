@@ -1,0 +1,16 @@
+/** Runs the commands of the guide as they are printed. */
+import { dirname } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { blocksOf, commandsIn } from '../../support/manual.ts'
+import { KUBECTL, ok, ROOT } from '../../support/run.ts'
+import { TEST_MS, type VkobeWorld } from '../../support/vkobe/world.ts'
+
+export function guideTests(world: () => VkobeWorld): void {
+  it('gets a ready pool with the commands of the guide', async () => {
+    const blocks = blocksOf('docs/guides/vkobe.md').filter(({ language }) => language === 'sh')
+    const env = { KUBECONFIG: world().cluster.kubeconfigPath, PATH: `${dirname(KUBECTL)}:${process.env['PATH']}` }
+    onTestFinished(() => world().removePool('ci-vkobe'), TEST_MS)
+    await ok('bash', ['-ec', blocks.flatMap(commandsIn).join('\n')], { cwd: ROOT, env, timeoutMs: TEST_MS })
+    expect(await world().ready('ci-vkobe')).toHaveLength(1)
+  })
+}
