@@ -61,9 +61,9 @@ describe.runIf(needs('kobectl', 'kubectl', 'openssh'))(`the published client ${K
     await leaseAs('grace', user)
   })
 
-  test.each([['--device'], []])('does the same after `login %s`, until `logout`', async (...flags) => {
-    const user = newUser(`ada${flags.length}`, 'oidc')
-    const login = start(CLIENT, ['login', ...flags], user.options)
+  test.each(['login --device', 'login'])('does the same after `%s`, until `logout`', async (command) => {
+    const user = newUser(`ada-${command.length}`, 'oidc')
+    const login = start(CLIENT, command.split(' '), user.options)
     onTestFinished(() => {
       login.child.kill()
     })

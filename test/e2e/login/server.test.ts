@@ -104,12 +104,12 @@ describe.runIf(needs('kubectl', 'kubernetes', 'openssh'))('logins on two replica
     await expectRefusal(await call(old), 'token_key_unknown', 'The issuer does not publish the key of the token')
   })
 
-  test('while the provider is down, known keys keep working and a new one gets a 503', async () => {
+  test.each(['down', 'silent'] as const)('while the provider is %s, a known key works and a new one gets 503', async (state) => {
     const issuer = await newIssuer()
     const known = `Bearer ${await issuer.jobToken()}`
     issuer.rotate()
     const unknown = `Bearer ${await issuer.jobToken()}`
-    issuer.state = 'down'
+    issuer.state = state
     const answer = await call(unknown)
     await expectRefusal(answer, 'issuer_unavailable', 'The issuer of the token cannot be reached', 503)
     expect(answer.headers.get('retry-after')).toBe('5')
