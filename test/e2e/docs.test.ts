@@ -1,7 +1,8 @@
 /** Every command printed in the README and the guides works as it stands there, in that order and in one shell. */
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { isAbsolute, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { opensshProgram } from '../../scripts/assets/openssh.ts'
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
 import { blocksOf, commandsIn, RUN_IN_ORDER } from '../support/manual.ts'
@@ -33,7 +34,7 @@ const withoutAges = (table: string) =>
     .trim()
     .split(/\s+/)
 
-describe.runIf(needs('kubectl')).each(RUN_IN_ORDER)('%s', (document) => {
+describe.runIf(needs('kubectl', 'openssh')).each(RUN_IN_ORDER)('%s', (document) => {
   let kobe: TestKobe
   let bin: string
 
@@ -48,6 +49,8 @@ describe.runIf(needs('kubectl')).each(RUN_IN_ORDER)('%s', (document) => {
     program('kubectl', `exec ${KUBECTL} "$@"`)
     const freePorts = '[ "$1" = up ] && set -- "$@" --http-port 0 --https-port 0'
     program('kobe', `${freePorts}\nexec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`)
+    const keygen = opensshProgram('ssh-keygen')!
+    if (isAbsolute(keygen)) symlinkSync(keygen, join(bin, 'ssh-keygen'))
     program('npx', 'exec "$@"')
     program('../test.sh', 'kubectl get namespaces')
     symlinkSync(join(ROOT, 'examples'), join(kobe.dir, 'examples'))

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { SignJWT } from 'jose'
 import Provider, { type Configuration } from 'oidc-provider'
 
-export const CLIENT_ID = 'kobe-cli'
+const CLIENT_ID = 'kobe-cli'
 const JOB = 'repo:my-org/shop:ref:refs/heads/main'
 /** From GitHub's reference of the token's claims. */
 const GITHUB_CLAIMS = {

@@ -115,10 +115,10 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
     })
 
     test('keeps the lease alive and releases it after its token has expired', async () => {
-      // The server allows 30 s for clocks, so each of these is refused after at most 4 s.
-      const idToken = (aud: string) => server.issuer.sign({ aud, exp: Math.floor(Date.now() / 1000) - 26 })
+      // The server allows 30 s for clocks, so each of these is refused after at most 7 s.
+      const idToken = (aud: string) => server.issuer.sign({ aud, exp: Math.floor(Date.now() / 1000) - 23 })
       const job = await startJob({ idToken })
-      const { outputs, log } = await job.use({ endpoint: server.endpoint, pool: 'ci-small', 'idle-timeout': '10s' })
+      const { outputs, log } = await job.use({ endpoint: server.endpoint, pool: 'ci-small', 'idle-timeout': '20s' })
       const lastUse = async () => (await holderOf(outputs['lease-id']))?.last_heartbeat
       const expiries = () => server.kobe.log().split('"refusal":"token_expired"').length
       const before = expiries()

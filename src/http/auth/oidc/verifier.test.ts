@@ -38,11 +38,11 @@ async function newWorld() {
     },
   }
 }
-const inSeconds = (seconds: number) => Math.floor(Date.now() / 1000) + seconds
-const lasting = () => issuer.sign({ exp: inSeconds(86_400) })
+const lasting = () => issuer.sign({ exp: Math.floor(Date.now() / 1000) + 86_400 })
 
 test('claims are checked against each policy of the issuer, and another issuer is never asked', async () => {
-  const { add, outcome } = await newWorld()
+  const { add, outcome, clock } = await newWorld()
+  const now = Math.floor(clock.now() / 1000)
   await add('a', { audience: ['first'] })
   await add('b', { authorizedParties: ['app'] })
   await add('c', {}, 'people')
@@ -53,7 +53,7 @@ test('claims are checked against each policy of the issuer, and another issuer i
     [{ aud: ['other', 'kobe'], azp: 'app' }, 'accepted'],
     [{ azp: 'other' }, 'token_audience'],
     [{ aud: undefined }, 'token_audience'],
-    [{ aud: 'first', exp: inSeconds(-10), nbf: inSeconds(10) }, 'accepted'],
+    [{ aud: 'first', exp: now - 10, nbf: now + 10 }, 'accepted'],
     [{ aud: 'first', repository_owner: 'other' }, 'no_matching_rule'],
     [{ aud: 'first', repository: undefined }, 'no_matching_rule'],
     [person, 'accepted'],
