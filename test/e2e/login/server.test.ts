@@ -104,19 +104,22 @@ describe.runIf(needs('kubectl', 'kubernetes', 'openssh'))('logins on two replica
     await expectRefusal(await call(old), 'token_key_unknown', 'The issuer does not publish the key of the token')
   })
 
-  test.each(['down', 'silent'] as const)('while the provider is %s, a known key works and a new one gets 503', async (state) => {
-    const issuer = await newIssuer()
-    const known = `Bearer ${await issuer.jobToken()}`
-    issuer.rotate()
-    const unknown = `Bearer ${await issuer.jobToken()}`
-    issuer.state = state
-    const answer = await call(unknown)
-    await expectRefusal(answer, 'issuer_unavailable', 'The issuer of the token cannot be reached', 503)
-    expect(answer.headers.get('retry-after')).toBe('5')
-    expect((await call(known)).status).toBe(200)
-    issuer.state = 'up'
-    await eventually('the new key is accepted', 60_000, async () => (await call(unknown)).status === 200)
-  })
+  test.each(['down', 'silent'] as const)(
+    'while the provider is %s, a known key works and a new one gets 503',
+    async (state) => {
+      const issuer = await newIssuer()
+      const known = `Bearer ${await issuer.jobToken()}`
+      issuer.rotate()
+      const unknown = `Bearer ${await issuer.jobToken()}`
+      issuer.state = state
+      const answer = await call(unknown)
+      await expectRefusal(answer, 'issuer_unavailable', 'The issuer of the token cannot be reached', 503)
+      expect(answer.headers.get('retry-after')).toBe('5')
+      expect((await call(known)).status).toBe(200)
+      issuer.state = 'up'
+      await eventually('the new key is accepted', 60_000, async () => (await call(unknown)).status === 200)
+    },
+  )
 
   test('the API server is an issuer too, with a private CA and nested claims', async () => {
     const role = '--clusterrole=system:service-account-issuer-discovery'
