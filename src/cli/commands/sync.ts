@@ -1,8 +1,12 @@
 import { resolve } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
 import { processEnv } from '../../config.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 import { requireServerRuntime } from '../listener-options.ts'
 import { UserError, usageError } from '../user-error.ts'
+
+/** The syncer mostly waits. V8's last compiler tier would cost every member about 15 MiB, much of it for the HTTP parser. */
+const SMALL_COMPILERS = ['--no-turbofan', '--no-wasm-tier-up', '--no-wasm-dynamic-tiering']
 
 export const syncCommand = defineCommand({
   offline: true,
@@ -16,6 +20,7 @@ export const syncCommand = defineCommand({
     requireServerRuntime('sync')
     const path = stringOption(input, 'settings')
     if (path === undefined) throw usageError('--settings is missing', 'name the file that the operator wrote')
+    for (const flag of SMALL_COMPILERS) setFlagsFromString(flag)
     const { isExplained, runSyncCommand } = await import('../../syncer/main.ts')
     const { createOperatorLog } = await import('../../operator/start/operator-log.ts')
     const { log } = createOperatorLog(context.env.logLevel)

@@ -188,6 +188,8 @@ function syncer(input: VkobeInput): Program {
       name: 'syncer',
       image: input.syncImage,
       args: ['sync', `--settings=${CONFIG_DIR}/settings.json`],
+      // V8 would keep tens of MiB for short-lived objects after a burst.
+      env: [{ name: 'NODE_OPTIONS', value: '--max-semi-space-size=1' }],
       ports: [{ name: 'metrics', containerPort: port }],
       resources: { requests: { cpu: '20m', memory: '100Mi' } },
       startupProbe: { ...get('/readyz'), periodSeconds: 1, failureThreshold: 300 },
