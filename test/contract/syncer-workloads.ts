@@ -10,7 +10,6 @@ import { RENEW_AT, tokenSecretName } from '../../src/core/sync/tokens.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
 import { EMBEDDED_HOST } from '../support/host-under-test.ts'
 import { PLACE } from '../support/objects/sync.ts'
-import { eventually } from '../support/run.ts'
 import { SOON } from '../support/syncer-network.ts'
 import { type SyncerWorkloads, twinRef } from '../support/syncer-workloads.ts'
 
@@ -21,12 +20,10 @@ const MAIN = { name: 'main', image: 'app:1' }
 export function workloadsContract(world: () => SyncerWorkloads): void {
   const soon = <T>(read: () => Promise<T>) => expect.poll(read, SOON)
   const create = (name: string, spec: Partial<PodSpec> = {}) =>
-    eventually('the default ServiceAccount', SOON.timeout, () =>
-      world().guest.create(PODS, {
-        metadata: { ...named(name), labels: { app: name } },
-        spec: { containers: [MAIN], serviceAccountName: 'default', ...spec },
-      }),
-    )
+    world().guest.create(PODS, {
+      metadata: { ...named(name), labels: { app: name } },
+      spec: { containers: [MAIN], serviceAccountName: 'default', ...spec },
+    })
   const conditions = async (name: string) => (await world().inGuest(PODS, name))?.status?.conditions
   const ready = (name: string) =>
     soon(() => conditions(name)).toContainEqual(expect.objectContaining({ type: 'Ready', status: 'True' }))

@@ -15,6 +15,7 @@ import { createWorkloads } from '../../src/syncer/workloads.ts'
 import { FAST } from '../integration/simulated-world/sim.ts'
 import type { HostKind } from './host-under-test.ts'
 import { PLACE, SETTINGS } from './objects/sync.ts'
+import { eventually } from './run.ts'
 
 export type SyncerWorkloads = Awaited<ReturnType<typeof startSyncerWorkloads>>
 
@@ -30,6 +31,9 @@ export async function startSyncerWorkloads(kind: Pick<HostKind, 'start'>) {
   const servers = await Promise.all([kind.start(), kind.start()])
   const [guest, host] = [servers[0].client(), servers[1].client()]
   await host.create(NAMESPACES, { metadata: { name: PLACE.namespace } })
+  await eventually('the guest has its default ServiceAccount', 60_000, () =>
+    guest.raw('GET', '/api/v1/namespaces/default/serviceaccounts/default'),
+  )
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' }
   const standard = {
     metadata: { name: 'standard', annotations },

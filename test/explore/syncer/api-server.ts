@@ -30,7 +30,7 @@ export function apply(world: World, write: Write): World {
   return put(world, at, merged(write.verb === 'patch' ? held : {}, write.body) as KubeObject)
 }
 
-export function merged(held: unknown, patch: unknown): unknown {
+function merged(held: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) return patch
   const result = { ...(isRecord(held) ? held : {}) }
   for (const [key, value] of Object.entries(patch)) {
