@@ -72,12 +72,12 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('a vkobe mem
       metadata: { name: 'team', namespace: NAMESPACE },
       spec: { job: { image: KOBE_IMAGE, runAsUser: 1000, command: ['node', '-e', BOOTSTRAP] } },
     })
-    const gates = ['NodesReady', 'DNSHealthy', 'InClusterToken', 'SchedulingProbe'].map((type) => ({ type }))
+    const gates = ['DNSHealthy', 'InClusterToken', 'SchedulingProbe'].map((type) => ({ type }))
     await world.makePool('ci', {
       ...ON_DEMAND,
       addons: [{ name: 'web', manifest: WEB }],
       bootstraps: [{ name: 'team' }],
-      readinessGates: [...gates, { type: 'DeploymentReady', name: 'web', namespace: 'default' }],
+      readinessGates: [...gates, { type: 'NodesReady', count: 1 }, { type: 'DeploymentReady', name: 'web', namespace: 'default' }],
     })
     lease = await world.lease('ci', '--verified')
     expect(await lease.kubectl(['get', 'namespaces'])).toContain('bootstrapped')
