@@ -77,7 +77,11 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('a vkobe mem
       ...ON_DEMAND,
       addons: [{ name: 'web', manifest: WEB }],
       bootstraps: [{ name: 'team' }],
-      readinessGates: [...gates, { type: 'NodesReady', count: 1 }, { type: 'DeploymentReady', name: 'web', namespace: 'default' }],
+      readinessGates: [
+        ...gates,
+        { type: 'NodesReady', count: 1 },
+        { type: 'DeploymentReady', name: 'web', namespace: 'default' },
+      ],
     })
     lease = await world.lease('ci', '--verified')
     expect(await lease.kubectl(['get', 'namespaces'])).toContain('bootstrapped')
@@ -87,7 +91,7 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images'))('a vkobe mem
 
   test('serves logs and exec, and its pods find a Service by name', async () => {
     expect(await lease.kubectl(['logs', 'deployment/web'])).toBe('hello\n')
-    const fetch = () => lease.kubectl(['exec', 'deployment/web', '--', 'wget', '-qO-', '-T5', 'http://web'])
+    const fetch = () => lease.kubectl(['exec', 'deployment/web', '--', 'timeout', '5', 'wget', '-qO-', 'http://web'])
     expect(await eventually('the Service answers', STEP_MS, fetch)).toBe('hello\n')
   })
 

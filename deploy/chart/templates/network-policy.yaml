@@ -19,7 +19,8 @@ spec:
   {{- with .Values.networkPolicy.egress }}
   egress:
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
-    - ports: [{port: 6443}, {port: api}]
+    {{- /* Some network plugins do not resolve the port names of sidecars, so vkobe's default port is also given by number. */}}
+    - ports: [{port: 6443}, {port: 8443}, {port: api}]
       to:
         - namespaceSelector: {}
           podSelector:

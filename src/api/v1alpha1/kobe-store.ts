@@ -10,7 +10,7 @@ const StoreSpecSchema = object('Where the store is, and how many members it take
   ),
   endpoints: list('Client URLs of the store.', name('One URL.', { pattern: '^https?://[^\\s,@]+$' }), { minItems: 1 }),
   tls: optional(
-    object('Mutual TLS for the endpoints.', {
+    object('Mutual TLS for the endpoints. Members refuse a store that admits clients without a certificate.', {
       secretRef: name('Name of a Secret with `ca.crt`, `tls.crt` and `tls.key`.'),
     }),
   ),

@@ -1,5 +1,5 @@
 /** The state of a member whose objects exist: its pods first, then its API server, then whether it is still the same cluster. */
-import { PODS } from '../../api/builtin/pod.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
@@ -58,7 +58,7 @@ export async function observe(member: HostMember): Promise<MemberState> {
   const [known] = recorded(member, GUEST_KIND)
   const serving = host
     .cached(PODS, target.uid)
-    .some((pod) => pod.metadata.labels?.[Label.role] === SERVER_ROLE && isReady(pod))
+    .some((pod) => pod.metadata.labels?.[Label.role] === SERVER_ROLE && mayServe(pod))
   if (!serving) return problem ?? { state: 'Provisioning', message: 'waiting for the server pod' }
   const guest = await reachGuest(member)
   if ('state' in guest) return problem ?? guest
@@ -69,6 +69,9 @@ export async function observe(member: HostMember): Promise<MemberState> {
   const creationManifest = target.creationManifest ?? [guest, ...(await inventory(member))]
   return { state: 'Running', message: `the API server answers at ${guest.name}`, creationManifest }
 }
+
+/** The API server of a vkobe member is a sidecar. It answers while the syncer refuses to start, as that does over an empty store. */
+const mayServe = (pod: Pod): boolean => isReady(pod) || pod.status?.initContainerStatuses?.at(-1)?.ready === true
 
 async function reachGuest(member: HostMember): Promise<ManifestEntry | MemberProblem> {
   const access = await guestAccess(member).catch((error: unknown) => {

@@ -9,7 +9,7 @@ import { isRecord } from '../../base/is-record.ts'
 export interface EtcdAccess {
   readonly endpoints: readonly string[]
   /** In PEM. */
-  readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string } | undefined
+  readonly tls?: { readonly ca: string; readonly cert?: string; readonly key?: string } | undefined
 }
 
 const TIMEOUT_MS = 10_000

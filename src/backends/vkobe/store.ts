@@ -24,6 +24,9 @@ import { type HostFacts, storePrefixOf } from './render/input.ts'
 type StoreAddress = Pick<HostFacts, 'storeEndpoints' | 'storeTlsSecret'>
 type StoreStatus = NonNullable<KobeStore['status']>
 
+const OPEN_STORE =
+  "admits clients without a certificate, so a guest could read the other members' data. Use only https endpoints, set spec.tls, and run etcd with --client-cert-auth and --peer-client-cert-auth"
+
 export async function joinStore(member: HostMember, input: RenderTarget): Promise<StoreAddress> {
   const secret = await ensureSecret(member, input, 'store', async () => {
     const { endpoints, tls } = (await takePlace(member)).spec
@@ -58,6 +61,7 @@ async function takePlace(member: HostMember): Promise<KobeStore> {
   if (driver !== 'etcd')
     throw unavailable(`has driver ${driver}, which cannot delete the keys of a member. Use an etcd`)
   const trouble = await troubleOf(member, store)
+  if (!hasMutualTls(store) || (trouble === undefined && (await isOpen(member, store)))) throw unavailable(OPEN_STORE)
   const others = await otherUsers(member, store)
   const fits = trouble === undefined && others.length < capacity.maxClusters
   const usedBy = fits ? [...others, { name: target.name, namespace: host.name }] : others
@@ -93,6 +97,18 @@ async function troubleOf(member: HostMember, store: KobeStore): Promise<string |
   }
 }
 
+const hasMutualTls = ({ spec }: KobeStore): boolean =>
+  spec.tls !== undefined && spec.endpoints.every((endpoint) => endpoint.startsWith('https://'))
+
+/** A guest's admin can make its API server connect to the store, though never with the member's client certificate. */
+async function isOpen(member: HostMember, store: KobeStore): Promise<boolean> {
+  const { endpoints, tls } = await accessTo(member, addressOf(store))
+  return await checkAccess({ endpoints, tls: tls && { ca: tls.ca } }, storePrefixOf(member.target)).then(
+    () => true,
+    () => false,
+  )
+}
+
 function healthOf({ clock }: HostMember, { status }: KobeStore, trouble: string | undefined): Partial<StoreStatus> {
   const healthy =
     trouble === undefined
@@ -126,19 +142,28 @@ async function accessTo({ host }: HostMember, address: StoreAddress): Promise<Et
 export async function leaveStore(member: HostMember): Promise<string[]> {
   const { host, target } = member
   const store = await findStore(member)
+  const keys = await removeKeys(member, store)
+  if (keys.length > 0 || store === undefined) return keys
+  const anchor = await host.find(CONFIG_MAPS, `${target.name}-member`)
+  // The name, and with it the place, may belong to another member.
+  if (anchor !== undefined && instanceUidOf(anchor) !== target.uid) return []
+  const freed = await writeStatus(member, store, { usedBy: await otherUsers(member, store) })
+  return freed ? [] : [`its place in KobeStore ${nameOf(member)}`]
+}
+
+async function removeKeys(member: HostMember, store: KobeStore | undefined): Promise<string[]> {
+  const { target } = member
   const secret = await findOwn(member, SECRETS, 'store')
   // After a foreground deletion, the garbage collector has taken the Secret already.
-  const address = secret ? addressIn(secret) : target.creationManifest && store && addressOf(store)
+  const address = secret ? addressIn(secret) : store && addressOf(store)
   const prefix = storePrefixOf(target)
   try {
     if (address !== undefined) await deleteKeys(await accessTo(member, address), prefix)
+    return []
   } catch (error) {
+    // A member that never reached its store must not be stuck on it.
+    if (secret === undefined && target.creationManifest === undefined) return []
     const way = `if the store is gone for good, delete the KobeStore and the Secret ${target.name}-store`
     return [`keys ${prefix} in KobeStore ${nameOf(member)} (${errorMessage(error)}; ${way})`]
   }
-  const anchor = await host.find(CONFIG_MAPS, `${target.name}-member`)
-  // The name, and with it the place, may belong to another member.
-  if (store === undefined || (anchor !== undefined && instanceUidOf(anchor) !== target.uid)) return []
-  const freed = await writeStatus(member, store, { usedBy: await otherUsers(member, store) })
-  return freed ? [] : [`its place in KobeStore ${nameOf(member)}`]
 }

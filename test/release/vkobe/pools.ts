@@ -102,7 +102,14 @@ export function poolTests(world: () => VkobeWorld): void {
 
     test('lies under its own prefix in a KobeStore, which is deleted with it and with no other', async () => {
       const etcdctl = await startStore(world(), { name: 'main', maxClusters: 2 })
+      const setTls = (tls: object | null, scheme: string) => {
+        const spec = { tls, endpoints: [`${scheme}://main.${NAMESPACE}.svc:2379`] }
+        return world().host('patch', 'kobestore/main', '--type=merge', '-p', JSON.stringify({ spec }))
+      }
+      await setTls(null, 'http')
       await world().makePool('stored', { size: 2, maxClusters: 3, vkobe: { ...LIGHT, dataStoreRef: { name: 'main' } } })
+      await says('stored', 'admits clients without a certificate')
+      await setTls({ secretRef: 'main' }, 'https')
       const [one, two] = [await world().lease('stored'), await world().lease('stored')]
       await says('stored', 'KobeStore main is full')
       await world().patchPool('stored', { size: 0 })
@@ -136,6 +143,13 @@ export function poolTests(world: () => VkobeWorld): void {
       expect(await two.kubectl(['get', 'configmap/work', '-o=jsonpath={.data.of}'])).toBe(two.id)
       const { status } = await world().client.get(KOBE_STORES, { namespace: NAMESPACE, name: 'main' })
       expect(status).toMatchObject({ ready: true, currentClusters: 1, usedBy: [{ name: two.cluster_name }] })
+
+      await ok(join(kubernetesDir() ?? '', 'bin', 'etcdctl'), [...etcdctl, 'del', second, '--prefix'])
+      await world().host('delete', `pod/${two.cluster_name}-server-0`)
+      await world().until('the lease of the emptied member has ended', async () => {
+        const lease = await world().client.get(CLUSTER_LEASES, { namespace: NAMESPACE, name: two.id })
+        return lease.status?.phase !== 'Bound' && JSON.stringify(lease.status).includes('came back as an empty cluster')
+      })
       await world().removePool('stored')
       expect(await keys('/kobe/')).toEqual([])
       await world().host('delete', 'kobestore/main', 'pod/main', 'service/main', 'secret/main')

@@ -57,7 +57,7 @@ spec:
                     pattern: ^https?://[^\s,@]+$
                     type: string
                 tls:
-                  description: Mutual TLS for the endpoints.
+                  description: Mutual TLS for the endpoints. Members refuse a store that admits clients without a certificate.
                   type: object
                   properties:
                     secretRef:
