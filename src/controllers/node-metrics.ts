@@ -57,6 +57,9 @@ function clusterGauges({ gauge }: MetricMakers) {
       'cluster',
       'state',
     ]),
+    autoFrozen: gauge('kobe_cluster_auto_frozen', '1 while a freeze that Kobe set after a failure exists.', [
+      'cluster',
+    ]),
     nodes: ofGroup('kobe_cluster_nodes', 'Nodes of a group.'),
     outOfDate: ofGroup('kobe_cluster_nodes_out_of_date', 'Nodes of a group that differ from its settings.'),
     unavailable: ofGroup('kobe_cluster_nodes_unavailable', 'Unavailable nodes of a group, whatever the cause.'),

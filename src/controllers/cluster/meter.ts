@@ -10,6 +10,7 @@ import { NODE_STEPS, type NodeStep } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES } from '../../api/v1alpha1/node-phases.ts'
 import type { EvictionAnswer } from '../../core/drain/model.ts'
 import { groupBudget } from '../../core/nodes/limits/budget.ts'
+import { freezeName } from '../../core/nodes/rotation/freeze.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import type { SendResult } from '../../core/notifications/plan-outbox.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
@@ -109,8 +110,10 @@ class Meter implements NodeMeter {
 
   #cluster(object: ManagedCluster, operations: Informer<NodeOperation>): void {
     const { name: cluster, namespace } = object.metadata
-    const { state = 'Created', operation: holder } = object.status ?? {}
+    const { state = 'Created', operation: holder, freezes = [] } = object.status ?? {}
     for (const one of CLUSTER_STATES) this.#metrics.clusterState.set({ cluster, state: one }, one === state ? 1 : 0)
+    const isAutoFrozen = freezes.some(({ name }) => name === freezeName(object, 'autofreeze'))
+    this.#metrics.autoFrozen.set({ cluster }, isAutoFrozen ? 1 : 0)
     this.#groups(object, holder && operations.get(namespace, holder.name)?.spec.maxUnavailable)
     this.#batch(object)
     this.#metrics.initCluster(
