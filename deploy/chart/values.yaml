@@ -154,6 +154,27 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+prometheusRule:
+  # The alerts of docs/reference/alerts.md. Needs the Prometheus Operator, and a scrape such as the ServiceMonitor.
+  enabled: false
+  # Of the PrometheusRule. kube-prometheus-stack selects `release: <its release name>`, here and on the ServiceMonitor.
+  labels: {}
+  # Added to every alert, such as team: platform.
+  alertLabels: {}
+  # Names of alerts to leave out.
+  disabled: []
+  # Where your team can read docs/reference/alerts.md. Default: runbook_url holds that path.
+  runbookUrl: ""
+
+grafanaDashboards:
+  # ConfigMaps with the label grafana_dashboard: "1", which Grafana's sidecar loads.
+  enabled: false
+  # Default: the release's namespace.
+  namespace: ""
+  labels: {}
+  # Such as grafana_folder: Kobe.
+  annotations: {}
+
 tests:
   # `helm test` leases from this pool. Default: it only lists the pools.
   pool: ""

@@ -16,6 +16,7 @@ import { assetsDir, ensureKubernetes } from './kubernetes.ts'
 import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
 import { ensureOpenssh, opensshProgram } from './openssh.ts'
 import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
+import { ensurePrometheus, ensurePromtool, prometheusPath, promtoolPath } from './prometheus.ts'
 import { ensureShells, findShells } from './shells.ts'
 
 interface Tool {
@@ -87,6 +88,14 @@ export const TOOLS = {
   actionlint: {
     whyMissing: () => unless(existsSync(actionlintPath()), '`npm run e2e -- action` fetches it'),
     fetch: ensureActionlint,
+  },
+  prometheus: {
+    whyMissing: () => unless(existsSync(prometheusPath()), '`npm run e2e -- alerts` fetches it'),
+    fetch: ensurePrometheus,
+  },
+  promtool: {
+    whyMissing: () => unless(existsSync(promtoolPath()), '`npm run e2e -- alerts` fetches it'),
+    fetch: ensurePromtool,
   },
   kobectl: { whyMissing: () => unless(kobectlPath(), '`npm run assets -- kobectl` builds it'), fetch: buildKobectl },
   shells: { whyMissing: () => unless(findShells(), 'install zsh and fish'), fetch: ensureShells },

@@ -9,6 +9,8 @@ import { LOG_LEVELS } from '../../src/config.ts'
 import type { Generator } from './generated-files.ts'
 
 const VALUES = join(import.meta.dirname, '..', '..', 'deploy', 'chart', 'values.yaml')
+const ALERTS = join(VALUES, '..', 'monitoring', 'alerts.yaml')
+const STRINGS = { type: 'object', additionalProperties: { type: 'string' } }
 const NAMESPACE = { type: 'string', pattern: DNS_LABEL, maxLength: 63 }
 const OPEN = { type: 'object' }
 const emptyOr = (pattern: string) => ({ type: 'string', pattern: `^(${pattern})?$` })
@@ -33,6 +35,13 @@ const OVERRIDES: Readonly<Record<string, object>> = {
   'diagnostics.s3.url': emptyOr('s3://[a-z0-9.-]+(/.*)?'),
   'diagnostics.s3.endpoint': emptyOr('https?://.+'),
   resources: { ...OPEN, additionalProperties: false, properties: { requests: OPEN, limits: OPEN } },
+  'prometheusRule.alertLabels': STRINGS,
+  'prometheusRule.disabled': {
+    type: 'array',
+    items: { enum: readFileSync(ALERTS, 'utf8').match(/(?<=- alert: )\w+/g) },
+  },
+  'prometheusRule.runbookUrl': emptyOr('https?://[^#{\\s]+'),
+  'grafanaDashboards.labels': STRINGS,
   podSecurityContext: OPEN,
   nodeSelector: OPEN,
 }

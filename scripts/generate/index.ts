@@ -13,6 +13,7 @@ import { chartValuesSchema } from './chart-values-schema.ts'
 import { cliReference } from './cli-reference.ts'
 import { clientApi } from './client-api.ts'
 import { crdFiles } from './crd-files.ts'
+import { dashboards } from './dashboards.ts'
 import { firstDifference } from './first-difference.ts'
 import type { Generator } from './generated-files.ts'
 import { kindsReference } from './kinds-reference.ts'
@@ -27,6 +28,7 @@ const GENERATORS: readonly Generator[] = [
   crdFiles,
   chartTemplates,
   chartValuesSchema,
+  dashboards,
   kindsReference,
   openApiFile,
   clientApi,

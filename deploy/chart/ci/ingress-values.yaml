@@ -35,6 +35,17 @@ serviceMonitor:
   enabled: true
   interval: 1m
   labels: {release: prometheus}
+prometheusRule:
+  enabled: true
+  labels: {role: alert-rules}
+  alertLabels: {escalation: office-hours}
+  disabled: [KobeLeasesWaiting]
+  runbookUrl: https://wiki.example.com/kobe/alerts
+grafanaDashboards:
+  enabled: true
+  namespace: default
+  labels: {grafana_instance: internal-grafana}
+  annotations: {grafana_folder: Clusters}
 tests: {pool: ci-small}
 podAnnotations: {example.com/owner: platform}
 podLabels: {team: platform}

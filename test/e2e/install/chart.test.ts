@@ -53,6 +53,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server',
       { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: NAMESPACE } },
       openCrd('cert-manager.io', 'Certificate'),
       openCrd('monitoring.coreos.com', 'ServiceMonitor'),
+      openCrd('monitoring.coreos.com', 'PrometheusRule'),
       // A dry run does not create the namespace that the next object needs.
       ...['guests', 'kobe-members'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
     ]
