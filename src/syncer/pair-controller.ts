@@ -6,7 +6,7 @@ import { PODS } from '../api/builtin/pod.ts'
 import { VOLUME_CLAIMS } from '../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import { guestOf, hostName } from '../core/sync/names.ts'
-import { type Action, NOTHING, type Pair, type Plan, warning } from '../core/sync/plan.ts'
+import { type Action, NOTHING, type Note, type Pair, type Plan, warning } from '../core/sync/plan.ts'
 import type { ObjectRef } from '../kube/client/client.ts'
 import type { Controller, ReconcileResult } from '../kube/controller/controller.ts'
 import { ReconcileLoop } from '../kube/controller/reconcile-loop.ts'
@@ -76,23 +76,22 @@ export async function syncPair<T extends KubeObject>(
 ): Promise<ReconcileResult> {
   const ref = splitKey(key)
   const cached = cachedPair(frame, spec.type, ref)
-  const draft = spec.plan(cached, ref)
-  const {
-    actions,
-    notes = [],
-    requeueAfterMs,
-  } = draft.actions.some(isFinal) ? await planAfresh(frame, spec, ref, cached) : draft
-  const about = cached.guest && { ...cached.guest, kind: spec.type.kind }
+  const { kind } = spec.type
+  const report = (note: Note): void => cached.guest && frame.events.record({ ...cached.guest, kind }, note)
   try {
-    await (spec.execute?.(actions) ?? execute(frame, actions))
+    const draft = spec.plan(cached, ref)
+    const plan = draft.actions.some(isFinal) ? await planAfresh(frame, spec, ref, cached) : draft
+    await execute(frame, plan.actions)
+    plan.notes?.forEach(report)
+    return { requeueAfterMs: plan.requeueAfterMs }
   } catch (error) {
-    if (about === undefined || !isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')) throw error
-    frame.log.warn({ kind: about.kind, key, reason: error.message }, 'a write was rejected; retrying')
-    frame.events.record(about, warning('SyncFailed', `Cannot sync with the host cluster: ${error.message}`))
+    if (!isKubeError(error) || error.code === 'Conflict') throw error
+    // The guest's users cannot read the syncer's log.
+    report(warning('SyncFailed', `Cannot sync with the host cluster: ${error.message}`))
+    if (!isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')) throw error
+    frame.log.warn({ kind, key, reason: error.message }, 'a write was rejected; retrying')
     return { requeueAfterMs: REJECTED_RETRY_MS }
   }
-  if (about !== undefined) for (const note of notes) frame.events.record(about, note)
-  return { requeueAfterMs }
 }
 
 /** Whether a cache is too weak a reason: nothing brings back what was deleted, and a pod or claim that was lost must not be created again. */

@@ -7,6 +7,8 @@ import { DISRUPTION_BUDGETS } from '../../src/api/builtin/policy.ts'
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES, VOLUME_CLAIMS } from '../../src/api/builtin/storage.ts'
 import { hostLabelKey } from '../../src/core/sync/labels.ts'
 import { RENEW_AT, tokenSecretName } from '../../src/core/sync/tokens.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
+import { KubeError } from '../../src/kube/errors.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
 import { EMBEDDED_HOST } from '../support/host-under-test.ts'
 import { PLACE } from '../support/objects/sync.ts'
@@ -198,6 +200,19 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
       'create poddisruptionbudgets',
     ])
     expect(world().problems).toEqual([])
+  })
+
+  test('a pod says why the host does not take it, and runs once the host does', async () => {
+    const { guest, host, stopSyncers, startSyncer } = world()
+    let failure: KubeError | undefined = new KubeError('ServerError', 'failed calling webhook')
+    const failing: KubeClient['create'] = (type, ...rest) =>
+      failure && type.kind === 'Pod' ? Promise.reject(failure) : host.create(type, ...rest)
+    await stopSyncers()
+    await startSyncer(guest, { ...host, create: failing })
+    await create('patient')
+    await soon(() => eventsOf('patient')).toMatch(/^SyncFailed: .*failed calling webhook/)
+    failure = undefined
+    await ready('patient')
   })
 
   test('a syncer with an empty store deletes nothing and says that the data is lost', async () => {

@@ -59,10 +59,10 @@ export async function startSyncerWorkloads(kind: Pick<HostKind, 'start'>) {
   const stops: (() => Promise<unknown>)[] = []
 
   /** `ended` resolves with the error that ended the syncer, if any. */
-  async function startSyncer(store: KubeClient = guest) {
+  async function startSyncer(store: KubeClient = guest, below: KubeClient = host) {
     const [stopping, ready] = [new AbortController(), Promise.withResolvers<void>()]
     const hostConnection = { server: 'unused:', trust: {}, credentials: async () => ({ headers: {} }) }
-    const clients = { guest: logWrites(store, writes), host: logWrites(host, writes), hostConnection }
+    const clients = { guest: logWrites(store, writes), host: logWrites(below, writes), hostConnection }
     const onWaiting = (reason?: string) => reason ?? ready.resolve()
     const options = { settings, ...clients, parts: [createWorkloads], clock: systemClock, log, onWaiting }
     const ended = runSyncer(options, stopping.signal).catch((error: unknown) => error)

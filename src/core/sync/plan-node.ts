@@ -6,9 +6,10 @@ import { isFinished } from '../drain/pod.ts'
 import { isTolerated } from '../placement/taints.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
 import { NOTHING, type Pair, type Plan, type Surroundings } from './plan.ts'
+import { wasScheduled } from './pod-status.ts'
 
 export interface ObservedNode extends Pair<Node>, Surroundings {
-  /** Whether a pod of the guest that has not finished is bound to the node. */
+  /** Whether a pod of the guest was scheduled to the node and has not finished. */
   readonly hasPods: () => boolean
 }
 
@@ -16,9 +17,12 @@ const SHOWN_LABEL =
   /^(kubernetes\.io\/(hostname|os|arch)|topology\.kubernetes\.io\/.*|node\.kubernetes\.io\/instance-type|node-role\.kubernetes\.io\/.*)$/
 const SHOWN_INFO = ['architecture', 'operatingSystem', 'kubeletVersion']
 
-/** The node that a pod keeps in the guest, as a list of one or none. */
+/**
+ * The node that a pod keeps in the guest, as a list of one or none. A pod that only names a node must not keep it after the
+ * host has removed it: DaemonSets would wait for that node for ever.
+ */
 export const nodeOf = (pod: Pod | undefined): string[] =>
-  pod?.spec.nodeName && !isFinished(pod) ? [pod.spec.nodeName] : []
+  pod?.spec.nodeName && wasScheduled(pod) && !isFinished(pod) ? [pod.spec.nodeName] : []
 
 export function planNode({ guest, host, hasPods, settings }: ObservedNode): Plan {
   if (guest !== undefined && !isSynced(guest)) return NOTHING

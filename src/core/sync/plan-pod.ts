@@ -32,7 +32,7 @@ import {
 } from './plan.ts'
 import { planReference } from './plan-reference.ts'
 import { planChanges, planDebugging } from './pod-changes.ts'
-import { conditionOf, guestStatus, lostStatus, pendingStatus } from './pod-status.ts'
+import { conditionOf, guestStatus, lostStatus, pendingStatus, wasScheduled } from './pod-status.ts'
 import { planTokens } from './tokens.ts'
 
 export interface Referred extends Omit<HostPodInput, 'guest' | keyof Surroundings> {
@@ -66,10 +66,6 @@ function planWithoutHost(observed: ObservedPod, now: number): Plan {
   if (tokenSecret !== undefined && !isTwin(tokenSecret, guest)) return { actions: removeTokens }
   return guest.spec.schedulingGates?.length ? NOTHING : planCreation(observed, guest, now)
 }
-
-/** A `nodeName` alone proves nothing, because users may set it themselves. */
-const wasScheduled = (guest: Pod): boolean =>
-  guest.status?.startTime !== undefined || conditionOf(guest, 'PodScheduled')?.status === 'True'
 
 const setStatus = (guest: Pod, status: PodStatus): Action => ({
   kind: 'SetStatus',

@@ -1,6 +1,6 @@
 /** The planners of everything but pods. */
 import { describe, expect, test } from 'vitest'
-import { actionLines, PLACE, SETTINGS, twinMeta } from '../../../test/support/objects/sync.ts'
+import { actionLines, guestPod, PLACE, SETTINGS, twinMeta } from '../../../test/support/objects/sync.ts'
 import { meta, node } from '../../../test/support/objects/workloads.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -11,7 +11,7 @@ import { hostName, SYNCED_LABEL } from './names.ts'
 import type { Plan } from './plan.ts'
 import { planBudget } from './plan-budget.ts'
 import { planClaim } from './plan-claim.ts'
-import { planNode } from './plan-node.ts'
+import { nodeOf, planNode } from './plan-node.ts'
 import { planReference } from './plan-reference.ts'
 import { allowedClasses, planStorageClass } from './plan-storage-class.ts'
 
@@ -49,6 +49,11 @@ describe('a node', () => {
     expect(twin.metadata.labels).toMatchObject({ pool: 'guests' })
     expect(JSON.stringify(twin)).not.toMatch(/cost|annotations|Heartbeat|boot/)
     expect(twin.status.addresses).toEqual([{ type: 'InternalDNS', address: 'localhost' }])
+  })
+
+  test('is kept by a pod that runs on it, and not by one that only names it', () => {
+    const named = guestPod({ nodeName: 'n1' })
+    expect([nodeOf(named), nodeOf({ ...named, status: { startTime: 'earlier' } })]).toEqual([[], ['n1']])
   })
 
   test.each<[string, Plan, string[]]>([

@@ -20,6 +20,10 @@ type FullStatus = PodStatus & { readonly hostIPs?: readonly object[] }
 export const conditionOf = ({ status }: Pod, type: string): CoreCondition | undefined =>
   status?.conditions?.find((condition) => condition.type === type)
 
+/** A `nodeName` alone proves nothing, because users may set it themselves. */
+export const wasScheduled = (guest: Pod): boolean =>
+  guest.status?.startTime !== undefined || conditionOf(guest, 'PodScheduled')?.status === 'True'
+
 export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number): PodStatus {
   const seen: FullStatus = host.status ?? {}
   const { containers, initContainers, ephemeralContainers } = guest.spec
