@@ -78,7 +78,7 @@ const fingerprint: Backend['fingerprint'] = (backend, cluster) => {
 /** Only workers are counted, because a control plane may have no nodes. */
 const defaultGates: Backend['defaultGates'] = (_cluster, backend) => {
   const count = (backend?.capi?.topology?.workers ?? []).reduce((sum, { replicas }) => sum + replicas, 0)
-  return count === 0 ? [] : [{ type: 'NodesReady', count }]
+  return count === 0 ? [] : [{ type: 'WorkersReady', count }]
 }
 
 async function ensure(

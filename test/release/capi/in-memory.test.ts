@@ -47,7 +47,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('kubeadm',
     )
     await world.host.apply(cluster, machine, controlPlane, config, clusterClass)
     const topology = { class: metadata.name, workers: [{ name: 'w', class: 'worker', replicas: 1 }] }
-    await world.applyPool('real', { topology }, { maxClusters: 1, readinessGates: [{ type: 'NodesReady', count: 2 }] })
+    await world.applyPool('real', { topology }, { maxClusters: 1 })
 
     const lease = await world.lease('real')
     expect(JSON.parse(await lease.kubectl('get', '--raw=/api/v1/nodes')).items).toHaveLength(2)

@@ -12,7 +12,7 @@ import { deploymentReady } from './deployment-ready.ts'
 import { dnsHealthy } from './dns-healthy.ts'
 import type { Gate } from './gate.ts'
 import { inClusterToken } from './in-cluster-token.ts'
-import { nodesReady } from './nodes-ready.ts'
+import { nodesReady, workersReady } from './nodes-ready.ts'
 import { schedulingProbe } from './scheduling-probe.ts'
 import { urlHealthy } from './url-healthy.ts'
 
@@ -20,6 +20,7 @@ const GATES: Readonly<Record<GateType, Gate>> = {
   AddonsReady: addonsReady,
   CRDExists: crdExists,
   NodesReady: nodesReady,
+  WorkersReady: workersReady,
   DeploymentReady: deploymentReady,
   DaemonSetReady: daemonSetReady,
   URLHealthy: urlHealthy,

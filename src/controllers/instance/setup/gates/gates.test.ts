@@ -44,6 +44,11 @@ const deployment: ReadinessGate = { type: 'DeploymentReady', name: 'api', namesp
 const daemonSet: ReadinessGate = { type: 'DaemonSetReady', name: 'agent', namespace: 'web' }
 const definition: ReadinessGate = { type: 'CRDExists', name: 'a.example.com' }
 const nodes: ReadinessGate = { type: 'NodesReady', count: 2 }
+const workers: ReadinessGate = { type: 'WorkersReady', count: 1 }
+const controlNode = {
+  ...node('True'),
+  metadata: { name: 'a', uid: 'uid-a', labels: { 'node-role.kubernetes.io/control-plane': '' } },
+}
 const dns: ReadinessGate = { type: 'DNSHealthy' }
 
 const CASES: readonly Case[] = [
@@ -66,6 +71,17 @@ const CASES: readonly Case[] = [
     gate: nodes,
     when: 'more are Ready than wanted',
     objects: { '/api/v1/nodes/a': node('True'), '/api/v1/nodes/b': node('True'), '/api/v1/nodes/c': node('True') },
+  },
+  {
+    gate: workers,
+    when: 'only a control plane node is Ready',
+    objects: { '/api/v1/nodes/a': controlNode, '/api/v1/nodes/b': node('False') },
+    message: 'gate WorkersReady: 0 of 1 workers Ready',
+  },
+  {
+    gate: workers,
+    when: 'a worker is Ready',
+    objects: { '/api/v1/nodes/a': controlNode, '/api/v1/nodes/b': node('True') },
   },
   {
     gate: deployment,
