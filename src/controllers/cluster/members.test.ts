@@ -59,6 +59,16 @@ describe('members of a cluster', () => {
     expect(members).toMatchObject([{ type: 'control', group: 'control' }])
   })
 
+  test('a Node that joins before its machine has a provider ID is neither paired nor listed a second time', () => {
+    const { members, ungrouped } = groupMembers(cluster(), {
+      now: 0,
+      machines: [machine('a', { state: 'Creating', zone: 'z2' })],
+      nodes: [node('a', { labels: { disk: 'ssd' } }, { providerID: 'cloud:///a' })],
+    })
+    expect(members.map((member) => [member.name, member.machine?.id, member.node])).toEqual([['a', 'm-a', undefined]])
+    expect(ungrouped).toEqual([])
+  })
+
   test('pairs a machine with its Node by name or provider ID, and assigns a node to the first matching group of its type', () => {
     const { members, ungrouped } = groupMembers(cluster(), {
       now: 0,

@@ -51,7 +51,9 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
     if (nodeName !== undefined) unpaired.delete(nodeName)
     return pair(nodeName || (claimed.get(machine.id) ?? machine.name), machine.type, node, machine)
   })
-  const withoutMachine = [...unpaired].map(([name, node]) => pair(name, 'worker', node))
+  const withoutMachine = [...unpaired]
+    .filter(([, node]) => !withMachine.some((member) => isJoiningAs(member, node)))
+    .map(([name, node]) => pair(name, 'worker', node))
   const [foreignMark] = nodes.flatMap((node) => {
     const owner = foreignOwnerOf(node, cluster, now)
     return owner === undefined ? [] : { ...owner, node: node.metadata.name }
@@ -61,6 +63,13 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
     foreignMark,
   })
 }
+
+/**
+ * A Node can register before it or its machine has a provider ID. The name alone does not prove that they are a pair, so until then
+ * the machine stands for both, and nothing is done to the Node.
+ */
+const isJoiningAs = ({ name, machine }: UngroupedMember, { metadata, spec }: Node): boolean =>
+  machine?.state === 'Creating' && name === metadata.name && !(machine.providerID && spec?.providerID)
 
 /** A node belongs to its scaling group, else to the first matching group of its type. One in the batch stays in its group even if its labels change. */
 function assignGroups(

@@ -64,6 +64,13 @@ describe('C16: the rest of the cluster', () => {
     expect(problems(replaced(stacked, other), ['w1'])).toEqual(expected === '' ? [] : [expected])
   })
 
+  it('does not advise deleting a Node that may belong to a new machine', () => {
+    const joining = [aMember('new', { machine: { state: 'Creating' }, node: null }), aMember('ip-1', { machine: null })]
+    expect(problems([...stacked, ...joining], ['w1'])).toEqual([
+      expect.stringContaining('does not list ip-1; it may belong to a machine that is being created'),
+    ])
+  })
+
   it('C16: the nodes of the batch themselves may be down', () => {
     expect(problems(replaced(stacked, aMember('w1', stopped)), ['w1'])).toEqual([])
   })

@@ -75,8 +75,9 @@ const CHECKS: readonly Check[] = [
     const down = others.filter((member) => !isRunning(member))
     if (down.length === 0) return undefined
     const unlisted = down.find(({ machine }) => machine === undefined)?.name
-    const hint =
-      unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; if it is gone, delete its Node)`
+    const isOneJoining = down.some(({ machine, node }) => machine?.state === 'Creating' && node === undefined)
+    const advice = isOneJoining ? 'it may belong to a machine that is being created' : 'if it is gone, delete its Node'
+    const hint = unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; ${advice})`
     return {
       reason: NodeReason.PreflightFailed,
       message: `${plural(down.length, 'other machine is', 'other machines are')} not running: ${named(down)}${hint}`,
