@@ -7,6 +7,7 @@ import { EXIT, UserError } from '../cli/user-error.ts'
 import { processEnv } from '../config.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
 import { mergeKubeconfigFiles } from '../kube/client/kubeconfig-files.ts'
+import { isKubeError, type KubeErrorCode } from '../kube/errors.ts'
 import { compileCacheDir } from '../operator/start/compile-cache.ts'
 import type { StateDir } from '../operator/start/state-dir.ts'
 import type { UpSettings } from './settings.ts'
@@ -49,6 +50,20 @@ function givenHost(path: string): HostHandle {
     const why = errorMessage(cause)
     throw new UserError(`--host-kubeconfig ${path} cannot be used`, { why, exitCode: EXIT.usage, cause })
   }
+}
+
+/** Explains why a host from `--host-kubeconfig` turned a request down. Returns undefined for any other error. */
+export function givenHostError(error: unknown, { hostKubeconfig }: UpOptions): UserError | undefined {
+  if (hostKubeconfig === undefined || !isKubeError(error)) return undefined
+  const fix = HOST_FIXES[error.code]
+  if (fix === undefined) return undefined
+  return new UserError(`the host in ${hostKubeconfig} cannot be used`, { why: error.message, fix, cause: error })
+}
+
+const HOST_FIXES: Partial<Record<KubeErrorCode, string>> = {
+  Forbidden: 'grant that right, or use `kobe operator`, which needs only the rights in deploy/rbac',
+  Unauthorized: 'renew the credential in that file',
+  Unreachable: 'check the address in that file, and that its API server runs',
 }
 
 export async function startHostFor(

@@ -2,11 +2,22 @@ import { expect, it } from 'vitest'
 import { createMemoryKube } from '../../test/support/memory-kube.ts'
 import { CLUSTER_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'
-import { ensureLocalAdmin } from './seed.ts'
+import { KubeError } from '../kube/errors.ts'
+import { ensureLocalAdmin, ensureNamespace } from './seed.ts'
 
 const NAMESPACE = 'kobe-system'
 const ref = { name: 'local-admin', namespace: NAMESPACE }
 const ALL = [{ names: ['*'], verbs: [...CLUSTER_VERBS] }]
+
+it('needs the right to create the namespace only if it is missing', async () => {
+  const kube = createMemoryKube()
+  await ensureNamespace(kube, NAMESPACE)
+  kube.beforeCall = ({ verb }) => {
+    if (verb === 'create') throw new KubeError('Forbidden', 'cannot create namespaces')
+  }
+  await ensureNamespace(kube, NAMESPACE)
+  await expect(ensureNamespace(kube, 'other')).rejects.toThrow('cannot create namespaces')
+})
 
 it('lets the local admin do everything, and keeps its token over restarts', async () => {
   const kube = createMemoryKube()

@@ -18,7 +18,22 @@ const ADMIN_SECRET = 'kobe-local-admin'
 export const FIRST_POOL = 'ci-small'
 
 export async function ensureNamespace(client: KubeClient, name: string): Promise<void> {
-  await createIfMissing(client, NAMESPACES, { metadata: { name } })
+  try {
+    await createIfMissing(client, NAMESPACES, { metadata: { name } })
+  } catch (error) {
+    if (!isKubeError(error, 'Forbidden') || !(await hasNamespace(client, name))) throw error
+  }
+}
+
+/** The host refuses a create without the right even if the namespace exists. One that cannot be read counts as missing. */
+async function hasNamespace(client: KubeClient, name: string): Promise<boolean> {
+  try {
+    await client.get(NAMESPACES, { name })
+    return true
+  } catch (error) {
+    if (isKubeError(error, 'Forbidden', 'NotFound')) return false
+    throw error
+  }
 }
 
 /** The user who runs `kobe up` has all permissions on every cluster. */

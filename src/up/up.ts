@@ -19,7 +19,7 @@ import { openFileTls } from '../operator/tls/listener-tls.ts'
 import { createTlsContext } from '../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
-import { startHostFor, storageOf } from './host.ts'
+import { givenHostError, startHostFor, storageOf } from './host.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { ensureNamespace } from './seed.ts'
 import { seedAndServe } from './serve.ts'
@@ -39,7 +39,7 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
     try {
       await step()
     } catch (error) {
-      throw diskFullError(dir.path) ?? error
+      throw diskFullError(dir.path) ?? givenHostError(error, options) ?? error
     }
   }
   await withStops((onStop) =>
