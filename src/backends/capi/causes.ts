@@ -9,6 +9,7 @@ import { held, retrying } from '../host/causes.ts'
 const QUIET_MS = 30_000
 const MAX_MESSAGE_LENGTH = 600
 const PAUSED = 'is paused. Remove spec.paused, or the annotation cluster.x-k8s.io/paused, from it'
+export const LEFT_ALONE = 'Kobe will not delete it, so delete it yourself if nobody uses it'
 
 export const isSlow = (since: string | undefined, now: number): boolean => now - Date.parse(since ?? '') > QUIET_MS
 

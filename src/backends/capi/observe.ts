@@ -4,6 +4,7 @@
  */
 import { SECRETS } from '../../api/builtin/core.ts'
 import type { CapiCluster } from '../../api/cluster-api.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
@@ -15,7 +16,7 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import type { MemberProblem, MemberState, MemberTarget } from '../backend.ts'
 import { failed, held, retrying } from '../host/causes.ts'
-import { creationCause, hasControlPlane, isInitialized, isSlow } from './causes.ts'
+import { creationCause, hasControlPlane, isInitialized, isSlow, LEFT_ALONE } from './causes.ts'
 import { type CapiMember, findManagerOutage, isOwn, refOfMember } from './member.ts'
 import { kubeconfigNameOf } from './render.ts'
 
@@ -28,7 +29,11 @@ export function findLoss(member: CapiMember, cluster: CapiCluster | undefined): 
   // The label identifies it rather than the UID, so that a Cluster that was restored from a backup is still the member.
   const isGone = (creationManifest ?? provisioned) !== undefined && (cluster === undefined || !isOwn(member, cluster))
   if (!isDeleted && !isGone) return undefined
-  return failed(Reason.DataLost, `Cluster ${refOfMember(member).name} was deleted from the host`)
+  const what =
+    cluster === undefined || isDeleted
+      ? 'was deleted from the host'
+      : `no longer has this member's label ${Label.instanceUid}. ${LEFT_ALONE}`
+  return failed(Reason.DataLost, `Cluster ${refOfMember(member).name} ${what}`)
 }
 
 export async function observe(member: CapiMember, cluster: CapiCluster): Promise<MemberState> {

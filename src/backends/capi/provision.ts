@@ -12,6 +12,7 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { MemberProblem } from '../backend.ts'
 import { failed, held } from '../host/causes.ts'
 import type { Manifest } from '../render/manifest.ts'
+import { LEFT_ALONE } from './causes.ts'
 import { type CapiMember, isOwn, refOfMember } from './member.ts'
 import { renderCluster, renderProviderObjects } from './render.ts'
 
@@ -41,7 +42,10 @@ export async function provision(member: CapiMember): Promise<MemberProblem> {
 }
 
 export const nameTaken = ({ kind, metadata }: KubeObject): MemberProblem =>
-  failed(Reason.ProvisioningFailed, `${kind} ${metadata.name} already exists and does not belong to this member`)
+  failed(
+    Reason.ProvisioningFailed,
+    `${kind} ${metadata.name} already exists and does not belong to this member. ${LEFT_ALONE}`,
+  )
 
 async function resolveKind(
   { client, target }: CapiMember,

@@ -18,7 +18,10 @@ export async function teardown(member: CapiMember): Promise<DestroyState> {
   const { client } = member
   const cluster = await findCluster(member)
   if (cluster !== undefined && isOwn(member, cluster)) return await deleteCluster(member, cluster)
-  const objects = await providerObjects(member)
+  // A Cluster that has lost the member's label still runs on the objects that it has adopted.
+  const isAdopted = ({ object }: Found): boolean =>
+    object.metadata.ownerReferences?.some(({ uid }) => uid === cluster?.metadata.uid) === true
+  const objects = (await providerObjects(member)).filter((found) => !isAdopted(found))
   // Providers may need the Secrets to clean up. While another Cluster has the name, they are not this member's.
   const due = objects.length > 0 || cluster !== undefined ? objects : await secrets(member)
   const remaining: string[] = []

@@ -2,6 +2,7 @@
 import { symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { issueClientCertificate, renderKubeconfig } from '../../../src/pki/index.ts'
 import { CAPI } from '../../support/cluster-api/management-cluster.ts'
@@ -134,6 +135,20 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
       await remove('one')
     })
 
+    test('a Cluster that has lost its label ends the lease, is named, and is left alone', async () => {
+      await world.applyPool('foreign', FROM_REFERENCES)
+      const lease = await world.lease('foreign')
+      const cluster = `cluster/${lease.cluster_name}-capi`
+      await world.onHost('label', cluster, `${Label.instanceUid}-`)
+      await world.until('the member is gone', () => !world.members('foreign').includes(lease.cluster_name))
+      const { status } = await world.host.client.get(CLUSTER_LEASES, { namespace, name: lease.id })
+      expect(JSON.stringify(status)).toContain('Kobe will not delete it')
+      expect(await world.onHost('get', cluster, '-o=jsonpath={.metadata.deletionTimestamp}')).toBe('')
+      expect(world.host.standIn.guest(`${lease.cluster_name}-capi`)).toBeDefined()
+      await world.onHost('delete', cluster, '--wait=false')
+      await remove('foreign')
+    })
+
     test('a missing class shows its cause and creates nothing, until the class exists', async () => {
       await world.applyPool('late', fromClass({}, 'late'))
       await world.shows('late', 'ClassOrKindMissing', 'ClusterClass default/late does not exist')
@@ -188,6 +203,20 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
       await patch(`cluster/${cluster}`, { spec: { paused: false } })
       await world.until('nothing is left', async () => (await objectsOf('paused')).length === 0)
     })
+  })
+
+  test('`kobe up` names the right that it lacks', async () => {
+    const subjects = JSON.parse(await world.onHost('get', 'clusterrolebinding/up', '-o=jsonpath={.subjects}'))
+    await patch('clusterrolebinding/up', { subjects: null })
+    try {
+      const args = ['--host-kubeconfig', world.hostKubeconfig, '--state-dir=second']
+      const { stderr } = await world.kobe.cli('up', '--http-port=0', '--https-port=0', ...args)
+      say('$ kobe up', stderr)
+      expect(stderr).toContain('cannot create resource "namespaces"')
+      expect(stderr).toContain('fix: grant that right')
+    } finally {
+      await patch('clusterrolebinding/up', { subjects })
+    }
   })
 
   test('a manager that is down is named, leases go on, and the pool recovers with the manager', async () => {

@@ -57,6 +57,7 @@ export async function startPoolWorld(cleanup: AsyncDisposableStack, roles: strin
     until(`${pool} has ${count} Ready`, () => members(pool, 'Ready').length >= count && members(pool, 'Ready'))
   return {
     host,
+    hostKubeconfig,
     kobe,
     onHost,
     members,
