@@ -895,6 +895,12 @@ spec:
                       - properties:
                           type:
                             enum:
+                              - WorkersReady
+                        required:
+                          - count
+                      - properties:
+                          type:
+                            enum:
                               - DeploymentReady
                         required:
                           - name
@@ -932,6 +938,7 @@ spec:
                           - AddonsReady
                           - CRDExists
                           - NodesReady
+                          - WorkersReady
                           - DeploymentReady
                           - DaemonSetReady
                           - URLHealthy
@@ -948,7 +955,7 @@ spec:
                         minLength: 1
                         type: string
                       count:
-                        description: "Minimum number of Ready nodes: required for `NodesReady`."
+                        description: "Minimum number of Ready nodes: required for `NodesReady` and `WorkersReady`."
                         format: int32
                         minimum: 0
                         maximum: 2147483647

@@ -927,6 +927,12 @@ spec:
                       - properties:
                           type:
                             enum:
+                              - WorkersReady
+                        required:
+                          - count
+                      - properties:
+                          type:
+                            enum:
                               - DeploymentReady
                         required:
                           - name
@@ -964,6 +970,7 @@ spec:
                           - AddonsReady
                           - CRDExists
                           - NodesReady
+                          - WorkersReady
                           - DeploymentReady
                           - DaemonSetReady
                           - URLHealthy
@@ -980,7 +987,7 @@ spec:
                         minLength: 1
                         type: string
                       count:
-                        description: "Minimum number of Ready nodes: required for `NodesReady`."
+                        description: "Minimum number of Ready nodes: required for `NodesReady` and `WorkersReady`."
                         format: int32
                         minimum: 0
                         maximum: 2147483647

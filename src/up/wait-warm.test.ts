@@ -9,3 +9,10 @@ test('does not wait for a pool that is filled with quarantined members', () => {
   expect(isSettled(summary)).toBe(true)
   expect(summary.details).toContain('kobe quarantine list')
 })
+
+test('does not wait for a pool that is being deleted', () => {
+  const pool = aPool({ size: 1 })
+  const summary = summarize({ ...pool, metadata: { ...pool.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } })
+  expect(isSettled(summary)).toBe(true)
+  expect(summary.details).toContain('being deleted')
+})

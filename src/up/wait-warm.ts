@@ -11,7 +11,7 @@ export interface PoolSummary {
   /** Members that should be warm. */
   readonly target: number
   readonly details: string
-  /** True if the pool is stalled, failing or full of quarantined members, so waiting for it is pointless. */
+  /** True if the pool is being deleted, stalled, failing or full of quarantined members, so waiting for it is pointless. */
   readonly blocked: boolean
 }
 
@@ -34,7 +34,8 @@ function detailsOf({ spec, status }: ClusterPool): string {
   return `${backend}${isolation === undefined ? '' : ` (${isolation})`}, Kubernetes ${spec.cluster.version}, phase ${status?.phase ?? 'Unknown'}`
 }
 
-function problemOf({ status }: ClusterPool): string | undefined {
+function problemOf({ metadata, status }: ClusterPool): string | undefined {
+  if (metadata.deletionTimestamp !== undefined) return 'being deleted'
   const stalled = findCondition(status?.conditions, ConditionType.Stalled)
   if (stalled?.status === 'True') return `stalled: ${stalled.message}`
   const capacity = findCondition(status?.conditions, ConditionType.CapacityBlocked)

@@ -32,6 +32,9 @@ export interface TestKobeOptions {
   readonly root?: string
 }
 
+/** Longer than `kobe up` itself waits for its pools to become warm. */
+const READY_MS = 120_000
+
 export function createTestKobe({ hostKubeconfig, root = ROOT }: TestKobeOptions = {}): TestKobe {
   const bin = join(root, 'bin', 'kobe.js')
   let pair: RealPair | undefined
@@ -53,7 +56,7 @@ export function createTestKobe({ hostKubeconfig, root = ROOT }: TestKobeOptions 
         env,
       })
       try {
-        await eventually('kobe up prints that it is ready', 60_000, async () => {
+        await eventually('kobe up prints that it is ready', READY_MS, async () => {
           if (running.child.exitCode !== null) return 'ended'
           // The screen arrives line by line, and tests read addresses from it.
           return /Kobe is ready.*Ctrl-C stops everything/s.test(running.output())

@@ -899,6 +899,12 @@ spec:
                       - properties:
                           type:
                             enum:
+                              - WorkersReady
+                        required:
+                          - count
+                      - properties:
+                          type:
+                            enum:
                               - DeploymentReady
                         required:
                           - name
@@ -936,6 +942,7 @@ spec:
                           - AddonsReady
                           - CRDExists
                           - NodesReady
+                          - WorkersReady
                           - DeploymentReady
                           - DaemonSetReady
                           - URLHealthy
@@ -952,7 +959,7 @@ spec:
                         minLength: 1
                         type: string
                       count:
-                        description: "Minimum number of Ready nodes: required for `NodesReady`."
+                        description: "Minimum number of Ready nodes: required for `NodesReady` and `WorkersReady`."
                         format: int32
                         minimum: 0
                         maximum: 2147483647

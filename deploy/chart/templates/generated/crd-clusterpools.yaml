@@ -943,6 +943,12 @@ spec:
                       - properties:
                           type:
                             enum:
+                              - WorkersReady
+                        required:
+                          - count
+                      - properties:
+                          type:
+                            enum:
                               - DeploymentReady
                         required:
                           - name
@@ -980,6 +986,7 @@ spec:
                           - AddonsReady
                           - CRDExists
                           - NodesReady
+                          - WorkersReady
                           - DeploymentReady
                           - DaemonSetReady
                           - URLHealthy
@@ -996,7 +1003,7 @@ spec:
                         minLength: 1
                         type: string
                       count:
-                        description: "Minimum number of Ready nodes: required for `NodesReady`."
+                        description: "Minimum number of Ready nodes: required for `NodesReady` and `WorkersReady`."
                         format: int32
                         minimum: 0
                         maximum: 2147483647
