@@ -22,7 +22,7 @@ export async function untilRouted(world: SyncerNetwork, name: string): Promise<s
   return address ?? ''
 }
 
-export async function reasonsOf({ guest }: SyncerNetwork, name: string): Promise<string[]> {
+async function reasonsOf({ guest }: SyncerNetwork, name: string): Promise<string[]> {
   const { items } = await guest.list(EVENTS, { namespace: 'default' })
   return [...new Set(items.flatMap((one) => (one.involvedObject.name === name ? (one.reason ?? []) : [])))].sort()
 }

@@ -24,7 +24,7 @@ export const rangeOf = (address: string): string => `${address}/${isIP(address) 
 export const namespaceNamed = (name: string): Block => ({ matchLabels: { 'kubernetes.io/metadata.name': name } })
 
 /** Selects the pods of a namespace, except those of members. */
-export const podsOf = (namespace: string): Block => ({
+const podsOf = (namespace: string): Block => ({
   namespaceSelector: namespaceNamed(namespace),
   podSelector: { matchExpressions: [{ key: Label.cluster, operator: 'DoesNotExist' }] },
 })
