@@ -31,6 +31,7 @@ describe.runIf(needs('chromium'))('the web page', () => {
   afterAll(() => cleanup.disposeAsync())
 
   const lane = (name: string | RegExp) => tab.page.getByRole('img', { name }).waitFor()
+  const heading = ({ page }: Tab, name: string) => page.getByRole('heading', { name, exact: true }).waitFor()
   const row = (name: string) =>
     tab.page.getByRole('listitem').filter({ has: tab.page.getByText(name, { exact: true }) })
 
@@ -108,7 +109,7 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await until('the upgrade is under way', async () => (await outdated())! < 9)
     await recycle(0)
     await until('the page shows how far it got', async () => {
-      return (await tab.page.locator('.tile.outdated').count()) === (await outdated())
+      return (await tab.page.locator('.lanes .tile.outdated').count()) === (await outdated())
     })
     await recycle(1)
     await lane('Ready: 8, of which 0 outdated')
@@ -117,12 +118,12 @@ describe.runIf(needs('chromium'))('the web page', () => {
 
   test('keeps the view and its filter over a reload', async () => {
     await tab.page.getByRole('link', { name: 'ci', exact: true }).click()
-    await tab.see('Members')
+    await heading(tab, 'Members')
     expect(await tab.audit()).toEqual([])
     await tab.page.keyboard.press('/')
     await tab.page.keyboard.type('!ready outdated')
     await tab.page.reload()
-    await tab.see('Members')
+    await heading(tab, 'Members')
     await expect.poll(() => tab.page.locator('.rows > li').allInnerTexts()).toEqual([expect.stringContaining('Leased')])
   })
 
@@ -163,22 +164,27 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await using other = await openTab(browser, stage.endpoint)
     await other.logIn(viewer.token)
     await other.see(MARKUP)
-    const views = {
-      pools: 'Keeps 8 warm',
-      'pools/ci': 'Show more',
-      leases: 'does not let you lease',
-      clusters: 'of 5 nodes done',
-      'clusters/demo': 'worker-5',
-      events: 'Frozen',
-      'pools/absent': 'There is no such pool',
-    }
-    for (const [view, text] of Object.entries(views)) {
+    const foreign = new RegExp(`mine\\b|${lease!.id}`)
+    // Lists show only their first rows, so this looks at everything that the page gets.
+    const sent = await viewer.api.call('getOverview', { query: { collections: 'pools,members,leases,events' } })
+    expect(JSON.stringify(sent)).not.toMatch(foreign)
+    const views = [
+      ['pools', 'Pools', 'Keeps 8 warm'],
+      ['pools/ci', 'ci', 'Show more'],
+      ['leases', 'Leases', 'does not let you lease'],
+      ['clusters', 'Clusters', 'of 5 nodes done'],
+      ['clusters/demo', 'demo', 'worker-5'],
+      ['events', 'Events', 'Frozen'],
+      ['pools/absent', 'absent', 'There is no such pool'],
+    ] as const
+    for (const [view, name, text] of views) {
       await other.go(view)
+      await other.page.getByRole('heading', { name, exact: true, level: 1 }).waitFor()
       await other.see(text)
       const main = other.page.getByRole('main')
       expect(await main.getByRole('button', { name: /^(?!Show more)/ }).allInnerTexts(), view).toEqual([])
-      expect(await main.textContent(), view).not.toMatch(new RegExp(`mine\\b|${lease!.id}`))
-      if (view === 'clusters' || view === 'events') expect(await other.audit(), view).toEqual([])
+      expect(await main.textContent(), view).not.toMatch(foreign)
+      if (['clusters', 'events', 'pools/absent'].includes(view)) expect(await other.audit(), view).toEqual([])
     }
     expect(await other.page.locator('img').count()).toBe(0)
     await stage.client.delete(ACCESS_POLICIES, { name: 'viewer', namespace: 'kobe-system' })
@@ -188,6 +194,7 @@ describe.runIf(needs('chromium'))('the web page', () => {
 
   test('catches up after a restart of the operator, and resumes the rollout', async () => {
     stage.running.child.kill('SIGKILL')
+    await stage.running.exited
     await tab.see('What you see may be out of date')
     await stage.kobe.up(UP_FLAGS)
     await tab.see(/^Live$/)
@@ -222,7 +229,8 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await row('second').getByRole('button', { name: 'Release' }).click()
     await tab.answer({ Reason: MARKUP }, 'Release')
     await tab.see('You released second')
-    expect((await api.call('getLease', { params: { id: queued.id } })).message).toContain(MARKUP)
+    const message = async () => (await api.call('getLease', { params: { id: queued.id } })).message
+    await expect.poll(message, PATIENT).toContain(MARKUP)
     await row('mine').getByRole('button', { name: 'Release' }).click()
     await tab.answer({}, 'Release')
     await row('mine').waitFor({ state: 'detached' })
