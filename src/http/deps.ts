@@ -72,6 +72,8 @@ export interface HttpLimits {
   readonly bodiesInFlight: number
   /** Long polls and event streams open at a time; more get a 429. Default 5,000. */
   readonly waits: number
+  /** Streams of the overview open at a time, each of which remembers every item that it sent; more get a 429. Default 200. */
+  readonly overviewStreams: number
   /** Requests to leased clusters open at a time, watches included; more get a 429. Default 10,000. */
   readonly proxiedRequests: number
   /**
@@ -98,6 +100,7 @@ export const DEFAULT_LIMITS: HttpLimits = {
   leaseRequestsInFlight: 200,
   bodiesInFlight: 200,
   waits: 5_000,
+  overviewStreams: 200,
   proxiedRequests: 10_000,
   requestsPerSecond: 100,
   requestBurst: 1000,

@@ -1,5 +1,6 @@
-/** The Events about Kobe's objects, newest first. Whoever may see an object may see its Events. */
+/** The Events about Kobe's objects, newest first. Whoever may see an object may see its Events, unless they tell more. */
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
@@ -38,9 +39,8 @@ function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
   const { kind = '', name: about = '' } = event.involvedObject
   const scope = scopeOf(deps, kind, about)
   if (scope === undefined) return []
-  const { maySee: maySeeObject, ...place } = scope
-  const lease = kind === 'ClusterInstance' ? namedLease(deps, event.message) : undefined
-  const maySee = (lease && scopeOf(deps, 'ClusterLease', lease)?.maySee) || maySeeObject
+  const { maySee: _, ...place } = scope
+  const maySee = kind === 'ClusterInstance' ? readersOfMember(deps, event, scope) : scope.maySee
   const item: Item<'events'> = omitUndefined({
     name: event.metadata.name,
     at: momentOf(event),
@@ -53,6 +53,16 @@ function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
     count: event.series?.count ?? event.count ?? 1,
   })
   return [{ ...sharedEntry(item, maySee), ...place }]
+}
+
+const OF_QUARANTINE: ReadonlySet<string | undefined> = new Set([Reason.Quarantined, Reason.QuarantineReleased])
+
+/** An Event about a member may name a lease or what a tenant left behind, and access to the pool shows neither. */
+function readersOfMember(deps: HttpDeps, { reason, message }: KubeEvent, member: Scope): Scope['maySee'] {
+  if (OF_QUARANTINE.has(reason))
+    return (principal) => member.maySee(principal) && !!principal.rule.quarantine?.includes('view')
+  const lease = namedLease(deps, message)
+  return ((lease && scopeOf(deps, 'ClusterLease', lease)) || member).maySee
 }
 
 interface Scope {

@@ -45,7 +45,7 @@ describe('the overview', () => {
     const world = await start({ deps: { supportsFork: () => true } })
     const clusters = [{ names: ['prod'], verbs: ['view' as const] }]
     await world.policy('viewer', 'viewer', { pools: ['a'], maxConcurrentLeases: 0, clusters })
-    await world.policy('admin', 'admin', { leases: ['view', 'release'], clusters: [] })
+    await world.policy('admin', 'admin', { leases: ['view', 'release'], quarantine: ['view'], clusters: [] })
     for (const name of ['a', 'b']) await world.pool(name).then(() => world.instance(name, 7))
     for (const name of ['prod', 'secret']) await makeCluster(world, name)
     await world.synced()
@@ -63,8 +63,14 @@ describe('the overview', () => {
       await world.kube.create(EVENTS, { metadata, involvedObject: { kind: kind!, name: name! } })
     }
     const involvedObject = { kind: 'ClusterInstance', name: 'pool-a-7' }
-    const metadata = { name: 'names-a-lease', namespace: NAMESPACE }
-    await world.kube.create(EVENTS, { metadata, involvedObject, message: `deletion waits for lease ${id} to end` })
+    const telling = {
+      'names-a-holder': { message: `leased by ${id}` },
+      'names-a-lease': { message: `deletion waits for lease ${id} to end` },
+      'names-a-lost-lease': { message: 'lease nightly is gone: recycling' },
+      'names-leftovers': { reason: 'Quarantined', message: 'quarantined: volume payroll' },
+    }
+    for (const [name, event] of Object.entries(telling))
+      await world.kube.create(EVENTS, { metadata: { name, namespace: NAMESPACE }, involvedObject, ...event })
     await world.synced()
     const url = '/v1/overview?collections=pools,members,leases,clusters,events'
     const seenBy = async (token: string) => (await world.call('GET', url, undefined, bearer(token))).body
@@ -87,7 +93,7 @@ describe('the overview', () => {
       'clusterlease.gone',
       `clusterlease.${id}`,
       'clusterpool.b',
-      'names-a-lease',
+      ...Object.keys(telling),
     ])
     expect(JSON.stringify(admin)).not.toContain('hidden')
   })
@@ -130,6 +136,14 @@ describe('the stream of the overview', () => {
     await expect.poll(() => stream.changes.at(-1)).toMatchObject({ remove: ['b'] })
     await world.kube.delete(ACCESS_POLICIES, ref)
     await expect.poll(() => stream.hasEnded).toBe(true)
+  })
+
+  it('refuses one stream too many', async () => {
+    const world = await start({ deps: { limits: { overviewStreams: 1 } } })
+    const stream = await follow(world.app, 'collections=pools')
+    await expect.poll(() => stream.changes).toHaveLength(1)
+    const { status, body } = await world.call('GET', '/v1/overview/events?collections=pools')
+    expect([status, body.reason]).toEqual([429, 'server_busy'])
   })
 
   it('reads the nodes once for all viewers, never for others, and stops with the last viewer', async () => {

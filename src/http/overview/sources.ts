@@ -93,10 +93,10 @@ function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
   )
 }
 
-/** Returns the lease that a message about a member names. Not everybody who may see the member may see that lease. */
+/** Returns the lease that a message about a member names, even if it is gone. Not everybody who may see the member may see it. */
 export function namedLease({ caches, namespace }: HttpDeps, message = ''): string | undefined {
-  const names = [...message.matchAll(/\blease ([a-z0-9][-a-z0-9.]*)/g)].map(([, name = '']) => name)
-  return names.find((name) => name.startsWith('lease-') || caches.leases.get(namespace, name) !== undefined)
+  const names = [...message.matchAll(/\b(?:lease|leased by) ([a-z0-9][-a-z0-9.]*)/g)].map(([, name = '']) => name)
+  return names.find((name) => caches.leases.get(namespace, name) !== undefined) ?? names[0]
 }
 
 function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[] {
@@ -107,13 +107,15 @@ function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[]
   if (pool === undefined || (poolRef?.uid ?? pool.metadata.uid) !== pool.metadata.uid || isGolden(instance)) return []
   const { name, bucket, drifted, since, notice, message } = toMember(instance, currentHash(pool))
   const trouble = notice?.message ?? (bucket === 'unhealthy' ? message : undefined)
+  // What is left of a quarantined member takes a grant of its own.
+  const isShared = bucket !== 'quarantined' && namedLease(deps, trouble) === undefined
   const item: Item<'members'> = omitUndefined({
     name,
     pool: pool.metadata.name,
     state: bucket,
     outdated: drifted || undefined,
     since: formatTimestamp(since),
-    message: namedLease(deps, trouble) === undefined ? trouble : undefined,
+    message: isShared ? trouble : undefined,
   })
   return sharedEntry(item, ({ rule }) => mayUsePool(rule, item.pool))
 }

@@ -38,6 +38,7 @@ function createGate({ limits, sessions }: RouteDeps): (request: FastifyRequest, 
     'lease requests': createShares(limits.leaseRequestsInFlight),
     'requests with a body': createShares(limits.bodiesInFlight),
     'long polls and event streams': createShares(limits.waits),
+    'web pages or streams of the overview': createShares(limits.overviewStreams),
     'requests that are not authenticated yet': createShares(limits.bodiesInFlight),
   }
   return (request, { raw }) => {
@@ -60,8 +61,12 @@ function kindOf({ method, headers, query, routeOptions: { url, schema } }: Fasti
   if (schema?.security !== BEARER) return hasBody ? 'requests that are not authenticated yet' : undefined
   if (method === 'POST' && url === '/v1/leases') return 'lease requests'
   if (hasBody) return 'requests with a body'
-  const waits = url?.endsWith('/events') || 'wait' in (query as object)
-  return waits ? 'long polls and event streams' : undefined
+  return kindOfWait(url, query as object)
+}
+
+function kindOfWait(url: string | undefined, query: object) {
+  if (url === '/v1/overview/events') return 'web pages or streams of the overview'
+  return url?.endsWith('/events') || 'wait' in query ? 'long polls and event streams' : undefined
 }
 
 /** JSON only. A client that always sends `Content-Type: application/json` sends it with an empty body too. */
