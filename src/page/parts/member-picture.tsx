@@ -23,11 +23,11 @@ export function MemberPicture({ pool, members }: { pool: Item<'pools'>; members:
   return (
     <>
       <div ref={picture} class={isDense ? 'lanes dense' : 'lanes'}>
-        <Lane title="Creating" members={lane('creating')} />
-        <Lane title="Ready" members={lane('ready')} {...places} />
-        <Lane title="Leased" members={lane('leased')} />
-        <Lane title="Recycling" members={lane('recycling')} />
-        {failed.length > 0 && <Lane title="Failed" members={failed} />}
+        <Lane title="Creating" members={lane('creating')} isDense={isDense} />
+        <Lane title="Ready" members={lane('ready')} isDense={isDense} {...places} />
+        <Lane title="Leased" members={lane('leased')} isDense={isDense} />
+        <Lane title="Recycling" members={lane('recycling')} isDense={isDense} />
+        {failed.length > 0 && <Lane title="Failed" members={failed} isDense={isDense} />}
       </div>
       {members.some(({ outdated }) => outdated) && (
         <ul class={isDense ? 'legend dense' : 'legend'}>
@@ -57,6 +57,7 @@ export function MemberPicture({ pool, members }: { pool: Item<'pools'>; members:
 interface LaneProps {
   readonly title: string
   readonly members: readonly Member[]
+  readonly isDense: boolean
   readonly floor?: number
   /** Places up to this number are drawn even if they are empty. */
   readonly target?: number
@@ -65,11 +66,11 @@ interface LaneProps {
 /** A target is a number that a user wrote, and may be far above what exists. */
 const MOST_VACANT = 500
 
-function Lane({ title, members, floor = 0, target = 0 }: LaneProps) {
+function Lane({ title, members, isDense, floor = 0, target = 0 }: LaneProps) {
   const outdated = members.filter((member) => member.outdated).length
   const vacant = Math.min(Math.max(floor, target) - members.length, MOST_VACANT)
   const tiles = [
-    ...members.map((member) => <Tile key={member.name} member={member} />),
+    ...members.map((member) => <Tile key={member.name} member={member} isDense={isDense} />),
     ...Array.from({ length: vacant }, (_, index) => <span key={index} class="tile vacant" />),
   ]
   if (floor > 0) tiles.splice(floor, 0, <span key="floor" class="floor" />)
@@ -88,14 +89,14 @@ function Lane({ title, members, floor = 0, target = 0 }: LaneProps) {
   )
 }
 
-function Tile({ member }: { member: Member }) {
+function Tile({ member, isDense }: { member: Member; isDense: boolean }) {
   const { name, state, outdated, message } = member
   const [tone, icon]: Look = lookOf(outdated && state === 'ready' ? 'Outdated' : stateOf(member))
   const title = [`${name}: ${state}`, outdated && 'outdated', message].filter(Boolean).join(', ')
   return (
     <span class={`tile ${tone}${outdated ? ' outdated' : ''}`} title={title} data-name={name}>
-      <Icon name={icon} />
-      {/\d+$/.exec(name)?.[0]}
+      {!isDense && <Icon name={icon} />}
+      {!isDense && /\d+$/.exec(name)?.[0]}
     </span>
   )
 }

@@ -64,6 +64,7 @@ function GroupMap({ group, zones, nodes }: { group: Group; zones: readonly (stri
         <p class="muted">{[offering, rootDiskSizeGB && `${rootDiskSizeGB} GB`, image].filter(Boolean).join(' · ')}</p>
       </div>
       <div>
+        {isDense && <Summary nodes={nodes} />}
         <div class={isDense ? 'zones dense' : 'zones'}>
           {zones.map((zone) => (
             <div key={zone} class="lane">
@@ -72,7 +73,6 @@ function GroupMap({ group, zones, nodes }: { group: Group; zones: readonly (stri
             </div>
           ))}
         </div>
-        {isDense && <Summary nodes={nodes} />}
       </div>
     </div>
   )
