@@ -1,24 +1,28 @@
 /**
  * The web page with 2,000 members and 5,000 nodes: the time to each first view in Chromium, the bytes that it takes, and what 100
  * open pages cost while nothing changes. The HTTP API and the node controllers are real, over generated objects in memory.
- * Argument: the seconds of each idle measurement (default 60).
+ * Arguments: the seconds of each idle measurement (default 60), and a folder for a screenshot of each view.
  */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
+import type { KubeObject, ResourceType } from '../src/api/resource.ts'
 import { CLUSTER_VERBS } from '../src/api/v1alpha1/access-policy.ts'
+import { CLUSTER_INSTANCES, MANAGED_CLUSTERS } from '../src/api/v1alpha1/resources.ts'
+import { refOf } from '../src/kube/client/request-path.ts'
 import { systemClock } from '../src/kube/clock.ts'
 import { silentLog } from '../src/kube/log.ts'
 import { readPage } from '../src/operator/read-page.ts'
 import { launchBrowser } from '../test/support/browser.ts'
-import { createHttpWorldOver, TOKEN } from '../test/support/http-world.ts'
+import { createHttpWorld, TOKEN } from '../test/support/http-world.ts'
 import { eventually } from '../test/support/run.ts'
 import { startSyntheticCluster } from '../test/support/synthetic-cluster.ts'
 import { summarize } from './support/statistics.ts'
 
 const idleSeconds = Number(process.argv[2] ?? 60)
+const screenshots = process.argv[3]
 const [POOLS, MEMBERS, NODES, PAGES, RUNS] = [10, 2_000, 5_000, 100, 5]
 const TARGETS = { firstViewMs: 1_000, transferredBytes: 1_000_000, compressedBytes: 150_000, corePercent: 5 }
 
@@ -26,13 +30,25 @@ console.error('generating the objects')
 await using cleanup = new AsyncDisposableStack()
 const cluster = cleanup.use(await startSyntheticCluster({ nodes: NODES, podsPerNode: 1, clock: systemClock }))
 await eventually('the cluster is Running', 300_000, async () => (await cluster.cluster()).status?.state === 'Running')
-const deps = { insight: cluster.insight, readPage, log: silentLog }
-const world = cleanup.use(await createHttpWorldOver(cluster.client, () => cluster.client, { deps, bare: true }))
+// The pools lie in a store of their own, because the controllers of the cluster have no backend and would keep rewriting them.
+const managed = await cluster.cluster()
+const insight = { ...cluster.insight, nodes: () => cluster.insight.nodes(managed) }
+const world = cleanup.use(await createHttpWorld({ deps: { insight, readPage, log: silentLog }, bare: true }))
+const setStatus = (type: ResourceType<KubeObject>, object: KubeObject, status: unknown) =>
+  world.kube.patch(type, refOf(object), { type: 'merge', body: { status } }, { subresource: 'status' })
+await world.kube.create(MANAGED_CLUSTERS, { metadata: refOf(managed), spec: managed.spec })
+await setStatus(MANAGED_CLUSTERS, managed, managed.status)
 await world.policy('ci', TOKEN, { clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }] })
 const size = MEMBERS / POOLS
+const PHASES = ['Creating', 'Recycling', 'Leased', 'Leased', ...Array(6).fill('Ready')]
+const [OLD_HASH, HASH] = ['0'.repeat(16), '1'.repeat(16)]
 for (let pool = 0; pool < POOLS; pool += 1) {
-  await world.pool(`team-${pool}`, { spec: { size }, status: { ready: size } })
-  for (let index = 1; index <= size; index += 1) await world.instance(`team-${pool}`, index)
+  const status = { ready: size * 0.6, leased: size * 0.2, currentSpecHash: HASH }
+  await world.pool(`team-${pool}`, { spec: { size: status.ready }, status })
+  for (let index = 1; index <= size; index += 1) {
+    const member = { phase: PHASES[index % PHASES.length], specHash: index < size / 2 ? OLD_HASH : HASH }
+    await setStatus(CLUSTER_INSTANCES, await world.instance(`team-${pool}`, index), member)
+  }
 }
 await world.synced()
 await world.app.ready()
@@ -64,6 +80,8 @@ async function firstView(view: string, selector: string, count: number) {
     const late = pause(60_000, undefined, { ref: false }).then(() => Promise.reject(new Error(`${view} was not drawn`)))
     times.push(await Promise.race([page.evaluate<number>('drawn'), late]))
     bytes.push(written() - before)
+    if (screenshots && run === RUNS - 1)
+      await page.screenshot({ path: `${screenshots}/${view.replace('/', '-') || 'login'}.png` })
   }
   return { ms: summarize(times), transferredBytes: Math.max(...bytes) }
 }
