@@ -47,10 +47,10 @@ describe.runIf(needs('kubectl', 'kubernetes'))(`CRDs on a real API server`, () =
   it('accepts the CRDs client-side and server-side, with no warning and no second change', async () => {
     const first = await raw(['apply', '-k', CRDS])
     expect(first).toMatchObject({ code: 0, stderr: '' })
-    expect(first.stdout.match(/created/g)).toHaveLength(7)
+    expect(first.stdout.match(/created/g)).toHaveLength(8)
     const again = await raw(['apply', '-k', CRDS])
     expect(again).toMatchObject({ code: 0, stderr: '' })
-    expect(again.stdout.match(/unchanged/g)).toHaveLength(7)
+    expect(again.stdout.match(/unchanged/g)).toHaveLength(8)
     expect(await raw(['apply', '--server-side', '--force-conflicts', '-k', CRDS])).toMatchObject({
       code: 0,
       stderr: '',
@@ -63,7 +63,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))(`CRDs on a real API server`, () =
   })
 
   it('knows the short names, the category and the field descriptions', async () => {
-    for (const name of ['cp', 'ci', 'cl', 'bc', 'ap', 'mc', 'nop', 'kobe']) {
+    for (const name of ['cp', 'ci', 'cl', 'bc', 'ap', 'mc', 'nop', 'ks', 'kobe']) {
       expect(await raw(['get', name, '-A'])).toMatchObject({ code: 0, stderr: 'No resources found\n' })
     }
     expect(await kubectl('explain', 'clusterpool.spec.upgradePolicy.maxSurge')).toContain('above the warm target')

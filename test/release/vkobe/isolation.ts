@@ -249,7 +249,8 @@ function neighbour(world: World, first: Space): void {
   it('keeps two guests with equal names apart', async () => {
     await second().apply(webPod('web', 'second'), service('web'))
     await second().ready('web')
-    const fetched = (space: Space) => space().exec('web', 'timeout', '5', 'wget', '-qO-', 'web')
+    // The bare name is also the pod's host name.
+    const fetched = (space: Space) => space().exec('web', 'timeout', '5', 'wget', '-qO-', `web.${space().name}`)
     await expect.poll(() => Promise.all([first, second].map(fetched)), POLL).toEqual(['first', 'second'])
     const backends = async (space: Space) => {
       const labelSelector = `kubernetes.io/service-name=${(await space().untilTwin(SERVICES, 'web')).metadata.name}`
