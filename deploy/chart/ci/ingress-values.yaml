@@ -19,7 +19,10 @@ admin:
   rules: [{pools: [ci-*], maxTtl: 1h, maxConcurrentLeases: 5}]
 clientNamespaces: [default]
 members: {namespace: guests}
-rbac: {nodes: true, reboot: true}
+rbac:
+  nodes: true
+  reboot: true
+  clusterApi: {pools: true, machineNamespaces: [default]}
 serviceAccount:
   annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::111122223333:role/kobe"}
 diagnostics:
