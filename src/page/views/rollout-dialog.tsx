@@ -19,19 +19,24 @@ const CHANGES = {
 type Change = keyof typeof CHANGES
 
 export function RolloutDialog({ cluster }: { cluster: Cluster }) {
-  const [plan, setPlan] = useState<Plan>()
+  const [shown, setShown] = useState<{ plan: Plan; gist: string }>()
+  const plan = shown?.plan
   const edits = useRef(0)
   const onEdit = (): void => {
     edits.current += 1
-    setPlan(undefined)
+    setShown(undefined)
   }
   const onSubmit = async (submission: Submission) => {
     const request = requestOf(cluster.name, submission)
-    if (plan !== undefined) return `${(await request.start()).name} has started.`
     const planned = edits.current
+    // The API has no precondition for a rollout, so Start plans again and compares.
     const made = await request.plan()
-    if (planned === edits.current) setPlan(made)
-    return undefined
+    const gist = gistOf(made, await call('getCluster', { params: { name: cluster.name } }))
+    if (planned !== edits.current) return undefined
+    if (gist === shown?.gist) return `${(await request.start()).name} has started.`
+    setShown({ plan: made, gist })
+    if (shown === undefined) return undefined
+    throw new Error('Nothing was started, because the cluster has changed since the plan. Read the new plan.')
   }
   return (
     <Dialog
@@ -43,9 +48,15 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
       onSubmit={onSubmit}
     >
       <Fields cluster={cluster} />
-      {plan && <PlanPreview plan={plan} />}
+      {plan && <PlanPreview key={shown?.gist} plan={plan} />}
     </Dialog>
   )
+}
+
+/** What a user agrees to. The order of the nodes and the places of pods change all the time, and are left out. */
+function gistOf({ batches }: Plan, { groups }: Pick<Cluster, 'groups'>): string {
+  const changes = batches.flatMap(({ nodes }) => nodes.map(({ name, reasons }) => [name, ...reasons].join()))
+  return JSON.stringify([changes.sort(), groups.map(({ settings, maxUnavailable }) => [settings, maxUnavailable])])
 }
 
 function Fields({ cluster: { groups, may } }: { cluster: Cluster }) {
