@@ -8073,6 +8073,10 @@ export interface Operations {
          */
         message?: string
         /**
+         * It has ended, and its holder did not release it.
+         */
+        endedUnasked?: boolean
+        /**
          * Whether the caller holds it.
          */
         own: boolean

@@ -47,6 +47,7 @@ const LeaseItem = object('One lease.', {
   queuePosition: optional(count('Place in the queue, 1 being next.')),
   ready: optional(flag('While Bound: false when the cluster is down.')),
   message: optional(text('Why it waits, why its cluster is not ready, or why it has ended.')),
+  endedUnasked: optional(flag('It has ended, and its holder did not release it.')),
   own: flag('Whether the caller holds it.'),
   may: may(['use', 'extend', 'fork', 'release']),
 })

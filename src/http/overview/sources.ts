@@ -12,6 +12,7 @@ import { once } from '../../base/once.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
 import { isActive, phaseOf } from '../../core/lease/lease-state.ts'
+import { endedByOperator } from '../../core/lease/trouble.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { currentHash } from '../../core/pool/explain-members.ts'
 import { isGolden, toMember } from '../../core/pool/member.ts'
@@ -138,6 +139,7 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
     queuePosition: status?.queuePosition || undefined,
     ready,
     message: ready ? undefined : message,
+    endedUnasked: (!isActive(lease) && endedByOperator(lease)) || undefined,
   })
   const pool = caches.pools.get(namespace, spec.poolRef)
   const canFork = pool !== undefined && supportsFork?.(pool) === true

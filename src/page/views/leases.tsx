@@ -7,6 +7,7 @@ import { announceFailure } from '../parts/toast.tsx'
 import { filtered, parameter } from '../route.ts'
 import { sentence } from '../sentence.ts'
 import { now } from '../time.ts'
+import { EndedLeases } from './ended-leases.tsx'
 import { downloadKubeconfig, ExtendDialog, ForkDialog, LeaseDialog, nameOf, ReleaseDialog } from './lease-dialogs.tsx'
 
 type Lease = Item<'leases'>
@@ -26,6 +27,7 @@ export function Leases() {
   )
   return (
     <View title="Leases" about="A cluster is destroyed when its lease ends." tools={tools}>
+      <EndedLeases leases={leases} />
       {pools && leases ? <Sections leases={leases} mayLease={usable.length > 0} /> : <Loading what="leases" />}
     </View>
   )

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
+import { ACCESS_POLICIES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { PATIENCE_MS, until } from '../../support/brisk-demo.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/browser.ts'
@@ -141,6 +141,14 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await tab.answer({ Offering: 'large' }, 'Show the plan')
     await tab.see(/small.*large/)
     expect((await stage.api.call('listOperations', {})).operations).toEqual([])
+    await stage.kobe.cliOk('cluster', 'set', 'demo', '--group', 'workers', '--offering', 'medium')
+    await until('the operator has the new settings', async () => {
+      const { groups } = await stage.api.call('getCluster', { params: { name: 'demo' } })
+      return groups.some(({ settings }) => settings.offering === 'medium')
+    })
+    await tab.answer({}, 'Start the rollout')
+    await tab.see('Nothing was started, because the cluster has changed since the plan')
+    expect((await stage.api.call('listOperations', {})).operations).toEqual([])
     await stage.machinesTake('10m')
     await tab.answer({}, 'Start the rollout')
     await tab.see(/^Stopping for/)
@@ -235,6 +243,24 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await tab.answer({}, 'Release')
     await row('mine').waitFor({ state: 'detached' })
     expect(await tab.page.locator('img').count()).toBe(0)
+  })
+
+  test("says why one's lease has ended, unless one released it oneself", async () => {
+    const admin = await stage.user('admin', 'admin', { leases: ['view', 'release'] })
+    const { id } = await stage.api.call('createLease', { body: { pool: 'ci', alias: 'taken' } })
+    await row('taken').getByRole('button', { name: 'Kubeconfig' }).waitFor()
+    await admin.api.call('releaseLease', { params: { id }, query: { reason: MARKUP } })
+    const notice = await tab.see('Your lease taken has ended')
+    expect(await notice.textContent()).toContain(MARKUP)
+    await stage.client.delete(CLUSTER_LEASES, { name: id, namespace: 'kobe-system' })
+    await until('the lease is gone', async () => {
+      const { leases } = await stage.api.call('getOverview', { query: { collections: 'leases' } })
+      return leases!.every(({ name }) => name !== id)
+    })
+    expect(await tab.audit()).toEqual([])
+    expect(await tab.page.getByText(/^Your lease/).allInnerTexts()).toEqual([expect.stringContaining('taken')])
+    await tab.press('Dismiss')
+    await notice.waitFor({ state: 'detached' })
   })
 
   test('has kept the token out of URLs, logs and lasting storage, and has asked only Kobe', async () => {
