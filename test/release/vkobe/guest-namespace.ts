@@ -71,6 +71,6 @@ export async function createGuestNamespace(
     untilTwin: <T extends KubeObject>(type: ResourceType<T>, guestName: string): Promise<T> =>
       eventually(`the host has ${type.kind} ${guestName}`, STEP_MS, () => twin(type, guestName)),
     untilEvent: (about: string, text: RegExp) => expect.poll(() => events(about), POLL).toMatch(text),
-    remove: () => kubectl(['delete', 'namespace', name, '--wait=false']),
+    remove: () => kubectl(['delete', 'namespace', name, '--wait=false', '--ignore-not-found']),
   }
 }
