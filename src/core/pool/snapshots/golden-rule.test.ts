@@ -172,7 +172,7 @@ describe('a snapshot', () => {
   test('that is the slower way is reported with both times, which belong to one template', () => {
     const golden = saved({ readyAfterMillis: 8_000 })
     const timed = (readyAfterMillis: number) => plan([golden, aReady({ n: 2, restore, readyAfterMillis })], { spec })
-    expect(timed(700).notice).toBeUndefined()
+    for (const millis of [700, 8_300, 13_000]) expect(timed(millis).notice).toBeUndefined()
     const { notice, status } = timed(33_000)
     expect(notice?.message).toContain('a restored member took 33 s, and a fresh one 8 s')
     expect(status.currentSpecHash).toBe(HASH_A)

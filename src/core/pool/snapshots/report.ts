@@ -94,9 +94,14 @@ function notRequested(facts: PoolFacts): Note | undefined {
   return { reason: Reason.SnapshotNotRequested, message, level: 'Info' }
 }
 
+/** Each figure is one sample, and a busy machine adds seconds to either. */
+const isClearlySlower = (restoredMillis: number, freshMillis: number): boolean =>
+  restoredMillis > freshMillis + Math.max(freshMillis / 2, 5_000)
+
 function slower(facts: PoolFacts): Note | undefined {
   const { freshMillis, restoredMillis } = figures(facts)
-  if (freshMillis === undefined || restoredMillis === undefined || restoredMillis <= freshMillis) return undefined
+  if (freshMillis === undefined || restoredMillis === undefined) return undefined
+  if (!isClearlySlower(restoredMillis, freshMillis)) return undefined
   const message = `the snapshot is the slower way: a restored member took ${restoredMillis / 1000} s, and a fresh one ${freshMillis / 1000} s; consider setting spec.snapshot.enabled to false`
   return { reason: Reason.SnapshotSlower, message, level: 'Info' }
 }
