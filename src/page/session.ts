@@ -34,11 +34,21 @@ function keep(bearer: string, renewWith: string | undefined, identity: string): 
   sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ token, refreshToken, identity }))
 }
 
+/** The tab forgets its tokens at once, whatever the issuer answers. */
 export function logOut(why?: string): void {
+  revoke(refreshToken)
   token = undefined
   refreshToken = undefined
   sessionStorage.removeItem(STORAGE_KEY)
   session.value = { state: 'out', why }
+}
+
+function revoke(used: string | undefined): void {
+  if (used === undefined) return
+  request('revokeOidcToken', { body: { refreshToken: used } }).catch((error: unknown) => {
+    const warning = `You are logged out, but the issuer did not revoke your refresh token. ${errorMessage(error)}`
+    if (session.value.state === 'out') session.value = { state: 'out', why: session.value.why ?? warning }
+  })
 }
 
 /** Logs in by the link or the issuer's answer in the address, or continues the session of this tab. */
@@ -79,6 +89,7 @@ async function renew(): Promise<void> {
     const tokens = await redeem({ refreshToken: used })
     const now = session.value
     if (now.state === 'in' && used === refreshToken) keep(tokens.idToken, tokens.refreshToken ?? used, now.identity)
+    else revoke(tokens.refreshToken)
   } catch (error) {
     if (!(error instanceof RequestError && [400, 404].includes(error.status ?? 0))) throw error
   }

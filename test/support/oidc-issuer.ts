@@ -25,8 +25,8 @@ export interface TestIssuer extends AsyncDisposable {
   readonly url: string
   /** The path of every request so far. */
   readonly requests: string[]
-  /** `down` cuts every connection, and `silent` never answers. */
-  state: 'up' | 'down' | 'silent'
+  /** `down` cuts every connection, `silent` never answers, and `overloaded` answers 503. */
+  state: 'up' | 'down' | 'silent' | 'overloaded'
   /** A token of GitHub's shape, which the provider issues. */
   jobToken(audience?: string): Promise<string>
   /** The same shape with claims or a header that the provider would not issue, signed with its key. */
@@ -44,6 +44,7 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
   const server = createServer((request, response) => {
     issuer.requests.push(request.url!.split('?')[0]!)
     if (issuer.state === 'down') request.socket.destroy()
+    else if (issuer.state === 'overloaded') response.writeHead(503).end()
     else if (issuer.state === 'up') handle(request, response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -16,7 +16,7 @@ export const loginCommand = defineCommand({
     'long as the issuer allows. With --ssh, every request is signed with an Ed25519 key instead, and no secret is stored.',
     '',
     'The login is kept in <config>/kobe/logins and is used for this endpoint only. It takes precedence over a saved token,',
-    'but not over KOBE_TOKEN or --token-file.',
+    'but not over KOBE_TOKEN or --token-file. The refresh token of an earlier login is revoked.',
   ].join('\n'),
   examples: [
     ['kobe login', 'in your browser'],
@@ -41,7 +41,12 @@ export const loginCommand = defineCommand({
       ? await logInByKey(context, target, keyFile && resolve(context.cwd, keyFile))
       : await logInAtIssuer(context, target, isDevice)
     const path = loginPath(context.env.configHome, target.endpoint)
-    await withLock(path, () => writePrivate(path, JSON.stringify(login)))
+    const replaced = await withLock(path, () => {
+      const before = readIfIntact(path)
+      writePrivate(path, JSON.stringify(login))
+      return before
+    })
+    if (replaced?.method === 'oidc') await revoke(context, replaced)
     const { output } = context
     await output.result({ endpoint: target.endpoint, method: login.method, identity }, () =>
       output.line(`Logged in to ${target.endpoint} as ${identity}.`),
@@ -65,6 +70,9 @@ async function identityAt(api: KobeApi, signal: AbortSignal): Promise<string> {
 async function logInAtIssuer(context: CommandContext, target: ApiTarget, isDevice: boolean): Promise<Accepted> {
   const { discoverLogin, inBrowser, onDevice } = await import('../oidc-flows.ts')
   const offer = await discoverLogin(target, context.signal)
+  // Issuers may revoke a whole grant, which the new login would share, so the old one ends first.
+  const path = loginPath(context.env.configHome, target.endpoint)
+  if (readIfIntact(path)?.method === 'oidc') await logOut(context, path)
   const login: OidcLogin = await (isDevice ? onDevice : inBrowser)(context, offer)
   const fix = 'ask for a rule of an AccessPolicy that covers you'
   const credentials = { fix, authorize: async () => `Bearer ${login.idToken}` }
@@ -100,23 +108,30 @@ export const logoutCommand = defineCommand({
     const { endpoint } = (await context.api()).target
     const path = loginPath(env.configHome, endpoint)
     const loggedOut = existsSync(path)
-    // The lock keeps a renewal that is under way from writing the file again.
-    const login = loggedOut ? await withLock(path, () => takeLogin(path)) : undefined
-    const revoked = login?.method === 'oidc' && (await revoke(context, login))
+    const revoked = loggedOut && (await logOut(context, path))
     return await output.result({ endpoint, loggedOut, revoked }, () =>
       output.line(loggedOut ? `Logged out of ${endpoint}.` : `You are not logged in to ${endpoint}.`),
     )
   },
 })
 
-function takeLogin(path: string): Login | undefined {
+/** Returns whether a refresh token was revoked. */
+async function logOut(context: CommandContext, path: string): Promise<boolean> {
+  // The lock keeps a renewal that is under way from writing the file again.
+  const login = await withLock(path, () => {
+    const stored = readIfIntact(path)
+    rmSync(path, { force: true })
+    return stored
+  })
+  return login?.method === 'oidc' && (await revoke(context, login))
+}
+
+function readIfIntact(path: string): Login | undefined {
   try {
     return readLogin(path)
   } catch (error) {
-    // A damaged login is removed all the same.
+    // A damaged login is removed or replaced all the same.
     return ignoreError()(error)
-  } finally {
-    rmSync(path, { force: true })
   }
 }
 

@@ -36,10 +36,17 @@ export async function withIssuer<T>(
 function failureOf(issuer: string, error: unknown): KobeError {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError)
     return notLoggedIn(`${issuer} refused the login`, [error.error, error.error_description].filter(Boolean).join(': '))
-  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
+  const cause = error instanceof Error ? error.cause : undefined
+  const [why, fix] =
+    cause instanceof Response
+      ? [`the issuer answers with status ${cause.status}`, 'try again later, or ask whoever runs the issuer']
+      : [
+          errorMessage(cause instanceof Error ? cause : error),
+          'check the network path to the issuer; a private CA belongs in the system store or in NODE_EXTRA_CA_CERTS',
+        ]
   return new KobeError('unreachable', `cannot log in at ${issuer}`, {
-    why: errorMessage(cause),
-    fix: 'check the network path to the issuer; a private CA belongs in the system store or in NODE_EXTRA_CA_CERTS',
+    why,
+    fix,
     // Kobe itself has received nothing, so every request may be repeated.
     cause: { connected: false },
   })

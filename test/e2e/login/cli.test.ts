@@ -95,8 +95,27 @@ describe.runIf(needs('kubectl', 'openssh'))('kobe login', () => {
       server.issuer.state = 'up'
     })
     expect(await user.kobe('pools')).toMatchObject({ code: 6, stderr: expect.stringContaining(server.issuer.url) })
+    server.issuer.state = 'overloaded'
+    const { stderr } = await user.kobe('list')
+    expect(stderr).toContain('the issuer answers with status 503')
+    expect(stderr).not.toContain('private CA')
     expect(await user.kobe('logout')).toMatchObject({ code: 0, stderr: expect.stringContaining('did not revoke') })
     expect(user.file()).toBeUndefined()
+  })
+
+  test('another login revokes the refresh token that it replaces', async () => {
+    const user = newUser()
+    const renew = (login: object) => {
+      writeFileSync(user.file(), JSON.stringify({ ...login, renewAt: 0 }))
+      return user.kobe('pools')
+    }
+    await user.logIn('ada')
+    const first = user.stored()
+    await user.logIn('ada')
+    expect(await renew(user.stored())).toMatchObject({ code: 0 })
+    const second = user.stored()
+    expect(await user.kobe('login', '--ssh-key', join(server.kobe.dir, 'key'))).toMatchObject({ code: 0 })
+    for (const login of [first, second]) expect((await renew(login)).stderr).toContain('invalid_grant')
   })
 
   test('somebody whom no rule covers is told so, and nothing is stored', async () => {

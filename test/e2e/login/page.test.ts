@@ -53,6 +53,18 @@ describe.runIf(needs('kubectl', 'chromium'))('single sign-on on the web page', (
     expect(tab.requests.filter((url) => !url.startsWith('http://127.0.0.1:') && !url.startsWith('data:'))).toEqual([])
   })
 
+  test('logging out revokes the refresh token', async () => {
+    await using tab = await openTab(browser, server.endpoint)
+    await signOn(tab, 'ada')
+    await tab.see('ada@example.com')
+    const body = JSON.stringify({ refreshToken: await tab.page.evaluate(`${SESSION}.refreshToken`) })
+    const [revocation] = await Promise.all([tab.page.waitForResponse(/oidc\/revoke$/), tab.press('Log out')])
+    expect(await revocation.json()).toEqual({ revoked: true })
+    const headers = { 'content-type': 'application/json' }
+    const renewal = await fetch(`${server.endpoint}/oidc/token`, { method: 'POST', headers, body })
+    expect(await renewal.json()).toMatchObject({ reason: 'login_refused' })
+  })
+
   test('says why somebody without a rule is refused, and takes no answer that it did not ask for', async () => {
     await using tab = await openTab(browser, `${server.endpoint}/?code=stolen&state=chosen`)
     await tab.see('This login was not begun in this tab')

@@ -115,6 +115,12 @@ describe.runIf(needs('openssh'))('SSH signatures', () => {
     expect(await outcome(POOLS, sign(ada, POOLS))).toBe(200)
   })
 
+  test('a key is revoked by its base64 part alone, or by a line of ssh-keygen -l', async () => {
+    const revokedKeys = [ada.publicKey.split(' ')[1]!, `256 ${eve.fingerprint} eve (ED25519)`]
+    const { outcome, sign } = await newWorld({ authorizedKeys: [ada.publicKey, eve.publicKey], revokedKeys })
+    for (const key of [ada, eve]) expect(await outcome(POOLS, sign(key, POOLS))).toBe('signature_key_revoked')
+  })
+
   test('a line with options admits nobody and is reported, but it revokes', async () => {
     const lines = {
       authorizedKeys: [`from="10.0.0.1" ${ada.publicKey}`, eve.publicKey],

@@ -4,7 +4,7 @@
  */
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
-import { object, optional, text } from '../../../api/field.ts'
+import { flag, object, optional, text } from '../../../api/field.ts'
 import type { OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { createKeyedLimit } from '../../../base/token-bucket.ts'
@@ -57,10 +57,20 @@ const TOKEN = {
   ...schemaOf('redeemOidcGrant', "Get a browser's tokens from the issuer", Tokens, ...TOKEN_ERRORS),
   body: Grant,
 }
+const Revocation = object('What to revoke.', { refreshToken: text('From an earlier response.', { maxLength: 16_384 }) })
+const Revoked = object('The result.', { revoked: flag('False if the issuer has no revocation endpoint.') })
+const REVOKE = {
+  ...schemaOf('revokeOidcToken', "Revoke a browser's refresh token at the issuer", Revoked, ...TOKEN_ERRORS),
+  body: Revocation,
+}
 
 export function oidcRoutes(app: FastifyInstance, deps: HttpDeps): void {
   const issuers = createIssuers(deps)
   const waitMs = createKeyedLimit(RELAYS, () => deps.clock.monotonic())
+  const countRelay = (): void => {
+    if (waitMs('all') > 0)
+      throw new ApiError('rate_limited', { detail: 'Too many logins at once', retryAfterSeconds: 1 })
+  }
   app.get('/.well-known/kunobi-auth', { schema: DISCOVERY }, async () => viewOf(loginOf(deps)))
   app.get('/oidc/authorization', { schema: AUTHORIZATION }, async () => {
     const oidc = loginOf(deps)
@@ -69,10 +79,21 @@ export function oidcRoutes(app: FastifyInstance, deps: HttpDeps): void {
   app.post<{ Body: Static<typeof Grant> }>('/oidc/token', { schema: TOKEN }, async ({ body }, reply) => {
     const oidc = loginOf(deps)
     const form = new URLSearchParams({ ...grantOf(body), client_id: oidc.clientId })
-    if (waitMs('all') > 0)
-      throw new ApiError('rate_limited', { detail: 'Too many logins at once', retryAfterSeconds: 1 })
+    countRelay()
     reply.header('cache-control', 'no-store')
-    return await redeem(oidc, await endpointOf(issuers, oidc, 'token_endpoint'), form)
+    const answer = await relay(oidc, await endpointOf(issuers, oidc, 'token_endpoint'), form)
+    const { id_token: idToken, refresh_token: refreshToken } = answer.json
+    if (typeof idToken !== 'string') throw refusalOf(answer, 'no ID token')
+    return typeof refreshToken === 'string' ? { idToken, refreshToken } : { idToken }
+  })
+  app.post<{ Body: Static<typeof Revocation> }>('/oidc/revoke', { schema: REVOKE }, async ({ body }) => {
+    const oidc = loginOf(deps)
+    countRelay()
+    if ((await issuers.discovery(oidc).get())['revocation_endpoint'] === undefined) return { revoked: false }
+    const form = { token: body.refreshToken, token_type_hint: 'refresh_token', client_id: oidc.clientId }
+    const answer = await relay(oidc, await endpointOf(issuers, oidc, 'revocation_endpoint'), new URLSearchParams(form))
+    if (answer.status >= 300) throw refusalOf(answer, 'not revoked')
+    return { revoked: true }
   })
 }
 
@@ -108,13 +129,20 @@ function grantOf({ code, codeVerifier, redirectUri, refreshToken }: Static<typeo
   throw invalidRequest('body', 'Send `code`, `codeVerifier` and `redirectUri`, or `refreshToken`')
 }
 
-async function redeem(oidc: Login, url: string, form: URLSearchParams): Promise<Static<typeof Tokens>> {
+interface IssuerAnswer {
+  readonly status: number
+  readonly json: Readonly<Record<string, unknown>>
+}
+
+async function relay(oidc: Login, url: string, form: URLSearchParams): Promise<IssuerAnswer> {
   const { status, json = {} } = await askIssuer(oidc, url, form).catch((error: unknown) => {
     throw issuerUnavailable(errorMessage(error))
   })
-  const { id_token: idToken, refresh_token: refreshToken, error, error_description: description } = json
   if (status >= 500) throw issuerUnavailable(`The issuer answers ${status}`)
-  if (typeof idToken === 'string') return typeof refreshToken === 'string' ? { idToken, refreshToken } : { idToken }
-  const detail = `The issuer answers ${status}: ${String(description ?? error ?? 'no ID token').slice(0, 200)}`
-  throw new ApiError('login_refused', { detail })
+  return { status, json }
+}
+
+function refusalOf({ status, json: { error, error_description: description } }: IssuerAnswer, otherwise: string) {
+  const detail = `The issuer answers ${status}: ${String(description ?? error ?? otherwise).slice(0, 200)}`
+  return new ApiError('login_refused', { detail })
 }

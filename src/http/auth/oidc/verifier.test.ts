@@ -108,4 +108,5 @@ test("the login has the policy's scopes, and the relay passes on the issuer's re
   expect((await world.call('GET', '/.well-known/kunobi-auth')).body).toEqual(login)
   expect((await world.call('POST', '/oidc/token', { code: 'alone' })).status).toBe(422)
   expect((await world.call('POST', '/oidc/token', { refreshToken: 'unknown' })).body.reason).toBe('login_refused')
+  expect((await world.call('POST', '/oidc/revoke', { refreshToken: 'unknown' })).body).toEqual({ revoked: true })
 })

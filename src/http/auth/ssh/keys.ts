@@ -37,10 +37,14 @@ function parseKeys({ authorizedKeys, revokedKeys }: SshAuth): Keys {
     )
   return {
     authorized: new Map(authorized.flatMap((key) => (key ? [[key.fingerprint, key] as const] : []))),
-    revoked: new Set(revoked.flatMap((fingerprint) => fingerprint ?? [])),
+    revoked: new Set(revoked.flat()),
     problems: [
       ...ignored('authorizedKeys', authorized, `one \`${ED25519}\` key without options`),
-      ...ignored('revokedKeys', revoked, `one \`${ED25519}\` key or a \`SHA256:\` fingerprint`),
+      ...ignored(
+        'revokedKeys',
+        revoked.map(([first]) => first),
+        `one \`${ED25519}\` key or a \`SHA256:\` fingerprint`,
+      ),
     ],
   }
 }
@@ -52,5 +56,8 @@ function parseLine(line: string): AuthorizedKey | undefined {
   return isEd25519(key) ? { key, fingerprint: fingerprintOf(key), comment } : undefined
 }
 
-const revokedBy = (line: string): string | undefined =>
-  FINGERPRINT.exec(line.trim())?.[0] ?? parseLine(line.slice(Math.max(0, line.indexOf(ED25519))))?.fingerprint
+/** Every key and fingerprint in the entry counts, whatever surrounds it, because missing one would leave a lost key in use. */
+const revokedBy = (entry: string): string[] =>
+  (entry.match(/(?:SHA256:)?[A-Za-z0-9+/]{43,}/g) ?? []).flatMap(
+    (word) => FINGERPRINT.exec(word)?.[0] ?? parseLine(`${ED25519} ${word}`)?.fingerprint ?? [],
+  )
