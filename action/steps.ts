@@ -10,7 +10,7 @@ import { createLogProgress } from '../src/cli/progress.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { accessOf, DEFAULT_IDLE_TIMEOUT, keepAlive } from '../src/client/keep-alive.ts'
-import { releaseLease, requestLease } from '../src/client/lease-cluster.ts'
+import { releaseAfterForks, requestLease } from '../src/client/lease-cluster.ts'
 import { countDown } from '../src/client/retry.ts'
 import { contentOf, writePrivate } from '../src/client/save-file.ts'
 import type { ApiTarget } from '../src/client/transport.ts'
@@ -155,7 +155,7 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const loss = read(folder, LOSS).trim() || (await findLoss(api, held))
   rmSync(join(folder, HELD))
   try {
-    await releaseLease(api, held.id)
+    await releaseAfterForks(api, held.id)
     runner.report('info', `${held.id} released`)
   } catch (error) {
     if (!(error instanceof KobeError)) throw error

@@ -1211,6 +1211,10 @@ var init_routes = __esmMin((() => {
 			method: "POST",
 			path: "/oidc/token"
 		},
+		revokeOidcToken: {
+			method: "POST",
+			path: "/oidc/revoke"
+		},
 		getOverview: {
 			method: "GET",
 			path: "/v1/overview"
@@ -1720,6 +1724,17 @@ const RELEASE_OPTIONS = {
 	patienceMs: 6e4,
 	timeoutMs: ATTEMPT_TIMEOUT_MS
 };
+const FORK_PATIENCE_MS = 3e4;
+async function releaseAfterForks(api, id) {
+	const { clock = systemClock } = api;
+	const leftMs = countDown(FORK_PATIENCE_MS, clock);
+	for (;;) try {
+		return await releaseLease(api, id);
+	} catch (error) {
+		if (!(error instanceof KobeError) || error.reason !== "fork_pending" || leftMs() === 0) throw error;
+		await clock.pause(500, {});
+	}
+}
 async function releaseLease(api, id, signal, reason) {
 	const input = {
 		params: { id },
@@ -1963,7 +1978,7 @@ async function finish(runner, folder, held) {
 	const loss = read(folder, LOSS).trim() || await findLoss(api, held);
 	rmSync(join(folder, HELD));
 	try {
-		await releaseLease(api, held.id);
+		await releaseAfterForks(api, held.id);
 		runner.report("info", `${held.id} released`);
 	} catch (error) {
 		if (!(error instanceof KobeError)) throw error;

@@ -49,6 +49,25 @@ const kobe = (...argv: string[]) => bench.kobe(...argv)
 const sent = (line: string) => bench.sent(line)
 const bodyOf = (line: string) => bench.bodyOf(line)
 
+describe('a lease with a pending fork', () => {
+  const refused = json(409, { error: 'A fork of the lease is still pending', reason: 'fork_pending' })
+  const released: typeof refused = (_, response) => response.writeHead(204).end()
+
+  test('is refused by release, and waited for by with-lease', async () => {
+    answers[`DELETE /v1/leases/${ID}`] = inTurn(refused, refused, released)
+    expect(await kobe('release', ID)).toMatchObject({ code: 1, stderr: expect.stringContaining('`kobe wait <fork>`') })
+    expect((await kobe('with-lease', 'ci', '--', 'true')).code).toBe(0)
+    expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(3)
+  })
+
+  test('is purged after the fork', async () => {
+    const fork = { ...PENDING, id: 'lease-000000000000', from: ID }
+    answers['GET /v1/leases'] = json(200, [BOUND, fork])
+    answers[`DELETE /v1/leases/${fork.id}`] = released
+    expect(JSON.parse((await kobe('purge', '--yes', '-o', 'json')).stdout).releasedLeases).toEqual([fork.id, ID])
+  })
+})
+
 describe('waiting for a lease', () => {
   beforeEach(() => {
     answers[`GET /v1/leases/${ID}`] = inTurn(json(200, PENDING), json(200, PENDING), json(200, BOUND))
@@ -215,6 +234,19 @@ describe('lease', () => {
     answers[`PATCH /v1/leases/${ID}`] = json(200, { expires_at: '2030-01-01T00:00:00Z' })
     expect((await kobe('lease', 'ci', '--name', 'dev', '--ensure', '--ttl', '1h')).code).toBe(0)
     expect(bodyOf(`PATCH /v1/leases/${ID}`)).toEqual({ extend_ttl: '1h' })
+    expect(sent('POST /v1/leases')).toHaveLength(0)
+  })
+
+  test('--ensure with --from takes only a fork of that lease', async () => {
+    const base = { ...BOUND, id: 'lease-000000000000', alias: 'base' }
+    const ensure = () => kobe('lease', '--from', 'base', '--name', 'dev', '--ensure')
+    answers['GET /v1/leases'] = json(200, [base, BOUND])
+    expect(await ensure()).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(`dev is not a fork of ${base.id}`),
+    })
+    answers['GET /v1/leases'] = json(200, [base, { ...BOUND, from: base.id }])
+    expect((await ensure()).code).toBe(0)
     expect(sent('POST /v1/leases')).toHaveLength(0)
   })
 

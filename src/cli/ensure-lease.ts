@@ -6,18 +6,30 @@ import type { CommandContext } from './define-command.ts'
 import { activeLeases } from './find-lease.ts'
 import { usageError } from './user-error.ts'
 
+interface Wanted {
+  readonly pool: string | undefined
+  readonly verified: boolean | undefined
+  /** The ID of the source. */
+  readonly from: string | undefined
+}
+
 export async function findByAlias(
   context: CommandContext,
   alias: string,
-  { pool, verified }: { readonly pool: string | undefined; readonly verified: boolean | undefined },
+  wanted: Wanted,
   limits: CallOptions,
 ): Promise<LeaseSummary | undefined> {
   const found = (await activeLeases(context, limits)).find((lease) => lease.alias === alias)
   if (found === undefined) return undefined
-  const otherPool = pool !== undefined && found.profile !== pool
-  if (!otherPool && (!verified || found.cleanup_mode !== undefined)) return found
-  const mismatch = otherPool ? `is a lease from ${found.profile}, not from ${pool}` : 'was leased without --verified'
+  const mismatch = mismatchOf(found, wanted)
+  if (mismatch === undefined) return found
   throw usageError(`${alias} ${mismatch}`, `\`kobe release ${found.id}\` first, or choose another --name`)
+}
+
+function mismatchOf(lease: LeaseSummary, { pool, verified, from }: Wanted): string | undefined {
+  if (pool !== undefined && lease.profile !== pool) return `is a lease from ${lease.profile}, not from ${pool}`
+  if (from !== undefined && lease.from !== from) return `is not a fork of ${from}`
+  return verified && lease.cleanup_mode === undefined ? 'was leased without --verified' : undefined
 }
 
 /** A rejected extension is only a warning: the lease is still usable. */

@@ -4,7 +4,7 @@ import { parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { KobeError } from '../client/errors.ts'
 import { DEFAULT_IDLE_TIMEOUT, keepAlive } from '../client/keep-alive.ts'
-import { releaseLease } from '../client/lease-cluster.ts'
+import { releaseAfterForks } from '../client/lease-cluster.ts'
 import type { UsableLease } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
 import { errorLines } from './handle-error.ts'
@@ -31,7 +31,7 @@ export async function holdLease(
   await firstAbort([signal, alive.signal])
   alive.stop()
   if (!alive.signal.aborted) {
-    await releaseLease(api, lease.id)
+    await releaseAfterForks(api, lease.id)
     output.hint(`${lease.id} released`)
   }
   await cleanUp(context, filesOf(context, api, [lease.id]))

@@ -114,6 +114,10 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
     exitCode: EXIT.failure,
     fix: 'release that lease, choose another --name, or reuse it with --ensure',
   },
+  fork_pending: {
+    exitCode: EXIT.failure,
+    fix: 'run `kobe wait <fork>` or `kobe release <fork>`, then release it again',
+  },
   cleanup_mode_unsupported: {
     exitCode: EXIT.failure,
     fix: 'remove --verified, or use an eligible pool and no --diagnostics',

@@ -7,7 +7,7 @@ import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-alive.ts'
-import { ATTEMPT_TIMEOUT_MS, countDown, isTransient } from './retry.ts'
+import { ATTEMPT_TIMEOUT_MS, countDown, isTransient, systemClock } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { warnOfUnknownOptions } from './unknown-options.ts'
@@ -227,7 +227,7 @@ function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): Leas
   let released: Promise<unknown> | undefined
   const release = async () => {
     alive.stop()
-    released ??= Promise.all([remove(), releaseLease(api, id).catch(ignoreIfEnded)])
+    released ??= Promise.all([remove(), releaseAfterForks(api, id).catch(ignoreIfEnded)])
     await released
   }
   const check = async () => (released === undefined ? await alive.check() : undefined)
@@ -257,6 +257,22 @@ function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): Leas
 
 /** A job should not wait long for its release: the idle timeout ends the lease anyway. */
 const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
+
+const FORK_PATIENCE_MS = 30_000
+
+/** For a holder that ends unattended. The wait is limited, because a queued fork may need the room of this very lease. */
+export async function releaseAfterForks(api: KobeApi, id: string): Promise<boolean> {
+  const { clock = systemClock } = api
+  const leftMs = countDown(FORK_PATIENCE_MS, clock)
+  for (;;) {
+    try {
+      return await releaseLease(api, id)
+    } catch (error) {
+      if (!(error instanceof KobeError) || error.reason !== 'fork_pending' || leftMs() === 0) throw error
+      await clock.pause(500, {})
+    }
+  }
+}
 
 /** Returns whether the lease existed. The holder of someone else's lease gets to read `reason`. Throws `KobeError`. */
 export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal, reason?: string): Promise<boolean> {

@@ -160,17 +160,17 @@ async function findOrRequestLease(
   leftMs: () => number | undefined,
 ): Promise<HeldLease> {
   const limits = { patienceMs: leftMs(), leftMs: leftMs() }
+  const { from: source } = flags.request
+  const from = source === undefined ? undefined : await findLease(context, source, 'active', limits)
   const existing: LeaseSummary | undefined = flags.ensure
     ? await findByAlias(
         context,
         flags.request.name ?? '',
-        { pool: flags.pool, verified: flags.request.verified },
+        { pool: flags.pool, verified: flags.request.verified, from },
         limits,
       )
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
-  const { from: source } = flags.request
-  const from = source === undefined ? undefined : await findLease(context, source, 'active', limits)
   const pool = flags.pool ?? (from === undefined ? await choosePool(context, limits) : undefined)
   const [idleTimeout, waitTimeoutMs] = [flags.idleTimeout, leftMs()]
   const { signal, output } = context

@@ -27,7 +27,10 @@ export const purgeCommand = defineCommand({
     const active = leases.filter(isActive)
     const orphansOnly = input.options['orphansOnly'] === true
     if (!orphansOnly && active.length > 0 && input.options['yes'] !== true) await ask(context, active)
-    const released = orphansOnly ? [] : active.map(({ id }) => id)
+    // A lease cannot be released before its pending forks.
+    const isPendingFork = ({ from, phase }: LeaseSummary) => Number(from !== undefined && phase === 'Pending')
+    const ordered = active.toSorted((left, right) => isPendingFork(right) - isPendingFork(left))
+    const released = orphansOnly ? [] : ordered.map(({ id }) => id)
     for (const id of released) await releaseLease(api, id, context.signal)
     const orphans = await orphansAmong(api, recorded, leases)
     const cleanup = await cleanUp(context, [...filesOf(context, api, released), ...orphans])

@@ -43,6 +43,7 @@ export const ROUTES = {
   getAuthDiscovery: { method: 'GET', path: '/.well-known/kunobi-auth' },
   getOidcAuthorization: { method: 'GET', path: '/oidc/authorization' },
   redeemOidcGrant: { method: 'POST', path: '/oidc/token' },
+  revokeOidcToken: { method: 'POST', path: '/oidc/revoke' },
   getOverview: { method: 'GET', path: '/v1/overview' },
   watchOverview: { method: 'GET', path: '/v1/overview/events' },
   createLoginLink: { method: 'POST', path: '/v1/login/links' },

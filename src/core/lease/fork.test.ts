@@ -59,9 +59,9 @@ const namesake = { ...source(), metadata: { ...source().metadata, uid: 'another'
 
 test.for([
   ["somebody else's lease", source({ requester: 'bob' }), 'the requester has no such lease'],
-  ['a missing lease', undefined, 'the requester has no such lease'],
-  ['a newer lease of the same name', namesake, 'the requester has no such lease'],
-  ['an ended lease', source({ phase: 'Released' }), 'it is Released'],
+  ['a lease that is gone', undefined, 'it ended before the copy was taken'],
+  ['a newer lease of the same name', namesake, 'it ended before the copy was taken'],
+  ['an ended lease', source({ phase: 'Released' }), 'it ended before the copy was taken'],
   ['a lease of another pool', source({ spec: { poolRef: 'other' } }), 'a fork stays in its pool'],
   ['a verified lease, without that mode', source({ spec: { cleanupMode: 'VerifiedDestroy' } }), 'needs that mode too'],
 ] as const)('a fork of %s ends in the queue, and is not loaded', ([, lease, why]) => {

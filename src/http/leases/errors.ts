@@ -49,6 +49,11 @@ export const LEASE_ERRORS = {
     'The lease has ended',
     'The lease is released, expired or recycling, and cannot be changed.',
   ),
+  fork_pending: define(
+    409,
+    'A fork of the lease is still pending',
+    'Releasing the lease would end a fork that has no copy yet. Wait until the fork is Bound, or release it first.',
+  ),
   conflict_retryable: define(
     409,
     'The lease is changing too fast',

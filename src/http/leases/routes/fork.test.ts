@@ -35,6 +35,23 @@ test("not even an administrator forks another's lease, or learns that it exists"
   for (const from of ['lease-0', '../x', '']) expect((await post({ from }, 'admin')).body).toEqual(foreign.body)
 })
 
+test('the holder cannot release a lease until its forks are bound or released', async () => {
+  const [first, second] = [(await post({ from: id, alias: 'c' })).body.id, (await post({ from: id })).body.id]
+  const release = (lease: string) => world.call('DELETE', `/v1/leases/${lease}`)
+  const detail = expect.stringContaining(`${first} (c)`)
+  expect(await release(id)).toMatchObject({ status: 409, body: { reason: 'fork_pending', detail } })
+  await world.bind(first)
+  expect((await release(id)).body.detail).toContain(`copied to ${second}.`)
+  await release(second)
+  expect((await release(id)).status).toBe(204)
+})
+
+test('an administrator ends a lease that has a pending fork', async () => {
+  await post({ from: id })
+  const answer = await world.call('DELETE', `/v1/leases/${id}`, undefined, { authorization: 'Bearer admin' })
+  expect(answer.status).toBe(204)
+})
+
 test('a fork that cannot succeed is refused with the reason', async () => {
   const refusal = async (body: object) => {
     const answer = await post(body)

@@ -3,11 +3,13 @@
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { optional, text } from '../../../api/field.ts'
+import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
-import { isActive, phaseOf } from '../../../core/lease/lease-state.ts'
+import { isActive, isPending, phaseOf } from '../../../core/lease/lease-state.ts'
+import { ApiError } from '../../errors.ts'
 import { auditCall } from '../../server/audit-call.ts'
 import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
@@ -70,7 +72,7 @@ const RELEASE_SCHEMA = leaseRoute('releaseLease', {
     "Also cancels a pending lease. Releasing an ended lease is not an error. With `view` and `release` under `leases`, the caller can end anybody's lease in the pools of its rule.",
   querystring: ReleaseQuery,
   response: { 204: { type: 'null', description: 'Released.' } },
-  errors: ['leases_forbidden', 'conflict_retryable', 'invalid_request'],
+  errors: ['leases_forbidden', 'fork_pending', 'conflict_retryable', 'invalid_request'],
 })
 const HEARTBEAT_SCHEMA = leaseRoute('heartbeatLease', {
   summary: 'Send a heartbeat',
@@ -146,11 +148,21 @@ async function getLease(
   return answer
 }
 
+async function refuseWhileForking({ store }: LeaseServices, source: ClusterLease): Promise<void> {
+  const forks = store.ofRequester(ownerOf(source)).filter(({ spec }) => spec.from?.name === source.metadata.name)
+  const pending = (await Promise.all(forks.map(store.recheck))).filter((fork) => isPending(fork) && isActive(fork))
+  if (pending.length === 0) return
+  const names = pending.map(({ metadata, spec }) => metadata.name + (spec.alias ? ` (${spec.alias})` : '')).join(', ')
+  const detail = `Nothing was released, because the cluster is not yet copied to ${names}. Wait until each fork is Bound, or release it first`
+  throw new ApiError('fork_pending', { detail })
+}
+
 async function releaseLease(services: LeaseServices, request: FastifyRequest<ReleaseRoute>): Promise<void> {
   const { sessions, store, writes } = services
   const principal = sessions.principalOf(request)
   const lease = await releasableLease(store, principal, request.params.id)
   if (isOwn(lease, principal)) {
+    if (isActive(lease)) await refuseWhileForking(services, lease)
     await writes.release(lease)
     if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
     return
