@@ -7815,6 +7815,29 @@ export interface Operations {
     }
   }
   /**
+   * Revoke a browser's refresh token at the issuer.
+   */
+  revokeOidcToken: {
+    /**
+     * What to revoke.
+     */
+    body: {
+      /**
+       * From an earlier response.
+       */
+      refreshToken: string
+    }
+    /**
+     * The result.
+     */
+    answer: {
+      /**
+       * False if the issuer has no revocation endpoint.
+       */
+      revoked: boolean
+    }
+  }
+  /**
    * Get the collections that the web page shows.
    */
   getOverview: {
