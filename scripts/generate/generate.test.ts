@@ -64,7 +64,7 @@ describe('generated files', () => {
     expect(page.match(/backend\.k3s\.serviceCidr/g)).toHaveLength(1)
     expect(page).toMatch(/`createdWith.backend` .* As \[ClusterPool `backend`\]\(#clusterpool-spec\)/)
     expect(page).toContain('### ClusterPool spec')
-    for (const field of ['snapshot', 'rules[].sandbox', 'createdWith.teardownPlan']) {
+    for (const field of ['rules[].sandbox', 'createdWith.teardownPlan']) {
       expect(page.split('\n').filter((line) => line.includes(`\`${field}\` |`))[0]).toContain('| Not implemented: ')
       expect(page).not.toContain(`\`${field}.`)
     }

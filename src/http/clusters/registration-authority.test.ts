@@ -44,7 +44,8 @@ describe('a field that refers to a Secret, an address or a program', () => {
     const inBodies = operations
       .filter(({ requestBody }) => referring(requestBody?.content['application/json']?.schema ?? {}).length > 0)
       .map(({ operationId }) => operationId)
-    expect(inBodies).toEqual(['createCluster'])
+    // Kobe passes `redirectUri` on to the issuer, and never connects to it.
+    expect(inBodies).toEqual(['createCluster', 'redeemOidcGrant'])
     const parameters = [
       ...operations.flatMap(({ parameters = [] }) => parameters.map(({ name }) => name)),
       ...[...COMMANDS.values()].flatMap(({ params }) => Object.keys(params)),

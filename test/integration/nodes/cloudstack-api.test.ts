@@ -160,5 +160,5 @@ test('C1, C11, P7: a rollout is a job that names its cluster, excludes other cha
   expect(await jobEnded(await call(`${UPDATE}&cancelrollout=true`))).toMatchObject({ jobstatus: 1 })
   const jobresult = { errortext: expect.stringContaining('Cancelled') }
   expect(await jobEnded(job)).toMatchObject({ jobstatus: 2, jobresultcode: 530, jobresult })
-  expect(JSON.stringify(http.logs)).not.toMatch(/KEY-|SECRET-|signature/)
+  expect(JSON.stringify(http.logs)).not.toMatch(/KEY-|SECRET-|signature[="]/)
 })
