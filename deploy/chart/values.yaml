@@ -82,7 +82,7 @@ admin:
 clientNamespaces: []
 
 members:
-  # The rights to run k3s members. Turn off if Kobe only manages nodes.
+  # The rights to run k3s members. Turn off if you run no k3s pools.
   enabled: true
   # The default of spec.backend.k3s.namespace. Members are privileged pods.
   namespace: kobe-members
@@ -141,7 +141,8 @@ networkPolicy:
   enabled: true
   # NetworkPolicy peers that may connect. Default: all.
   from: []
-  # NetworkPolicy egress rules. DNS and members are added; list the API server, providers and S3. Default: no restriction.
+  # NetworkPolicy egress rules. DNS and k3s and vkobe members are added. Default: no restriction.
+  # List the API server, managed clusters, providers, capi members, KobeStores, OIDC issuers and S3.
   egress: []
 
 metrics:
