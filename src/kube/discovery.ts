@@ -7,6 +7,7 @@ import {
 } from '../api/cluster-api.ts'
 import type { ResourceType } from '../api/resource.ts'
 import type { KubeClient } from './client/client.ts'
+import { KubeError } from './errors.ts'
 import { ignoreNotFound } from './get-if-present.ts'
 
 interface DiscoveryDocument {
@@ -41,10 +42,19 @@ export async function discoverReferencedKind(
   return undefined
 }
 
-/** Returns undefined if Cluster API is not installed. */
+export class UnknownClusterApiError extends KubeError {}
+
+/**
+ * Returns undefined if Cluster API is not installed, which means that it has no objects.
+ * @throws UnknownClusterApiError if it may have objects that Kobe cannot read
+ */
 export async function discoverClusterApi(client: KubeClient): Promise<ClusterApiKinds | undefined> {
   const { versions = [] } = await read(client, `/apis/${CLUSTER_API_GROUP}`)
-  return chooseClusterApiKinds(versions.map(({ version }) => version))
+  const served = versions.map(({ version }) => version)
+  const kinds = chooseClusterApiKinds(served)
+  if (kinds !== undefined || served.length === 0) return kinds
+  const message = `the host serves ${CLUSTER_API_GROUP} only in ${served.join(', ')}, which this version of Kobe does not know. Upgrade Kobe`
+  throw new UnknownClusterApiError('Unknown', message)
 }
 
 async function read(client: KubeClient, path: string): Promise<DiscoveryDocument> {

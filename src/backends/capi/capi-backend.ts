@@ -1,7 +1,7 @@
 /** Backend `capi`: each member is a Cluster of Cluster API in the namespace of its pool. */
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { discoverClusterApi } from '../../kube/discovery.ts'
+import { discoverClusterApi, UnknownClusterApiError } from '../../kube/discovery.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { type Backend, BackendError, type DestroyState, type MemberState, type MemberTarget } from '../backend.ts'
 import { failed, held } from '../host/causes.ts'
@@ -52,7 +52,14 @@ export function createCapiBackend(deps: HostDeps): Backend {
     capabilities: () => CAPABILITIES,
     unsupported: unsupportedSettings,
     ignoredSettings,
-    ensure: async (target) => ensure(await memberOf(target), watch),
+    async ensure(target) {
+      try {
+        return await ensure(await memberOf(target), watch)
+      } catch (error) {
+        if (error instanceof UnknownClusterApiError) return held(Reason.ClusterApiUnavailable, error.message)
+        throw error
+      }
+    },
     async probe(target) {
       const { state, message } = await inspectHealth(await memberOf(target))
       return state === 'Running' ? { healthy: true } : { healthy: false, message }

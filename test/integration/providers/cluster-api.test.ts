@@ -179,6 +179,12 @@ test('what cannot be managed is named', async () => {
   await expect(listWith({})).rejects.toThrow('is a member of a pool')
 })
 
+test('the hooks do not count as removed while the host serves only an unknown version', async () => {
+  const { target } = await createCluster([])
+  const client: KubeClient = { ...world.client, raw: async () => ({ versions: [{ version: 'v9' }] }) }
+  await expect(open(client).hooks(target)!.remove()).rejects.toThrow('only in v9')
+})
+
 test('no hook outlives the ManagedCluster, even if its settings are invalid and its nodes cannot be read', async () => {
   const providerIds = (await world.nodes()).map(({ spec }) => spec!.providerID!)
   const { target, having } = await createCluster(providerIds, (await world.cluster()).spec.nodeGroups.at(-1)!.name)
