@@ -52,6 +52,21 @@ test('no drain begins before the machine that was launched ahead exists and take
   expect(firstBatch([...OLD, stuck]).next.status.message).toContain('w4: it takes no pods')
 })
 
+test('unregistering warns of a group that is left at its raised size', () => {
+  const outcome = { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled' } as const
+  const observed = heldNodes([ahead()], { operation: { strategy: 'Replace' }, holder: { outcome }, over })
+  const { metadata, status } = observed.cluster
+  const at = '2026-01-05T12:00:00Z'
+  const cluster = {
+    ...observed.cluster,
+    metadata: { ...metadata, deletionTimestamp: at },
+    status: { ...status, surges: [{ group: 'worker', size: 2, peak: 3, startedAt: at }] },
+  }
+  expect(planNodeOperation({ ...observed, cluster }, T0).notes).toMatchObject([
+    { level: 'Warning', message: 'cancelled. left to you: group worker has size 3 instead of 2' },
+  ])
+})
+
 const request = (spec: HeldOptions['operation']) =>
   planNodeOperation(observedNodes([...OLD, ahead()], { ...over, operation: aNodeOperation(spec) }), T0)
 

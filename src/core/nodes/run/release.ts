@@ -83,10 +83,12 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
     return { actions, notes, reason: reason as NodeReason, message }
   }
   // This pass writes the final status of the operation. The next pass sees it and releases the cluster.
-  const level = outcome.phase === 'Failed' ? 'Warning' : 'Info'
+  // A deleted cluster keeps no lastError, and no later rotation cleans up, so the Event must say what is left.
+  const left = isDeleted(facts) && outcome.phase !== 'Failed' ? lastError(facts, outcome) : undefined
+  const level = outcome.phase === 'Failed' || left !== undefined ? 'Warning' : 'Info'
   return {
     phase: outcome.phase,
-    notes: [note(reason as NodeReason, message, level)],
+    notes: [note(reason as NodeReason, left === undefined ? message : `${message}. ${left}`, level)],
     reason:
       outcome.phase === 'Succeeded' && remainingFailure(facts).length > 0
         ? NodeReason.EarlierFailureRemains
@@ -194,6 +196,8 @@ function endOf(facts: RunFacts, holder: OperationHolder, outcome: Outcome): Retu
 const isGivenBack = ({ reason }: Outcome): boolean =>
   reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
 
+const isDeleted = ({ observed }: RunFacts): boolean => observed.cluster.metadata.deletionTimestamp !== undefined
+
 const MAX_ERROR = 8_000
 
 /** An earlier failure stays until its nodes are repaired, but must not hide what this operation leaves behind. */
@@ -205,12 +209,11 @@ function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefin
 
 /** The failure, the skipped nodes and those that need attention; undefined if there are none. */
 function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
-  const isDeleted = facts.observed.cluster.metadata.deletionTimestamp !== undefined
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),
     ...list('left out', leftOut(facts, outcome)),
     ...list(
-      isDeleted ? 'left to you' : 'left for the next rotation',
+      isDeleted(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
     ),
     ...list('needs attention', leftBehind(facts)),
