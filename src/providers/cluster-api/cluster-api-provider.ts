@@ -123,7 +123,7 @@ function explain(cause: unknown): unknown {
 function heldNotice({ name }: ClusterTarget, held: readonly CapiMachine[]): string | undefined {
   if (held.length === 0) return undefined
   const names = someOf(held.map(({ metadata }) => metadata.name))
-  return `Cluster API waits for Kobe to replace ${names}, which takes a rotation: \`kobe node rotate ${name}\`, or automatic mode`
+  return `Cluster API waits for Kobe to replace ${names}, which takes a rotation: \`kobe node rotate ${name}\`, or automatic mode. Until then it repairs no other outdated Machine`
 }
 
 async function listMachines(session: Session, { api }: ClusterTarget): Promise<Machine[]> {

@@ -3,7 +3,7 @@
  * cordon: the deleted Machine keeps running until a rotation has drained and terminated it. Machines that are deleted for any other
  * reason, by a person, an autoscaler or a MachineHealthCheck, are let go.
  */
-import type { CapiMachine } from '../../api/cluster-api.ts'
+import { type CapiMachine, capiCondition } from '../../api/cluster-api.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import {
@@ -35,6 +35,8 @@ export function isHeld({ now }: Context, group: Group | undefined, machine: Capi
   if (group === undefined || isDeleting(group.deployment) || isDeleting(group.cluster)) return false
   if (!isDeleting(machine) || annotationOf(machine, HOOK) === undefined) return false
   if (machine.status?.nodeRef === undefined || annotationOf(machine, DELETE_FIRST) !== undefined) return false
+  // Holding a Machine that a MachineHealthCheck has given up would keep Cluster API from repairing the group.
+  if (capiCondition(machine, 'HealthCheckSucceeded')?.status === 'False') return false
   // A deletion cannot be undone, so the Machine stays held when the template is changed back.
   return (
     annotationOf(machine, Annotation.heldForRotation) !== undefined || whyOutdated(group, machine, now) !== undefined

@@ -125,6 +125,17 @@ describe('the hook', () => {
     expect(await having(HOOK)).toEqual([false, false, false, true])
   })
 
+  test('lets go of a held Machine once it fails a MachineHealthCheck', async () => {
+    const { target, patch, deleteMachine, having } = await createCluster(['a', 'b'])
+    await keep(target)
+    await patch(KINDS.machineDeployments, version('v1.35.0'))
+    for (const index of [0, 1]) await deleteMachine(index)
+    await keep(target)
+    await patch(KINDS.machines, { status: { conditions: [{ type: 'HealthCheckSucceeded', status: 'False' }] } }, '-0')
+    expect(await keep(target)).toMatch(/replace c\d+-1, .* repairs no other outdated Machine/)
+    expect(await having(HOOK)).toEqual([false, true])
+  })
+
   test("stays off other Machines, and another registration's stays on", async () => {
     const { target, addMachine, having } = await createCluster(['a'])
     const { metadata } = await addMachine('-other')
