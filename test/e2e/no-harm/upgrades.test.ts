@@ -62,7 +62,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart', () => {
       })
     }
     expect((await kept('crds.keep=true')).sort()).toEqual([
-      ...Array(7).fill('CustomResourceDefinition'),
+      ...Array(8).fill('CustomResourceDefinition'),
       'Namespace',
       'Secret',
     ])
