@@ -81,7 +81,7 @@ export async function syncPair<T extends KubeObject>(
   try {
     const draft = spec.plan(cached, ref)
     const plan = draft.actions.some(isFinal) ? await planAfresh(frame, spec, ref, cached) : draft
-    await execute(frame, plan.actions)
+    await (spec.execute?.(plan.actions) ?? execute(frame, plan.actions))
     plan.notes?.forEach(report)
     return { requeueAfterMs: plan.requeueAfterMs }
   } catch (error) {
