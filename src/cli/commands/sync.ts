@@ -5,8 +5,18 @@ import { defineCommand, stringOption } from '../define-command.ts'
 import { requireServerRuntime } from '../listener-options.ts'
 import { UserError, usageError } from '../user-error.ts'
 
-/** The syncer mostly waits. V8's last compiler tier would cost every member about 15 MiB, much of it for the HTTP parser. */
-const SMALL_COMPILERS = ['--no-turbofan', '--no-wasm-tier-up', '--no-wasm-dynamic-tiering']
+/**
+ * The syncer mostly waits, and every member pays for its memory. So V8 only interprets it, leaves the HTTP parser unoptimized
+ * and keeps the heap tight. NODE_OPTIONS does not accept these flags.
+ */
+const SMALL_MEMORY = [
+  '--no-turbofan',
+  '--no-maglev',
+  '--no-sparkplug',
+  '--no-wasm-tier-up',
+  '--no-wasm-dynamic-tiering',
+  '--optimize-for-size',
+]
 
 export const syncCommand = defineCommand({
   offline: true,
@@ -20,7 +30,7 @@ export const syncCommand = defineCommand({
     requireServerRuntime('sync')
     const path = stringOption(input, 'settings')
     if (path === undefined) throw usageError('--settings is missing', 'name the file that the operator wrote')
-    for (const flag of SMALL_COMPILERS) setFlagsFromString(flag)
+    for (const flag of SMALL_MEMORY) setFlagsFromString(flag)
     const { isExplained, runSyncCommand } = await import('../../syncer/main.ts')
     const { createOperatorLog } = await import('../../operator/start/operator-log.ts')
     const { log } = createOperatorLog(context.env.logLevel)
