@@ -26,10 +26,17 @@ const stop = new AbortController()
 const world = await startVkobeWorld()
 try {
   console.log(JSON.stringify({ bench: 'vkobe', ...(await measure()), load: loadavg()[0] }, null, 2))
+} catch (error) {
+  // A failure of the cleanup would hide a thrown error.
+  console.error(error)
+  process.exitCode = 1
+  await world.report()
 } finally {
   stop.abort()
-  await world.host('delete', 'namespace', namespace, '--ignore-not-found', '--wait=false')
-  await world.removePool(POOL).finally(() => world.dispose())
+  await world
+    .host('delete', 'namespace', namespace, '--ignore-not-found', '--wait=false')
+    .then(() => world.removePool(POOL))
+    .finally(() => world.dispose())
 }
 
 async function measure(): Promise<object> {
@@ -57,6 +64,8 @@ async function measure(): Promise<object> {
   const writes = hostAfter - hostBefore + guestAfter - guestBefore
   const idle = { seconds: IDLE_MS / 1000, writes, cpuMs: rested.cpuMs - busy.cpuMs, residentMiB: rested.residentMiB }
   const memberWorkingSetMiB = await workingSetOf(member)
+  // 200 pods may be too many for a small machine, and these figures should survive that.
+  console.error(JSON.stringify({ createToReadyMs, memberWorkingSetMiB, podStartMs, idle }))
   await guest.clear()
 
   const [few, many] = [await costOf(guest, member, 20), await costOf(guest, member, 200)]
@@ -96,7 +105,8 @@ async function podsOf(client: KubeClient) {
       return (reached ?? Number.NaN) - before
     },
     async clear(): Promise<void> {
-      await client.raw('DELETE', `/api/v1/namespaces/${namespace}/pods`)
+      // One request for 200 pods could outlast the client's timeout.
+      for (const { metadata } of pods.list()) await client.delete(PODS, { namespace, name: metadata.name })
       await world.until('the pods are gone', () => pods.list().length === 0)
     },
   }
