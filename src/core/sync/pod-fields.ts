@@ -132,7 +132,7 @@ export const POD_FIELDS: AllowList = {
   ...keep('restartPolicy terminationGracePeriodSeconds activeDeadlineSeconds shareProcessNamespace hostUsers'),
   ...keep('nodeSelector hostname dnsPolicy'),
   ...skip('serviceAccount serviceAccountName automountServiceAccountToken enableServiceLinks nodeName tolerations'),
-  ...skip('schedulingGates readinessGates ephemeralContainers'),
+  ...skip('schedulingGates readinessGates ephemeralContainers subdomain'),
   ...skip('priorityClassName priority preemptionPolicy runtimeClassName overhead'),
   schedulerName: (name) => (name === 'default-scheduler' ? 'skip' : 'drop'),
   hostNetwork: refuse(NODE_ACCESS),
