@@ -48,6 +48,13 @@ const CLAIM_FIELDS: AllowList = {
   dataSourceRef: SOURCE,
 }
 
+/** A stand-in must not promise to keep data that the host deletes. */
+const RECLAIM = { persistentVolumeReclaimPolicy: 'Delete' }
+const NOT_RETAINED = warning(
+  'NotRetained',
+  "The volume's reclaim policy was set back to Delete, because deleting this claim always deletes the host's claim. Copy the data out before you delete it.",
+)
+
 const standInName = ({ metadata }: PersistentVolumeClaim): string => `pvc-${metadata.uid}`
 const sizeOf = ({ spec }: PersistentVolumeClaim): string | undefined =>
   (spec.resources?.requests as Quantities | undefined)?.['storage']
@@ -94,7 +101,8 @@ function planWithoutHost({ classes, place, standIns }: ObservedClaim, guest: Per
   const { dataSource, dataSourceRef = dataSource, ...plain } = kept
   const name = dataSourceRef?.name && hostName(guest.metadata.namespace ?? '', dataSourceRef.name)
   const spec = { ...plain, storageClassName, ...(name && { dataSource: { kind: 'PersistentVolumeClaim', name } }) }
-  const object = { metadata: hostMetadata(guest, place), spec }
+  // Without an owner, the data outlives a deletion of the owner ConfigMap. The claim still goes with the host namespace.
+  const object = { metadata: { ...hostMetadata(guest, place), ownerReferences: [] }, spec }
   return { actions: [{ kind: 'Create', side: 'host', type: VOLUME_CLAIMS, object }], notes: ignored(findings.dropped) }
 }
 
@@ -115,7 +123,7 @@ function planBinding({ standIns }: ObservedClaim, guest: PersistentVolumeClaim, 
   const grow = { kind: 'Update', side: 'host', type: VOLUME_CLAIMS, object: host } as const
   return {
     actions: [
-      { ...volume, kind: 'Update', fields: { spec: { ...standIn.spec, capacity: size } } },
+      { ...volume, kind: 'Update', fields: { spec: { ...standIn.spec, ...RECLAIM, capacity: size } } },
       { ...volume, kind: 'SetStatus', status: { ...standIn.status, phase: 'Bound' } },
       { ...claim, kind: 'Update', fields: { spec: { ...guest.spec, volumeName, storageClassName } } },
       { ...claim, kind: 'SetStatus', status: { phase, accessModes, capacity, conditions } },
@@ -123,6 +131,7 @@ function planBinding({ standIns }: ObservedClaim, guest: PersistentVolumeClaim, 
         ? [{ ...grow, fields: { spec: { ...host.spec, resources } } }]
         : []),
     ],
+    notes: standIn.spec.persistentVolumeReclaimPolicy === 'Retain' ? [NOT_RETAINED] : [],
   }
 }
 
@@ -134,7 +143,7 @@ function renderStandIn(guest: PersistentVolumeClaim, host: PersistentVolumeClaim
     spec: {
       ...{ accessModes, volumeMode, storageClassName, capacity },
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
-      persistentVolumeReclaimPolicy: 'Delete',
+      ...RECLAIM,
       csi: { driver: 'vkobe.kobe.kunobi.ninja', volumeHandle: host.metadata.name },
     },
   }

@@ -97,6 +97,25 @@ describe('a claim', () => {
     expect(created(plan(claim({ dataSource }))).spec.dataSource.name).toBe(hostName('default', 'origin'))
   })
 
+  test('has no owner on the host, whose deletion would take the data', () => {
+    expect(created(plan(claim())).metadata.ownerReferences).toEqual([])
+  })
+
+  test('warns of a stand-in that is set to Retain, and sets it back', () => {
+    const guest = claim()
+    const host = { metadata: twinMeta(guest), spec: {}, status: { phase: 'Bound' } }
+    const bound = { guest, host, classes: [], place: PLACE }
+    const standIn = created(planClaim({ ...bound, standIns: [] }))
+    expect(planClaim({ ...bound, standIns: [standIn] }).notes).toEqual([])
+    const retained = { ...standIn, spec: { ...standIn.spec, persistentVolumeReclaimPolicy: 'Retain' } }
+    const { actions, notes } = planClaim({ ...bound, standIns: [retained] })
+    expect(actions[0]).toMatchObject({
+      object: retained,
+      fields: { spec: { persistentVolumeReclaimPolicy: 'Delete' } },
+    })
+    expect(notes).toMatchObject([{ reason: 'NotRetained' }])
+  })
+
   test('that the host has lost is reported, and gets no empty volume', () => {
     expect(plan(claim({ volumeName: 'pvc-uid-data' }))).toMatchObject({
       actions: [{ kind: 'SetStatus', status: { phase: 'Lost' } }],
