@@ -266,7 +266,9 @@ describe('every route', () => {
     for (const { name, method, path, guarded } of routes()) {
       if (guarded) continue
       const { text } = await show(method, path)
-      for (const word of [lease.id, lease.cluster_name, operation, 'kubeconfig:', 'mine"'])
+      // The script of the web page names the field.
+      const field = path === '/' ? 'certificate-authority-data' : 'kubeconfig:'
+      for (const word of [lease.id, lease.cluster_name, operation, field, 'mine"'])
         expect(text, name).not.toContain(word)
     }
   })
