@@ -80,6 +80,7 @@ export function poolTests(world: () => VkobeWorld): void {
       await lease.kubectl(['run', 'work', '--image=registry.k8s.io/pause:3.10'])
       await lease.kubectl(['wait', 'pod/work', '--for=condition=Ready', '--timeout=5m'])
       const hostPods = () => world().host('get', 'pods', `-n=${lease.hostNamespace}`, '-o=jsonpath={..containerID}')
+      await world().until("the gate's pod is gone", async () => !(await hostPods()).includes(' '))
       const before = await hostPods()
       const pod = `pod/${lease.cluster_name}-server-0`
       await world().host('delete', pod)
