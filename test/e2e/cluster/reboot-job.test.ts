@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { renderRebootJob } from './reboot-job.ts'
+import { renderRebootJob } from '../../../src/providers/reboot/reboot-job.ts'
 
 /** Stands in for a node whose only program is /opt/restart. It runs nothing. */
 const NSENTER = `#!/bin/sh
