@@ -15,7 +15,7 @@ test.runIf(needs('prometheus'))('an error count from a partial response does not
   const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), 'kobe-prometheus-')), (it) => rmSync(it, { recursive: true }))
   const store = cleanup.use(await startScriptedServer((_, response) => response.writeHead(503).end()))
   writeFileSync(join(dir, 'prometheus.yml'), JSON.stringify({ remote_read: [{ url: store.url, read_recent: true }] }))
-  const [port] = await freePorts(1)
+  const [port] = await freePorts()
   const server = start(prometheusPath(), [`--web.listen-address=127.0.0.1:${port}`], { cwd: dir })
   cleanup.defer(async () => {
     server.child.kill('SIGKILL')
