@@ -1,4 +1,5 @@
 /** Derives CEL types from schemas. Rules cannot access a field that has no type. */
+import { memoize } from '../../base/memoize.ts'
 import type { Schema } from '../schema/schema.ts'
 import { BOOL, BYTES, type CelType, DOUBLE, DURATION, DYN, INT, listOf, mapOf, STRING, TIMESTAMP } from './cel-type.ts'
 import { escapeFieldName } from './field-names.ts'
@@ -69,21 +70,8 @@ let nextName = 0
 
 const TEXT: Schema = { type: 'string' }
 
-const withFields = new WeakMap<Schema, Schema>()
-
 /** Returns the schema of a resource as rules see it. Only the name fields of its metadata are visible. */
-export function withResourceFields(schema: Schema): Schema {
-  const known = withFields.get(schema)
-  if (known !== undefined) return known
-  const resource: Schema = {
-    ...schema,
-    properties: {
-      ...schema.properties,
-      apiVersion: TEXT,
-      kind: TEXT,
-      metadata: { type: 'object', properties: { name: TEXT, generateName: TEXT } },
-    },
-  }
-  withFields.set(schema, resource)
-  return resource
-}
+export const withResourceFields = memoize((schema: Schema): Schema => {
+  const metadata: Schema = { type: 'object', properties: { name: TEXT, generateName: TEXT } }
+  return { ...schema, properties: { ...schema.properties, apiVersion: TEXT, kind: TEXT, metadata } }
+})

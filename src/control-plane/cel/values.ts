@@ -1,4 +1,5 @@
 /** Converts JSON to CEL values according to its schema. Containers are converted lazily. */
+import { memoize } from '../../base/memoize.ts'
 import { type ExactInteger, isExactInteger } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'
@@ -83,16 +84,7 @@ interface Field {
   readonly schema: Schema
 }
 
-const knownFields = new WeakMap<Schema, ReadonlyMap<string, Field>>()
-
 /** Returns the fields keyed by their escaped CEL names. */
-function fieldsOf(schema: Schema): ReadonlyMap<string, Field> {
-  const known = knownFields.get(schema)
-  if (known !== undefined) return known
-  const fields = new Map<string, Field>()
-  for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    fields.set(escapeFieldName(name) ?? name, { name, schema: property })
-  }
-  knownFields.set(schema, fields)
-  return fields
-}
+const fieldsOf = memoize(({ properties = {} }: Schema): ReadonlyMap<string, Field> => {
+  return new Map(Object.entries(properties).map(([name, schema]) => [escapeFieldName(name) ?? name, { name, schema }]))
+})

@@ -1,4 +1,5 @@
 /** Definitions arranged by group and version, in the order of discovery. */
+import { memoize } from '../../base/memoize.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { compareVersions } from './version-order.ts'
 
@@ -23,19 +24,11 @@ export interface Subresource {
   readonly verbs: readonly string[]
 }
 
-const cache = new WeakMap<readonly ResourceDefinition[], readonly Group[]>()
-
 /**
  * Built-in groups come in the order in which their definitions are given (that of the real server's priorities), then the
  * groups that custom kinds add, by name, each with its most stable and newest version first.
  */
-export function groupsOf(definitions: readonly ResourceDefinition[]): readonly Group[] {
-  const known = cache.get(definitions)
-  if (known !== undefined) return known
-  const groups = arrange(definitions)
-  cache.set(definitions, groups)
-  return groups
-}
+export const groupsOf: (definitions: readonly ResourceDefinition[]) => readonly Group[] = memoize(arrange)
 
 function arrange(definitions: readonly ResourceDefinition[]): Group[] {
   const byGroup = Map.groupBy(definitions, ({ group }) => group)

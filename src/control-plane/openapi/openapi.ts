@@ -2,7 +2,9 @@
  * OpenAPI v3 in one document per group version, as kubectl reads it for `explain`, `create`, `apply` and `diff`. Documents
  * are built on first request. The index names each with a hash; clients keep a document for as long as its hash stays.
  */
+
 import { createHash } from 'node:crypto'
+import { memoize } from '../../base/memoize.ts'
 import { resourceTable } from '../builtin/tables.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { componentsOf } from './components.ts'
@@ -83,15 +85,9 @@ function hashOf(path: string, definitions: readonly ResourceDefinition[]): strin
   return hash.digest('hex').toUpperCase()
 }
 
-const fingerprints = new WeakMap<ResourceDefinition, string>()
-
 /** Returns a fingerprint of everything that the document shows of a custom kind. */
-function fingerprint(definition: ResourceDefinition): string {
-  const known = fingerprints.get(definition)
-  if (known !== undefined) return known
+const fingerprint = memoize((definition: ResourceDefinition): string => {
   const { kind, listKind, plural, namespaced, verbs, subresources } = definition
   const text = JSON.stringify([kind, listKind, plural, namespaced, verbs, subresources, definition.schema()])
-  const found = createHash('sha256').update(text).digest('hex')
-  fingerprints.set(definition, found)
-  return found
-}
+  return createHash('sha256').update(text).digest('hex')
+})

@@ -2,6 +2,7 @@
  * Indexes role bindings by namespace and subject. A namespace is indexed on first use and invalidated when one of its
  * bindings changes. Roles are read from the store each time; an entry is parsed at most once.
  */
+import { memoize } from '../../base/memoize.ts'
 import { serviceAccountUser, type UserInfo } from '../auth/user.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
@@ -126,17 +127,8 @@ function groupKey(name: string): string {
   return `group ${name}`
 }
 
-const keysOfUsers = new WeakMap<UserInfo, readonly string[]>()
-
 /** The keys are cached by user object, which most users keep across requests. */
-function subjectKeys(user: UserInfo): readonly string[] {
-  let keys = keysOfUsers.get(user)
-  if (keys === undefined) {
-    keys = [userKey(user.name), ...user.groups.map(groupKey)]
-    keysOfUsers.set(user, keys)
-  }
-  return keys
-}
+const subjectKeys = memoize((user: UserInfo): readonly string[] => [userKey(user.name), ...user.groups.map(groupKey)])
 
 /** Such as `ClusterRoleBinding "x" of ClusterRole "y" to User "z"`. */
 export function describeBinding({ kind, name, namespace, roleRef, subjects }: Binding, user: UserInfo): string {

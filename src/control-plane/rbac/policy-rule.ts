@@ -1,4 +1,5 @@
 /** One rule of a Role or ClusterRole, and what it allows `[k8s pkg/apis/rbac/v1/evaluation_helpers]`. */
+import { memoize } from '../../base/memoize.ts'
 import type { Attributes, ResourceAttributes } from '../auth/authorize.ts'
 import { isObject } from '../schema/json.ts'
 
@@ -15,17 +16,8 @@ export function readRules(role: { readonly [field: string]: unknown }): readonly
   return Array.isArray(role['rules']) ? role['rules'].filter(isPolicyRule) : []
 }
 
-const known = new WeakMap<object, readonly PolicyRule[]>()
-
 /** Returns the rules of a stored role. They are cached, because stored objects are immutable. */
-export function rulesOf(role: { readonly [field: string]: unknown }): readonly PolicyRule[] {
-  let rules = known.get(role)
-  if (rules === undefined) {
-    rules = readRules(role)
-    known.set(role, rules)
-  }
-  return rules
-}
+export const rulesOf = memoize(readRules)
 
 function isPolicyRule(rule: unknown): rule is PolicyRule {
   return isObject(rule) && Array.isArray(rule['verbs'])

@@ -3,6 +3,7 @@
  * (and remaining nulls of fields that are not nullable) get a copy of their default, from the outside in, so that a
  * default may itself be completed by the defaults of its fields.
  */
+import { memoize } from '../../base/memoize.ts'
 import { ExactInteger } from './exact-integer.ts'
 import { cloneJson, fieldIn, isObject, type JsonObject, MAX_DEPTH, own, setOwn } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'
@@ -53,18 +54,12 @@ function fillAbsent(schema: Schema, value: JsonObject): void {
   }
 }
 
-const defaults = new WeakMap<Schema, Array<[name: string, content: unknown]>>()
-
 /** Returns the defaults of a schema's direct fields. The result is cached; most schemas have none. */
-function defaultsOf(schema: Schema): ReadonlyArray<[name: string, content: unknown]> {
-  const known = defaults.get(schema)
-  if (known !== undefined) return known
-  const found = Object.entries(schema.properties ?? {}).flatMap(
-    ([name, property]): Array<[string, unknown]> => (property.default === undefined ? [] : [[name, property.default]]),
+const defaultsOf = memoize(({ properties = {} }: Schema): ReadonlyArray<[name: string, content: unknown]> => {
+  return Object.entries(properties).flatMap(([name, field]) =>
+    field.default === undefined ? [] : [[name, field.default]],
   )
-  defaults.set(schema, found)
-  return found
-}
+})
 
 function fillNullFields(schema: Schema, value: JsonObject, walk: Walk): void {
   for (const key of Object.keys(value)) {

@@ -1,4 +1,5 @@
 /** Traverses a value, skipping the parts whose schema has nothing to check. */
+import { memoize } from '../../base/memoize.ts'
 import { childPath, indexPath, keyPath } from './field-error.ts'
 import { MAX_DEPTH, own } from './json.ts'
 import { referenceOf, resolveSchema } from './resolve-schema.ts'
@@ -6,17 +7,12 @@ import type { FieldError, ResolveRef, Schema } from './schema.ts'
 
 /** Returns a cached test of whether a schema, or that of a field or item at any depth, matches. */
 function anywhereIn(matches: (schema: Schema) => boolean): (schema: Schema) => boolean {
-  const known = new WeakMap<Schema, boolean>()
-  return function search(schema): boolean {
-    let found = known.get(schema)
-    if (found === undefined) {
-      const { items, additionalProperties: rest, properties = {} } = schema
-      const parts = [items, rest, ...Object.values(properties)]
-      found = matches(schema) || parts.some((part) => typeof part === 'object' && search(part))
-      known.set(schema, found)
-    }
-    return found
-  }
+  const search = memoize((schema: Schema): boolean => {
+    const { items, additionalProperties: rest, properties = {} } = schema
+    const parts = [items, rest, ...Object.values(properties)]
+    return matches(schema) || parts.some((part) => typeof part === 'object' && search(part))
+  })
+  return search
 }
 
 export const hasRulesBelow = anywhereIn((schema) => (schema['x-kubernetes-validations'] ?? []).length > 0)

@@ -5,9 +5,11 @@
  * message) increments `count` on the queued or written one. Writes are paced by `event-pace.ts`; transient errors are
  * retried with backoff, and rejections are final.
  */
+
 import { LRUCache } from 'lru-cache'
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
 import { createBackoff, type Random } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { createKeyedLimit } from '../../base/token-bucket.ts'
@@ -86,11 +88,6 @@ interface WrittenEvent {
   readonly namespace: string
   readonly name: string
   count: number
-}
-
-/** RFC 3339 in whole seconds, as `metav1.Time`. */
-function seconds(epochMs: number): string {
-  return `${new Date(epochMs).toISOString().slice(0, 19)}Z`
 }
 
 function shortened(message: string): string {
@@ -219,7 +216,7 @@ class Recorder implements EventRecorder {
   /** False when the event has expired in the meantime; servers keep them for an hour. */
   async #countOn(written: WrittenEvent, pending: QueuedEvent): Promise<boolean> {
     const count = written.count + pending.times
-    const body = { count, lastTimestamp: seconds(pending.lastAt) }
+    const body = { count, lastTimestamp: formatTimestamp(pending.lastAt) }
     try {
       await this.#options.client.patch(EVENTS, written, { type: 'merge', body })
       written.count = count
@@ -249,8 +246,8 @@ class Recorder implements EventRecorder {
       message: shortened(content.message),
       action,
       count: times,
-      firstTimestamp: seconds(firstAt),
-      lastTimestamp: seconds(lastAt),
+      firstTimestamp: formatTimestamp(firstAt),
+      lastTimestamp: formatTimestamp(lastAt),
       source: { component },
       reportingComponent: component,
       reportingInstance: instance,

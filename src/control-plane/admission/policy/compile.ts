@@ -1,4 +1,5 @@
 /** Compiles the expressions of a policy, once for each stored spec. */
+import { memoize } from '../../../base/memoize.ts'
 import { BOOL, type CelType, DYN, formatType, listOf, NULL, STRING } from '../../cel/cel-type.ts'
 import { compileExpression, type Expression } from '../../cel/compile-expression.ts'
 import { JSON_PATCH } from '../../cel/compile-object.ts'
@@ -71,13 +72,7 @@ function variableType(type: CelType): CelType {
   return type.item === undefined ? type : { ...type, item: variableType(type.item) }
 }
 
-const compiled = new WeakMap<PolicySpec, CompiledPolicy>()
-
-export function compilePolicy(spec: PolicySpec): CompiledPolicy {
-  const policy = compiled.get(spec) ?? compile(spec)
-  compiled.set(spec, policy)
-  return policy
-}
+export const compilePolicy = memoize(compile)
 
 function compile(spec: PolicySpec): CompiledPolicy {
   const { matchConditions = [], variables = [], validations = [], auditAnnotations = [], mutations = [] } = spec

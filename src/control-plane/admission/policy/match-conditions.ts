@@ -1,4 +1,5 @@
 /** The `matchConditions` of webhooks and policies. */
+import { memoize } from '../../../base/memoize.ts'
 import { joinErrors } from '../../rbac/evaluator.ts'
 import type { Match } from '../match.ts'
 import type { AdmissionHost, AdmissionRequest } from '../plugin.ts'
@@ -23,7 +24,7 @@ export function conditionsHold(conditions: readonly Program[], inputs: Inputs): 
   return true
 }
 
-const compiled = new WeakMap<readonly NamedExpression[], readonly Program[]>()
+const programsOf = memoize((conditions: readonly NamedExpression[]) => compileConditions(conditions, false))
 
 /** Evaluates the conditions of a webhook. `request` must be in the version of `match`. */
 export async function matchConditions(
@@ -32,8 +33,7 @@ export async function matchConditions(
   match: Match,
   host: AdmissionHost,
 ): Promise<{ matches: boolean } | { error: string }> {
-  const programs = compiled.get(conditions) ?? compileConditions(conditions, false)
-  compiled.set(conditions, programs)
+  const programs = programsOf(conditions)
   await prepareAuthorizer(host, programs)
   const outcome = orFailure(() => conditionsHold(programs, inputsOf(host, request, match)))
   return outcome instanceof PolicyFailure ? { error: outcome.message } : { matches: outcome }

@@ -1,5 +1,7 @@
 /** The keys of `auth.ssh`. */
+
 import type { SshAuth } from '../../../api/v1alpha1/access-policy.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { ED25519, fingerprintOf, isEd25519 } from '../../../net/ssh-signature.ts'
 
 export interface AuthorizedKey {
@@ -21,13 +23,7 @@ const LINE = new RegExp(`^${ED25519}[ \\t]+(\\S+)(?:[ \\t]+(.*))?$`)
 const FINGERPRINT = /^SHA256:[A-Za-z0-9+/]{43}$/
 
 /** A cached policy is replaced when it changes, so each version is parsed once. */
-const parsed = new WeakMap<SshAuth, Keys>()
-
-export function keysOf(ssh: SshAuth): Keys {
-  const keys = parsed.get(ssh) ?? parseKeys(ssh)
-  parsed.set(ssh, keys)
-  return keys
-}
+export const keysOf = memoize(parseKeys)
 
 function parseKeys({ authorizedKeys, revokedKeys }: SshAuth): Keys {
   const [authorized, revoked] = [authorizedKeys.map(parseLine), revokedKeys.map(revokedBy)]
