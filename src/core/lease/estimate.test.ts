@@ -3,7 +3,7 @@ import { createHttpWorld, NAMESPACE } from '../../../test/support/http-world.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { estimateWait, outlookOf, retryAfterSeconds } from './estimate.ts'
 
@@ -130,5 +130,11 @@ describe('the estimate of a waiting lease', () => {
     })
     expect(body.estimate_seconds).toBeGreaterThanOrEqual(1)
     expect(headers['retry-after']).toBe(String(body.estimate_seconds))
+
+    const ready = { type: 'merge', body: { status: { ready: 1 } } } as const
+    await world.kube.patch(CLUSTER_POOLS, { name: 'p', namespace: NAMESPACE }, ready, { subresource: 'status' })
+    await world.synced()
+    const warm = await world.call('POST', '/v1/leases', { profile: 'p' })
+    expect([warm.body.estimate_seconds, warm.headers['retry-after']]).toEqual([undefined, '1'])
   })
 })

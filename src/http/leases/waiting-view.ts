@@ -13,12 +13,13 @@ export function waitingView(
 ): WaitingView {
   const waiting = waitingOf(lease)
   if (phaseOf(lease) !== 'Pending') return waiting
-  const outlook = outlooks.of(lease.spec.poolRef)
+  const { poolRef } = lease.spec
+  const pool = deps.caches.pools.get(deps.namespace, poolRef)
   const now = deps.clock.now()
-  const estimate = estimateWait(outlook, lease.status?.queuePosition ?? 1, now)
-  const timeoutAt = queueTimeoutAt(
-    omitUndefined({ lease, pool: deps.caches.pools.get(deps.namespace, lease.spec.poolRef) }),
-  )
+  // The outlook knows only the members that are not free, and a new lease is about to get one that is.
+  const isAboutToBind = lease.status === undefined && (pool?.status?.ready ?? 0) > 0
+  const estimate = isAboutToBind ? undefined : estimateWait(outlooks.of(poolRef), lease.status?.queuePosition ?? 1, now)
+  const timeoutAt = queueTimeoutAt({ lease, pool })
   return omitUndefined({
     ...waiting,
     estimate_seconds: estimate?.seconds,
