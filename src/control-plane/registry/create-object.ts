@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { validateRules } from '../cel/load.ts'
 import { ApiError, alreadyExists, forbidden, invalid, noSuchPath } from '../errors.ts'
+import { conforms } from '../schema/conforms.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
 import { validateUpdate } from '../schema/validate-update.ts'
@@ -198,6 +199,7 @@ function* validateCustom(
 ): Steps<FieldError[]> {
   const { origin, schema, resolve } = definition
   if (origin === 'builtin') return []
+  if (yield* step(conforms(schema(), object, old))) return [...(yield* validateRules(schema(), object, [], old))]
   const errors =
     old === undefined
       ? yield* validateInSteps(schema(), object, resolve)

@@ -10,7 +10,7 @@ export const checkListTypes = checkWhere(
   (schema, value, path) => (Array.isArray(value) ? checkUnique(schema, value, path) : []),
 )
 
-function checkUnique(schema: Schema, value: readonly unknown[], path: string): FieldError[] {
+export function checkUnique(schema: Schema, value: readonly unknown[], path: string): FieldError[] {
   if (schema['x-kubernetes-list-type'] === 'set') return duplicates(value, path)
   if (schema['x-kubernetes-list-type'] !== 'map') return []
   const misfit = value.findIndex((item) => item !== null && !isObject(item))
