@@ -103,19 +103,15 @@ export function hasPath(set: FieldSet, path: readonly PathElement[]): boolean {
 
 /** Every member's path: those of one level before those below it, in the order of their elements. */
 export function pathsOf(set: FieldSet, prefix: readonly PathElement[] = []): PathElement[][] {
-  const children = sortedChildren(set)
+  const children = sortedElements(set).map((element) => [element, set.children?.get(element) ?? NO_FIELDS] as const)
   const here = children.filter(([, child]) => child.member).map(([element]) => [...prefix, element])
   return [...here, ...children.flatMap(([element, child]) => pathsOf(child, [...prefix, element]))]
 }
 
-export function sortedChildren(set: FieldSet): Array<[PathElement, FieldSet]> {
-  const { children = NONE } = set
-  if (children.size < 2) return [...children]
+export function sortedElements({ children = NONE }: FieldSet): PathElement[] {
   const elements = [...children.keys()]
-  const areFields = elements.every((element) => element.startsWith('f:'))
-  if (areFields) elements.sort()
-  else elements.sort(compareElements)
-  return elements.map((element) => [element, children.get(element) ?? NO_FIELDS])
+  if (elements.length < 2) return elements
+  return elements.every((element) => element.startsWith('f:')) ? elements.sort() : elements.sort(compareElements)
 }
 
 interface MutableNode {

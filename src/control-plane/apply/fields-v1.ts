@@ -5,7 +5,7 @@
 
 import { isObject, type JsonObject, MAX_DEPTH } from '../schema/json.ts'
 import type { Steps } from '../turns.ts'
-import { type FieldSet, LEAF, NO_FIELDS, sortedChildren } from './field-set.ts'
+import { type FieldSet, LEAF, sortedElements } from './field-set.ts'
 import { canonicalElement, type PathElement } from './path-element.ts'
 
 /** Stored fields are already canonical. Fields that a client sent must be normalized. */
@@ -54,21 +54,37 @@ class StoredNode implements FieldSet {
   }
 }
 
+const ELEMENTS_PER_STEP = 1000
+
 /** The canonical form: names in the order of the path elements, `.` first. */
 export function* toFieldsV1(set: FieldSet): Steps<JsonObject> {
-  return yield* toNode({ ...NO_FIELDS, children: set.children })
+  const root: JsonObject = {}
+  // The loop extends this list, because a generator for each node would cost more than the node.
+  const open: Unfilled[] = [{ set, node: root }]
+  let count = 0
+  for (const { set: parent, node } of open) {
+    for (const element of sortedElements(parent)) {
+      count += 1
+      if (count % ELEMENTS_PER_STEP === 0) yield
+      node[element] = startNode(parent.children?.get(element) ?? LEAF, open)
+    }
+  }
+  return root
 }
 
-/** Wider nodes are written in several steps. */
-const WIDE = 1000
+interface Unfilled {
+  readonly set: FieldSet
+  readonly node: JsonObject
+}
 
-function* toNode(set: FieldSet): Steps<JsonObject> {
-  const node: JsonObject = set.member ? { '.': {} } : {}
-  const children = sortedChildren(set)
-  for (const [element, child] of children) {
-    if (children.length > WIDE) yield
-    if (child instanceof StoredNode) node[element] = child.json
-    else node[element] = child.children?.size ? yield* toNode(child) : {}
-  }
+/** Stored objects are never changed, so all of them share one leaf. */
+const EMPTY: JsonObject = Object.freeze({})
+
+/** Returns the node of a set, and adds it to `open` if its children are still missing. */
+function startNode(set: FieldSet, open: Unfilled[]): JsonObject {
+  if (set instanceof StoredNode) return set.json
+  if (!set.children?.size) return EMPTY
+  const node = set.member ? { '.': EMPTY } : {}
+  open.push({ set, node })
   return node
 }

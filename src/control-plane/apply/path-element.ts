@@ -7,8 +7,17 @@ import { isObject } from '../schema/json.ts'
 
 export type PathElement = string
 
+/** Most names recur in every write, and a newly joined string must be hashed before it can be a key. */
+const knownElements = new Map<string, PathElement>()
+const KNOWN = { names: 2000, length: 64 }
+
 export function fieldElement(name: string): PathElement {
-  return `f:${name}`
+  const known = knownElements.get(name)
+  if (known !== undefined) return known
+  const element = `f:${name}`
+  if (knownElements.size >= KNOWN.names) knownElements.clear()
+  if (name.length <= KNOWN.length) knownElements.set(name, element)
+  return element
 }
 
 /** `fields` in any order; they are written sorted by name. */

@@ -185,7 +185,7 @@ export class WatchStream implements OpenWatch {
     if (this.#corked) return
     this.#corked = true
     this.#options.response.cork()
-    process.nextTick(() => this.#uncork())
+    setImmediate(() => this.#uncork())
   }
 
   #uncork(): void {

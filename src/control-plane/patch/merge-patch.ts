@@ -17,7 +17,8 @@ function merge(doc: unknown, patch: unknown): unknown {
   if (Array.isArray(patch)) return withoutNullFields(patch)
   if (!isObject(patch)) return patch
   const merged: JsonObject = isObject(doc) ? { ...doc } : {}
-  for (const [key, value] of Object.entries(patch)) {
+  for (const key in patch) {
+    const value = patch[key]
     if (value === null) delete merged[key]
     else setOwn(merged, key, merge(fieldIn(doc, key), value))
   }

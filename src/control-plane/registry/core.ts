@@ -26,5 +26,9 @@ export interface Core extends WriteCore {
 
 /** RFC 3339 in UTC with whole seconds: how the API writes times. */
 export function formatTime(epochMs: number): string {
-  return `${new Date(epochMs).toISOString().slice(0, 19)}Z`
+  const second = Math.floor(epochMs / 1000)
+  if (second !== last.second) last = { second, text: `${new Date(epochMs).toISOString().slice(0, 19)}Z` }
+  return last.text
 }
+
+let last = { second: 0, text: '1970-01-01T00:00:00Z' }

@@ -1,12 +1,15 @@
 /** Ways in which built-in kinds differ from each other in the generic handlers `[k8s registry strategies]`. */
+import { memoize } from '../../base/memoize.ts'
 import { isNewEvent } from './event-versions.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
-/** `plural.group`, `plural` in the core group: the name under which all versions of a resource are stored. */
-export function storageName(definition: Pick<ResourceDefinition, 'group' | 'plural' | 'origin'>): string {
-  if (isNewEvent(definition)) return definition.plural
-  return definition.group === '' ? definition.plural : `${definition.plural}.${definition.group}`
-}
+/**
+ * `plural.group`, `plural` in the core group: the name under which all versions of a resource are stored. It is cached, because a
+ * write uses it as a key about twenty times, and each newly joined string must be hashed.
+ */
+export const storageName = memoize((definition: Pick<ResourceDefinition, 'group' | 'plural' | 'origin'>): string =>
+  definition.group === '' || isNewEvent(definition) ? definition.plural : `${definition.plural}.${definition.group}`,
+)
 
 /** Built-in kinds that count generations; custom kinds always do. */
 const WITH_GENERATION: ReadonlySet<string> = new Set([

@@ -24,6 +24,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['cidr', isCidr],
   ['creditcard', isCreditCard],
   ['date', isDate],
+  ['date-time', isDateTime],
   ['datetime', isDateTime],
   ['duration', isDuration],
   ['email', isEmail],
@@ -60,13 +61,15 @@ export function checkedFormat(schema: Schema): string | undefined {
 function isChecked(format: string, type: Schema['type']): boolean {
   if (type === 'integer') return INTEGER_FORMATS.has(format)
   if (type === 'number') return NUMBER_FORMATS.has(format)
-  return (type === undefined || type === 'string') && CHECKS.has(format.replaceAll('-', ''))
+  return (type === undefined || type === 'string') && checkOf(format) !== undefined
 }
 
 /** Whether the text has that format; true for formats that are not checked on strings. */
 export function matchesFormat(format: string, text: string): boolean {
-  return CHECKS.get(format.replaceAll('-', ''))?.(text) ?? true
+  return checkOf(format)?.(text) ?? true
 }
+
+const checkOf = (format: string): Check | undefined => CHECKS.get(format) ?? CHECKS.get(format.replaceAll('-', ''))
 
 function isBase64(text: string): boolean {
   return text.length > 0 && text.length % 4 === 0 && /^[A-Za-z0-9+/]+={0,2}$/.test(text)
@@ -85,7 +88,11 @@ function daysInMonth(year: number, month: number): number {
   return [4, 6, 9, 11].includes(month) ? 30 : 31
 }
 
+/** The form that API servers and their clients write, on a day that every month has. */
+const USUAL_TIME = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/
+
 function isDateTime(text: string): boolean {
+  if (USUAL_TIME.test(text)) return true
   const [date, time] = text.toLowerCase().split('t')
   if (date === undefined || time === undefined || !isDate(date)) return false
   const match = /^([0-9]{2}):([0-9]{2}):([0-9]{2})(.[0-9]+)?(z|([+-][0-9]{2}:[0-9]{2}))$/.exec(time)

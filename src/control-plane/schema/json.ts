@@ -75,9 +75,15 @@ export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
 export function isDeeperThan(value: unknown, limit: number): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (limit <= 0) return true
-  if (Array.isArray(value)) return value.some((item) => isDeeperThan(item, limit - 1))
-  // `Object.values` takes almost twice as long for an object with very many fields.
-  return Object.keys(value).some((key) => isDeeperThan((value as JsonObject)[key], limit - 1))
+  if (Array.isArray(value)) return hasDeeperItem(value, limit - 1)
+  // `Object.values` and `for...in` take longer for an object with very many fields.
+  for (const key of Object.keys(value)) if (isDeeperThan((value as JsonObject)[key], limit - 1)) return true
+  return false
+}
+
+function hasDeeperItem(items: readonly unknown[], limit: number): boolean {
+  for (const item of items) if (isDeeperThan(item, limit)) return true
+  return false
 }
 
 /** Returns a string that is equal exactly for equal JSON values, for use as a map key. */

@@ -121,10 +121,11 @@ function pruneMetadata(metadata: unknown, walk: Walk, owner: Here): void {
 }
 
 function pruneField(schema: Schema, value: JsonObject, key: string, at: { walk: Walk; here: Here }): void {
+  const property = own(schema.properties, key)
+  if (property !== undefined && typeof value[key] !== 'object') return
   const pruned = fieldIn(at.here.pruned, key)
   if (pruned !== undefined && pruned === value[key]) return
   const inner = { path: childPath(at.here.path, key), depth: at.here.depth + 1, pruned }
-  const property = own(schema.properties, key)
   const rest = schema.additionalProperties
   if (property !== undefined) prune(property, value[key], at.walk, inner)
   else if (typeof rest === 'object') prune(rest, value[key], at.walk, inner)

@@ -1,7 +1,7 @@
 /** Traverses a value, skipping the parts whose schema has nothing to check. */
 import { memoize } from '../../base/memoize.ts'
 import { childPath, indexPath, keyPath } from './field-error.ts'
-import { MAX_DEPTH, own } from './json.ts'
+import { type JsonObject, MAX_DEPTH, own } from './json.ts'
 import { referenceOf, resolveSchema } from './resolve-schema.ts'
 import type { FieldError, ResolveRef, Schema } from './schema.ts'
 
@@ -49,7 +49,9 @@ function forEachPart(
     for (const [index, item] of value.entries()) visit(items ?? ANYTHING, item, indexPath(path, index))
     return
   }
-  for (const [key, field] of Object.entries(value)) {
+  const fields = value as JsonObject
+  for (const key of Object.keys(fields).filter((name) => typeof fields[name] === 'object')) {
+    const field = fields[key]
     const property = own(properties, key)
     if (property !== undefined) visit(property, field, childPath(path, key))
     else if (typeof rest === 'object') visit(rest, field, keyPath(path, key))
