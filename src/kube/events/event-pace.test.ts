@@ -22,6 +22,7 @@ async function turnsWithin(ms: number, hurried = false): Promise<number> {
 describe('the pace of events', () => {
   it.each([
     ['a burst of 25', 0, 25],
+    ['a pause before the next group', 199, 25],
     ['and then 50 a second', 1_000, 75],
   ])('%s', async (_, ms, turns) => {
     expect(await turnsWithin(ms)).toBe(turns)

@@ -1,6 +1,6 @@
 /**
  * Paces Event writes so that they do not compete with real work: they wait briefly for a quiet moment, then go one at a
- * time.
+ * time, in small groups.
  */
 
 import { createTokenBucket } from '../../base/token-bucket.ts'
@@ -12,6 +12,8 @@ const CALM_MS = 100
 const LONGEST_HOLD_MS = 3_000
 /** The kubelet's rate with a smaller burst, because a hundred writes in a row would slow down leases. */
 const PACE = { perSecond: 50, burst: 25 }
+/** The rate is kept in groups, because waking up for each single Event costs as much as writing it. */
+const SHORTEST_PAUSE_MS = 200
 
 export interface EventPace {
   recorded(): void
@@ -46,7 +48,7 @@ export function createEventPace(clock: Clock): EventPace {
     },
     async turn() {
       const ms = pauseMs()
-      if (ms > 0 && hurrying === 0) await wait(ms)
+      if (ms > 0 && hurrying === 0) await wait(Math.max(ms, SHORTEST_PAUSE_MS))
     },
     hurry() {
       hurrying += 1
