@@ -9,11 +9,12 @@ function isAbsent(value: unknown): boolean {
 }
 
 function isEqual(a: unknown, b: unknown): boolean {
+  if (a === b) return true
   if (isAbsent(a) || isAbsent(b)) return isAbsent(a) && isAbsent(b)
   if (Array.isArray(a) && Array.isArray(b)) {
     return a.length === b.length && a.every((item, index) => isEqual(item, b[index]))
   }
-  if (!isRecord(a) || !isRecord(b)) return a === b
+  if (!isRecord(a) || !isRecord(b)) return false
   return [...Object.keys(a), ...Object.keys(b)].every((key) => isEqual(a[key], b[key]))
 }
 

@@ -36,7 +36,8 @@ export function prunedFields(status: object, stored: WithStatus): string[] {
 }
 
 function collectMissing(sent: object, stored: object, path: string, paths: Set<string>): void {
-  for (const [key, value] of Object.entries(sent)) {
+  for (const key in sent) {
+    const value: unknown = Reflect.get(sent, key)
     const kept: unknown = Reflect.get(stored, key)
     if (value === kept || isAbsent(value)) continue
     const child = childPath(sent, path, key)

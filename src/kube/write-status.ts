@@ -22,7 +22,7 @@ export async function patchStatus<Status extends object, T extends KubeObject & 
   const { type } = cache
   const patch = fencedStatusPatch(planned, status)
   if (patch === undefined) return planned
-  const stored = await client.patch(type, refOf(planned), patch, { subresource: 'status' })
+  const stored = await client.patch(type, refOf(planned), patch, { subresource: 'status', slim: true })
   cache.record(stored)
   assertStatusStored(type, status, stored)
   return stored

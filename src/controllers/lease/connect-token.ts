@@ -17,7 +17,7 @@ import type { ControllerDeps } from '../deps.ts'
 export async function createConnectToken(deps: ControllerDeps, lease: ClusterLease): Promise<void> {
   const { client, caches, random } = deps
   try {
-    caches.secrets.record(await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES))))
+    caches.secrets.record(await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES)), { slim: true }))
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
     const present = await client.get(SECRETS, tokenRef(lease))

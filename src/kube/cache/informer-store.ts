@@ -29,7 +29,7 @@ interface OwnWrite<T> {
 function freeze<V>(value: V): V {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value)
-    for (const part of Object.values(value)) freeze(part)
+    for (const key in value) freeze(value[key])
   }
   return value
 }

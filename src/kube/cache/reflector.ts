@@ -173,14 +173,20 @@ class ListWatch<T extends KubeObject> implements Reflector {
     const abort = (): void => controller.abort()
     parent.addEventListener('abort', abort, { once: true })
     const idleTimeoutMs = this.#options.idleTimeoutMs ?? IDLE_TIMEOUT_MS
-    let cancelIdle = clock.setTimer(idleTimeoutMs, abort)
+    let heardAt = clock.monotonic()
+    // Setting a new timer for each event would be a large share of its cost.
+    const checkIdle = (): void => {
+      const leftMs = heardAt + idleTimeoutMs - clock.monotonic()
+      if (leftMs > 0) cancelIdle = clock.setTimer(leftMs, checkIdle)
+      else abort()
+    }
+    let cancelIdle = clock.setTimer(idleTimeoutMs, checkIdle)
     try {
       const events = client.watch(type, this.#watchOptions(controller.signal))
       for await (const event of events) {
-        cancelIdle()
         if (controller.signal.aborted) break
         this.#deliver(event)
-        cancelIdle = clock.setTimer(idleTimeoutMs, abort)
+        heardAt = clock.monotonic()
       }
       return { reason: controller.signal.aborted ? 'idle' : 'ended' }
     } catch (error) {
@@ -197,6 +203,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
       ...this.#selection(),
       resourceVersion: this.#position,
       allowBookmarks: true,
+      slim: true,
       timeoutSeconds: Math.round(least + this.#options.random() * (most - least)),
       signal,
     }

@@ -33,6 +33,8 @@ export interface WatchOptions extends ListOptions {
   readonly timeoutSeconds?: number
   /** Watch-list: the server first sends the present objects, then a bookmark with `k8s.io/initial-events-end`. */
   readonly sendInitialEvents?: boolean
+  /** The objects may lack `managedFields`, which makes them cheaper to read. */
+  readonly slim?: boolean
   /** Called once the server has accepted the watch. */
   readonly opened?: () => void
 }
@@ -74,6 +76,8 @@ export interface WriteOptions {
   readonly dryRun?: boolean
   /** Called with each warning of the server about an accepted create or patch, such as a field that it dropped. */
   readonly onWarning?: (message: string) => void
+  /** The response to a create or patch may lack `managedFields`, which makes it cheaper to read. */
+  readonly slim?: boolean
   readonly signal?: AbortSignal
 }
 

@@ -4,6 +4,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { systemClock } from '../clock.ts'
 import { KubeError } from '../errors.ts'
 import { type HttpAnswer, type HttpRequest, requestName, retryAfterSeconds, warningsOf } from './http-request.ts'
+import { parseSlim } from './parse-slim.ts'
 import { errorOfAnswer } from './response-error.ts'
 import type { Transport } from './transport.ts'
 
@@ -12,9 +13,9 @@ const READ_ATTEMPTS = 4
 const LONGEST_RETRY_AFTER_SECONDS = 10
 const SHORTEST_RETRY_MS = 50
 
-function parsed(text: string): unknown {
+function parsed(text: string, slim = false): unknown {
   try {
-    return JSON.parse(text)
+    return slim ? parseSlim<object>(text, (object) => object) : JSON.parse(text)
   } catch {
     return text
   }
@@ -31,7 +32,7 @@ function retryDelayMs(request: HttpRequest, error: KubeError, attempt: number): 
 
 function bodyOf(request: HttpRequest, answer: HttpAnswer): unknown {
   if (answer.contentType.includes('json')) {
-    const body = parsed(answer.text)
+    const body = parsed(answer.text, request.slim)
     if (typeof body !== 'string' || answer.text.startsWith('"')) return body
     throw new KubeError('ServerError', `${requestName(request)}: the answer says it is JSON and is not`, {
       status: answer.status,

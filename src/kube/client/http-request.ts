@@ -11,6 +11,8 @@ export interface HttpRequest {
   readonly contentType?: string
   readonly signal?: AbortSignal | undefined
   readonly onWarning?: ((message: string) => void) | undefined
+  /** The caller does not read `managedFields`. */
+  readonly slim?: boolean | undefined
 }
 
 export interface HttpAnswer {

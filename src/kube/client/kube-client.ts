@@ -125,6 +125,7 @@ function clientOver(transport: Transport): KubeClient {
       return write('POST', path, withKind(type, object), {
         signal: writeOptions?.signal,
         onWarning: writeOptions?.onWarning,
+        slim: writeOptions?.slim,
       })
     },
     replace: async (type, object, writeOptions) => {
@@ -139,6 +140,7 @@ function clientOver(transport: Transport): KubeClient {
         contentType,
         signal: writeOptions?.signal,
         onWarning: writeOptions?.onWarning,
+        slim: writeOptions?.slim,
       })
     },
     delete: async (type, ref, deleteOptions) =>
@@ -206,5 +208,5 @@ async function* watch<T extends KubeObject>(
   })
   if (response === undefined) return
   options.opened?.()
-  yield* readWatch<T>(response, requestName(request), signal)
+  yield* readWatch<T>(response, requestName(request), signal, options.slim)
 }

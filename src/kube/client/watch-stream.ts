@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { KubeObject } from '../../api/resource.ts'
 import { KubeError } from '../errors.ts'
 import type { WatchEvent } from './client.ts'
+import { parseSlim } from './parse-slim.ts'
 import { errorOfWatchEvent, unreachable } from './response-error.ts'
 
 /** No object is near this (etcd takes 1.5 MiB): a longer line is not a watch. */
@@ -48,10 +49,10 @@ interface RawEvent {
 }
 
 /** @throws KubeError for an `ERROR` event and for a line that is no event. */
-function parseEvent<T extends KubeObject>(line: string, request: string): WatchEvent<T> {
+function parseEvent<T extends KubeObject>(line: string, request: string, slim: boolean): WatchEvent<T> {
   let event: RawEvent
   try {
-    event = JSON.parse(line) as RawEvent
+    event = slim ? parseSlim<RawEvent>(line, ({ object }) => object) : JSON.parse(line)
   } catch (cause) {
     throw unreachable(request, new Error('the stream was cut in the middle of an event', { cause }))
   }
@@ -73,11 +74,12 @@ export async function* readWatch<T extends KubeObject>(
   response: IncomingMessage,
   request: string,
   signal: AbortSignal | undefined,
+  slim = false,
 ): AsyncGenerator<WatchEvent<T>, void, undefined> {
   const splitter = createLineSplitter()
   // Not an async generator, because each one that an event passes through costs several turns of the microtask queue.
   function* eventsIn(lines: readonly string[]): Generator<WatchEvent<T>> {
-    for (const line of lines) if (!signal?.aborted && line.trim() !== '') yield parseEvent<T>(line, request)
+    for (const line of lines) if (!signal?.aborted && line.trim() !== '') yield parseEvent<T>(line, request, slim)
   }
   try {
     for await (const chunk of response) for (const event of eventsIn(splitter.push(chunk as Buffer))) yield event

@@ -37,7 +37,7 @@ export function createLeaseWriter({ client, store, clock }: LeaseWriterDeps): Le
       const signal = AbortSignal.timeout(CREATE_TIMEOUT_MS)
       try {
         // The API server applies the defaults and returns a complete ClusterLease.
-        const created = await client.create(CLUSTER_LEASES, newLease(lease) as ClusterLease, { signal })
+        const created = await client.create(CLUSTER_LEASES, newLease(lease) as ClusterLease, { signal, slim: true })
         store.wrote(created)
         return { kind: 'there', lease: created, created: true, certain: true }
       } catch (error) {
