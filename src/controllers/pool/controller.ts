@@ -19,7 +19,7 @@ import { observePool } from './observe.ts'
 import { observePoolMetrics } from './pool-metrics.ts'
 
 /** During a burst of changes, the pause between two reconciles of a pool is this multiple of the last one's duration. */
-const BURST_FACTOR = 16
+const BURST_FACTOR = 50
 const BURST_MS = { least: 100, most: 1_000 }
 
 export function createPoolController(deps: ControllerDeps): Controller {
