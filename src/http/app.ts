@@ -128,8 +128,9 @@ function collapseSlashes(url: string): string {
 
 function installHooks(app: FastifyInstance, services: RouteDeps): void {
   const { deps, metrics } = services
-  app.addHook('onRequest', async (request, reply) => {
+  app.addHook('onRequest', (request, reply, done) => {
     reply.header('x-request-id', request.id)
+    done()
   })
   installEarlyBodies(app)
   installRequestLimits(app, services)

@@ -1,6 +1,6 @@
 /** The operator's controllers and their shared dependencies. */
 
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
@@ -35,6 +35,7 @@ import type { Provider } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createProviders } from './catalog.ts'
 import { connectCluster } from './connect-cluster.ts'
+import { randomHex } from './random-hex.ts'
 
 export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics' | 'ownNode'> {
   readonly client: KubeClient
@@ -78,7 +79,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     meter,
     sessions,
     controllerMetrics: (name) => controllerMetrics(metrics, name),
-    random: { uuid: () => randomUUID(), hex: (bytes) => randomBytes(bytes).toString('hex') },
+    random: { uuid: () => randomUUID(), hex: randomHex },
     jitter: Math.random,
     probes: new Map(),
     departures: new Departures(),

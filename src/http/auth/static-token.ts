@@ -1,8 +1,10 @@
 /** `auth.token`: a static token in a Secret. It is read from the cache on each request, so a rotation applies immediately. */
+
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { Secret } from '../../api/builtin/core.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
+import { memoize } from '../../base/memoize.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import { bearerOf, type CredentialVerifier } from './credential-verifier.ts'
 
@@ -17,14 +19,28 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
     async verify(authorization, policies) {
       const presented = bearerOf(authorization)
       if (presented === undefined) return undefined
+      const digest = digestOf(presented)
       // Compare against every policy, so that timing reveals nothing.
-      const matching = policies.filter((policy) => matchesSecret(presented, tokenOf(policy, readSecret)))
-      const [policy] = matching
+      const [policy] = policies.filter(({ spec }) => {
+        const secret = spec.auth.token && readSecret(spec.auth.token.secretRef)
+        return timingSafeEqual(digest, secret === undefined ? NO_TOKEN : tokenDigest(secret))
+      })
       if (policy === undefined) return undefined
       return { policy, method: 'token', claims: { sub: policy.metadata.name } }
     },
   }
 }
+
+const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer')
+
+/** No text is known to have this digest. */
+const NO_TOKEN = Buffer.alloc(32)
+
+/** A changed Secret is a new object in the cache, so its digest is computed again. */
+const tokenDigest = memoize((secret: Secret): Buffer => {
+  const token = textOf(secret, POLICY_TOKEN_KEY)
+  return token ? digestOf(token) : NO_TOKEN
+})
 
 const tokenOf = (policy: AccessPolicy, readSecret: SecretReader): string | undefined =>
   credentialText(readSecret, policy.spec.auth.token?.secretRef, POLICY_TOKEN_KEY)
@@ -34,13 +50,15 @@ export function credentialText(
   secretRef: string | undefined,
   key: string,
 ): string | undefined {
-  const text = secretRef === undefined ? undefined : secretText(readSecret(secretRef), key)
-  // `echo secret | base64` adds a trailing newline.
-  return text?.replace(/\r?\n$/, '')
+  return secretRef === undefined ? undefined : textOf(readSecret(secretRef), key)
 }
+
+/** `echo secret | base64` adds a trailing newline. */
+const textOf = (secret: Secret | undefined, key: string): string | undefined =>
+  secretText(secret, key)?.replace(/\r?\n$/, '')
 
 /** In constant time. An empty secret matches nothing. */
 export function matchesSecret(presented: string, expected: string | undefined): boolean {
-  const same = timingSafeEqual(hash('sha256', presented, 'buffer'), hash('sha256', expected ?? '', 'buffer'))
+  const same = timingSafeEqual(digestOf(presented), digestOf(expected ?? ''))
   return same && expected !== undefined && expected !== ''
 }

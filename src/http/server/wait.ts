@@ -16,17 +16,21 @@ interface WaitDeps<T> {
   readonly clock: Clock
 }
 
-/** Resolves as soon as `done` holds, the object is gone, `ms` have passed, or `signal` aborts. Never rejects. */
-export function waitForObject<T>(
-  { store, clock }: WaitDeps<T>,
-  name: string,
-  until: { readonly done: (object: T) => boolean; readonly ms: number; readonly signal: AbortSignal },
-): Promise<void> {
+interface Until<T> {
+  readonly done: (object: T) => boolean
+  readonly ms: number
+  readonly signal: AbortSignal
+  readonly response?: ServerResponse
+}
+
+/** Resolves as soon as `done` holds, the object is gone, `ms` have passed, `signal` aborts, or `response` closes. Never rejects. */
+export function waitForObject<T>({ store, clock }: WaitDeps<T>, name: string, until: Until<T>): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       unsubscribe()
       cancelTimer()
       until.signal.removeEventListener('abort', finish)
+      until.response?.off('close', finish)
       resolve()
     }
     const look = (): void => {
@@ -36,6 +40,7 @@ export function waitForObject<T>(
     const unsubscribe = store.onChange(name, look)
     const cancelTimer = clock.setTimer(until.ms, finish)
     until.signal.addEventListener('abort', finish, { once: true })
+    until.response?.on('close', finish)
     if (until.signal.aborted) finish()
     else look()
   })
@@ -60,14 +65,6 @@ export async function longPoll<T>(
   { raw, request }: FastifyReply,
   { store, name, ...until }: Pick<WaitDeps<T>, 'store'> & { name: string; ms: number; done: (object: T) => boolean },
 ): Promise<void> {
-  await waitForObject({ store, clock: deps.clock }, name, { ...until, signal: untilClosed(raw, closing) })
+  await waitForObject({ store, clock: deps.clock }, name, { ...until, signal: closing, response: raw })
   await sessions.require(request)
-}
-
-/** Aborts when the client hangs up, or when `closing` does. */
-function untilClosed(response: ServerResponse, closing: AbortSignal): AbortSignal {
-  const gone = new AbortController()
-  // Without a reason, every response would construct a DOMException and its stack trace.
-  response.once('close', () => gone.abort('closed'))
-  return AbortSignal.any([closing, gone.signal])
 }
