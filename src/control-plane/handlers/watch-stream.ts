@@ -180,18 +180,23 @@ export class WatchStream implements OpenWatch {
     promise.then(resume, resume)
   }
 
-  /** Batches the events of one event loop iteration into one packet. */
+  /** Batches the events of one task into one packet. */
   #cork(): void {
     if (this.#corked) return
     this.#corked = true
     this.#options.response.cork()
-    setImmediate(() => this.#uncork())
+    process.nextTick(() => this.#uncork())
   }
 
   #uncork(): void {
     if (!this.#corked) return
     this.#corked = false
-    this.#options.response.uncork()
+    const { response } = this.#options
+    const { socket } = response
+    // The response releases its socket before it writes, which would send the length of the chunk in a packet of its own.
+    socket?.cork()
+    response.uncork()
+    socket?.uncork()
   }
 }
 
