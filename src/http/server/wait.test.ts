@@ -1,3 +1,4 @@
+import { PassThrough } from 'node:stream'
 import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { createMemoryKube } from '../../../test/support/memory-kube.ts'
@@ -30,13 +31,15 @@ async function setUp() {
   const show = (lease: ClusterLease, type: 'MODIFIED' | 'DELETED' = 'MODIFIED') => deliver(type, lease)
   const store = createLeaseStore({ cache, client: createMemoryKube(), clock, namespace: NAMESPACE })
   const abort = new AbortController()
+  const response = new PassThrough()
   const wait = () =>
     waitForObject({ store, clock }, 'l', {
       done: (lease) => phaseOf(lease) !== 'Pending',
       ms: 60_000,
       signal: abort.signal,
+      response,
     })
-  return { clock, store, show, relistEmpty, abort, wait }
+  return { clock, store, show, relistEmpty, abort, response, wait }
 }
 
 describe('waitForObject', () => {
@@ -44,7 +47,8 @@ describe('waitForObject', () => {
     ['the lease is no longer Pending', ({ show }) => show(leaseOf('2', 'Bound'))],
     ['the lease is gone', ({ show }) => show(leaseOf('2', 'Pending'), 'DELETED')],
     ['the time is over', ({ clock }) => clock.advance(60_000)],
-    ['the client hangs up', ({ abort }) => abort.abort()],
+    ['the client hangs up', ({ response }) => response.destroy()],
+    ['the server closes', ({ abort }) => abort.abort()],
   ])('ends when %s, and leaves no timer behind', async (_case, act) => {
     const world = await setUp()
     await world.show(leaseOf('1', 'Pending'))

@@ -1,8 +1,9 @@
 /** Waiting for an object, driven by the cache: nothing is polled and a waiter costs one map entry. */
 
-import type { ServerResponse } from 'node:http'
+import type { Writable } from 'node:stream'
 import type { FastifyReply } from 'fastify'
 import { parseDuration } from '../../api/duration.ts'
+import { memoize } from '../../base/memoize.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { ApiError } from '../errors.ts'
 import type { RouteDeps } from './route-deps.ts'
@@ -16,11 +17,20 @@ interface WaitDeps<T> {
   readonly clock: Clock
 }
 
+/** Thousands of waits share a signal, and `addEventListener` goes through all the listeners that it already has. */
+const waitersOf = memoize((signal: AbortSignal): Set<() => void> => {
+  const waiters = new Set<() => void>()
+  signal.addEventListener('abort', () => {
+    for (const finish of waiters) finish()
+  })
+  return waiters
+})
+
 interface Until<T> {
   readonly done: (object: T) => boolean
   readonly ms: number
   readonly signal: AbortSignal
-  readonly response?: ServerResponse
+  readonly response?: Writable
 }
 
 /** Resolves as soon as `done` holds, the object is gone, `ms` have passed, `signal` aborts, or `response` closes. Never rejects. */
@@ -29,7 +39,7 @@ export function waitForObject<T>({ store, clock }: WaitDeps<T>, name: string, un
     const finish = (): void => {
       unsubscribe()
       cancelTimer()
-      until.signal.removeEventListener('abort', finish)
+      waitersOf(until.signal).delete(finish)
       until.response?.off('close', finish)
       resolve()
     }
@@ -39,7 +49,7 @@ export function waitForObject<T>({ store, clock }: WaitDeps<T>, name: string, un
     }
     const unsubscribe = store.onChange(name, look)
     const cancelTimer = clock.setTimer(until.ms, finish)
-    until.signal.addEventListener('abort', finish, { once: true })
+    waitersOf(until.signal).add(finish)
     until.response?.on('close', finish)
     if (until.signal.aborted) finish()
     else look()
