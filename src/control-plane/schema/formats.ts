@@ -24,7 +24,6 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['cidr', isCidr],
   ['creditcard', isCreditCard],
   ['date', isDate],
-  ['date-time', isDateTime],
   ['datetime', isDateTime],
   ['duration', isDuration],
   ['email', isEmail],
@@ -69,7 +68,7 @@ export function matchesFormat(format: string, text: string): boolean {
   return checkOf(format)?.(text) ?? true
 }
 
-const checkOf = (format: string): Check | undefined => CHECKS.get(format) ?? CHECKS.get(format.replaceAll('-', ''))
+const checkOf = (format: string): Check | undefined => CHECKS.get(format.replaceAll('-', ''))
 
 function isBase64(text: string): boolean {
   return text.length > 0 && text.length % 4 === 0 && /^[A-Za-z0-9+/]+={0,2}$/.test(text)
