@@ -1,6 +1,7 @@
 /** Builds the single `/openapi/v2` document from the v3 parts, as JSON or as protobuf. kubectl requests only protobuf. */
 
 import { createHash } from 'node:crypto'
+import { memoize } from '../../base/memoize.ts'
 import { resourceTable } from '../builtin/tables.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Schema } from '../schema/schema.ts'
@@ -24,12 +25,11 @@ interface Rendered {
   protobuf?: OpenapiV2Response
 }
 
-const cache = new WeakMap<readonly ResourceDefinition[], Rendered>()
+const renderedFor = memoize((_definitions: readonly ResourceDefinition[]): Rendered => ({}))
 
 /** Undefined when `accept` takes neither form. The caller passes the same array until what is served changes. */
 export function openapiV2(accept: string, definitions: readonly ResourceDefinition[]): OpenapiV2Response | undefined {
-  const rendered = cache.get(definitions) ?? {}
-  cache.set(definitions, rendered)
+  const rendered = renderedFor(definitions)
   if (ACCEPTED_PROTOBUF.test(accept)) {
     rendered.protobuf ??= responseOf(OPENAPI_V2_PROTOBUF, encodeSwagger(swaggerOf(definitions)))
     return rendered.protobuf

@@ -18,7 +18,6 @@ interface Documents {
 }
 
 /** The caller passes the same array until what is served changes. */
-const cache = new WeakMap<readonly ResourceDefinition[], Documents>()
 /** Documents without custom kinds never change, so they stay cached when CRDs change. */
 const builtinDocuments = new Map<string, string>()
 
@@ -54,16 +53,12 @@ export function openapiHash(path: string, definitions: readonly ResourceDefiniti
   return hashOf(path, documentsOf(definitions).members.get(path) ?? [])
 }
 
-function documentsOf(definitions: readonly ResourceDefinition[]): Documents {
-  const known = cache.get(definitions)
-  if (known !== undefined) return known
+const documentsOf = memoize((definitions: readonly ResourceDefinition[]): Documents => {
   const members = Map.groupBy(definitions, ({ group, version }) =>
     group === '' ? `api/${version}` : `apis/${group}/${version}`,
   )
-  const documents: Documents = { members, built: new Map() }
-  cache.set(definitions, documents)
-  return documents
-}
+  return { members, built: new Map() }
+})
 
 function buildDocument(definitions: readonly ResourceDefinition[]): object {
   return {

@@ -4,6 +4,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { memoize } from '../../base/memoize.ts'
 import { plural } from '../../base/plural.ts'
 import type { Bucket, Member } from '../pool/member.ts'
 import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
@@ -47,12 +48,10 @@ export function waitReason(observed: LeaseObserved, members: () => readonly Memb
 }
 
 /** Cached, because every lease in a queue needs the same grouping of members. */
-const sorted = new WeakMap<readonly Member[], ReadonlyMap<Bucket, Member[]>>()
+const byBucket = memoize((members: readonly Member[]) => Map.groupBy(members, (member) => member.bucket))
 
 function inBucket({ members }: WaitContext, bucket: Bucket): readonly Member[] {
-  const known = sorted.get(members) ?? Map.groupBy(members, (member) => member.bucket)
-  sorted.set(members, known)
-  return known.get(bucket) ?? []
+  return byBucket(members).get(bucket) ?? []
 }
 
 function notAllowed({ observed: { refusal } }: WaitContext): LeaseCause | undefined {

@@ -1,4 +1,5 @@
 /** Adds up what the stored objects of a namespace use of a quota. */
+import { memoize } from '../../../base/memoize.ts'
 import { listAt, textAt } from '../../builtin/fields.ts'
 import type { WriteCore } from '../../registry/core.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
@@ -25,14 +26,9 @@ interface ScopeRequirement {
   readonly values: readonly string[]
 }
 
-const quotas = new WeakMap<Entry, Quota>()
-const charges = new WeakMap<Entry, Charge>()
+export const quotaOf = memoize((entry: Entry): Quota => readQuota(entry.object))
 
-export function quotaOf(entry: Entry): Quota {
-  const quota = quotas.get(entry) ?? readQuota(entry.object)
-  quotas.set(entry, quota)
-  return quota
-}
+const charges = new WeakMap<Entry, Charge>()
 
 export function storedCharge(resource: string, entry: Entry): Charge {
   const charge = charges.get(entry) ?? chargeOf(resource, entry.object)
