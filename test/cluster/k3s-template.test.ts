@@ -84,7 +84,8 @@ describe.runIf(needs('kubectl', 'k3s'))('a k3s member with a full template', { t
 
   test('has the taint on its server only, so that DNS runs on the agent', async () => {
     expect(await lease.kubectl(['get', `node/${SERVER}`, '-o=jsonpath={.spec.taints}'])).toContain('dedicated')
-    expect(await lease.kubectl(['get', `node/${AGENT}`, '-o=jsonpath={.spec.taints}'])).toBe('')
+    // The node controller removes its not-ready:NoExecute taint some seconds after the node is Ready. Pods tolerate it meanwhile.
+    await expect.poll(() => lease.kubectl(['get', `node/${AGENT}`, '-o=jsonpath={.spec.taints}']), POLL).toBe('')
   })
 
   test("does not find the host's Services by their short names, even from the node's network", async () => {
