@@ -76,14 +76,17 @@ describe('the binder', () => {
         const options = { n, createdAt: T0 + second * SECOND, specHash: isA ? HASH_A : HASH_B }
         return free ? aReady(options) : aLeased({ ...options, lease: 'other' })
       })
-    const aStep = fc.tuple(fc.array(aMember, { maxLength: 10 }), fc.constantFrom(HASH_A, HASH_B))
-    const property = fc.property(fc.array(aStep, { maxLength: 6 }), (steps) => {
+    const aStep = fc.tuple(
+      fc.oneof(fc.array(aMember, { maxLength: 10 }), fc.array(aMember, { maxLength: 1 })),
+      fc.constantFrom(HASH_A, HASH_B),
+    )
+    const property = fc.property(fc.array(aStep, { maxLength: 12 }), (steps) => {
       const { put, pools, leases, instances, memberOf, binder } = createWorld()
       const queue = Array.from({ length: 12 }, (_, n) => waiting(n))
       put(leases, ...queue)
       for (const [members, hash] of steps) {
         put(instances, ...members)
-        put(pools, poolOn(hash))
+        if (pools.list()[0]?.status?.currentSpecHash !== hash) put(pools, poolOn(hash))
         const best = candidatesOf(poolOn(hash), instances.list(), { pending: [] }).map(({ uid }) => uid)
         expect(queue.flatMap((lease) => memberOf(lease) ?? [])).toEqual(best)
         for (const lease of queue) binder.forget(lease)

@@ -5,35 +5,26 @@
  *
  * An assumption is only a hint. The reservation of a member is a compare-and-swap, so losing or repeating one is safe.
  */
+
 import { LRUCache } from 'lru-cache'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { once } from '../../base/once.ts'
 import { leaseGrant } from '../../core/access/lease-grant.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { takenBy } from '../../core/instance/holder.ts'
-import {
-  accepts,
-  type Candidate,
-  chosenBy,
-  compareCandidates,
-  isFree,
-  isReservedFor,
-  toCandidate,
-} from '../../core/lease/candidates.ts'
+import { accepts, type Candidate, chosenBy, isFree, isReservedFor, toCandidate } from '../../core/lease/candidates.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { isQueued } from '../../core/lease/queue.ts'
 import { failedProbeUntil, type QueueView, viewQueue } from '../../core/lease/queue-view.ts'
 import { BY_INSTANCE, BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
+import { FreeMembers } from './free-members.ts'
 
 /** Index of Pending leases by pool. */
 export const PENDING = 'pending'
 /** Index of the leases that count against a quota, by requester. */
 export const ACTIVE = 'active'
-/** Index of free instances by pool. */
-const FREE = 'free'
 
 /** CI systems can have a new identity for every run. A forgotten requester counts as never served. */
 const MAX_REQUESTERS = 10_000
@@ -66,15 +57,14 @@ export class Binder {
   readonly #assumed = new Map<string, Assumption>()
   /** By pool name. A pool without an entry is assigned again when it is next needed. */
   readonly #assignments = new Map<string, Assignment>()
-  /** A large pool is sorted for every new lease, so the sort keys of its members are kept. */
-  readonly #candidates = new WeakMap<ClusterInstance, { template: string; candidate: Candidate | undefined }>()
+  readonly #free: FreeMembers
 
   constructor(deps: Deps) {
     this.#deps = deps
     const { leases, instances } = deps.caches
     leases.addIndex(PENDING, (lease) => (isPending(lease) ? [lease.spec.poolRef] : []))
     leases.addIndex(ACTIVE, (lease) => (isActive(lease) || lease.status?.phase === 'Bound' ? [ownerOf(lease)] : []))
-    instances.addIndex(FREE, (one) => (one.spec.poolRef !== undefined && isFree(one) ? [one.spec.poolRef.name] : []))
+    this.#free = new FreeMembers(instances)
   }
 
   /** Returns the queue as a Pending lease sees it. Withdraws an assumption that no longer holds, and assigns the pool if needed. */
@@ -112,7 +102,7 @@ export class Binder {
       const input = { pool, pending: leases, candidates, probes, lastServed: this.lastServed }
       return viewQueue({ ...input, instances, allowance: this.#allowance() }, clock.now())
     }
-    const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free(pool) : []
+    const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free.of(pool) : []
     const matched = free.length > 0 ? view(queued, this.#offered(free, pending)) : undefined
     const unserved = queued.filter((lease) => !this.#assume(lease, matched?.memberFor(lease.metadata.uid)))
     const returning = pending.filter((lease) => this.#isAboutToLose(lease))
@@ -196,21 +186,6 @@ export class Binder {
   #latest({ member: { metadata } }: Assumption): ClusterInstance | undefined {
     const member = this.#deps.caches.instances.get(metadata.namespace, metadata.name)
     return member?.metadata.uid === metadata.uid ? member : undefined
-  }
-
-  /** Returns the free members of the pool, best first. */
-  #free(pool: ClusterPool): Candidate[] {
-    const template = `${pool.metadata.uid} ${pool.status?.currentSpecHash}`
-    const free: Candidate[] = []
-    for (const instance of this.#deps.caches.instances.byIndex(FREE, pool.metadata.name)) {
-      let known = this.#candidates.get(instance)
-      if (known?.template !== template) {
-        known = { template, candidate: toCandidate(pool, instance) }
-        this.#candidates.set(instance, known)
-      }
-      if (known.candidate !== undefined) free.push(known.candidate)
-    }
-    return free.sort(compareCandidates)
   }
 
   /** Leaves out the members that a lease has chosen, has or had. It is lazy, because a queue needs only the first few. */
