@@ -21,22 +21,23 @@ import { entryFilter, selectionOf, selectPage } from './selection.ts'
 import { requireClient, writeInTurns } from './write-in-turns.ts'
 
 export const handleDelete = writeInTurns(async (request, run) => {
-  const { core, definition } = request
+  const { definition } = request
   const options = await readDeleteOptions(request)
   if (isGivenUp(request, options)) return deleted(definition, { name: request.name ?? '' })
   const current = currentEntry(request)
-  function* steps(): Steps<Deletion> {
-    // An object that cannot be converted to this version cannot be deleted through it either.
-    yield* prepareViews(core, definition, [current])
-    return yield* deleteEntry(request, current, options)
-  }
-  const { outcome, object } = await run(steps())
+  const { outcome, object } = await run(deleteNamed(request, current, options))
   if (outcome === 'pending' || isAnsweredWhenDeleted(definition)) {
     return await answerObject(request, 200, new Entry(current.key, current.revision, JSON.stringify(object)))
   }
   const { name, uid } = object.metadata
   return deleted(definition, { name, uid })
 })
+
+function* deleteNamed(request: ApiRequest, current: Entry, options: DeleteOptions): Steps<Deletion> {
+  // An object that cannot be converted to this version cannot be deleted through it either.
+  yield* prepareViews(request.core, request.definition, [current])
+  return yield* deleteEntry(request, current, options)
+}
 
 function* deleteEntry(request: ApiRequest, current: Entry, options: DeleteOptions): Steps<Deletion> {
   const { core, definition } = request

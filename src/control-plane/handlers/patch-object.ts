@@ -6,7 +6,7 @@ import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { updateObject } from '../registry/update-object.ts'
 import { viewOf } from '../registry/view.ts'
 import { prepareViews } from '../registry/webhook-conversion.ts'
-import type { Written } from '../registry/write-request.ts'
+import type { WriteRequest, Written } from '../registry/write-request.ts'
 import { forbiddenError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
 import { type Steps, step } from '../turns.ts'
@@ -34,25 +34,31 @@ export const handlePatch = writeInTurns(patchObject)
 
 async function patchObject(request: ApiRequest, run: RunWrite): Promise<Answer> {
   if (isApply(request)) return await (await import('./apply-object.ts')).handleApply(request, run)
-  const { core, definition, namespace, query } = request
+  const { definition, query } = request
   refuseForce(query)
   const findings = findingsOf(query, 'PatchOptions')
   const dryRun = isDryRun(query, 'PatchOptions')
   const apply = await readPatch(request, definition, findings)
   const owners = await ownersOf(request, 'PatchOptions')
-  function* steps(): Steps<Written> {
-    const current = currentEntry(request)
-    yield* prepareViews(core, definition, [current])
-    const view = viewOf(definition, current)
-    const document = yield* step(apply.shares === true && isAlreadyNormal(definition) ? view.object : view.copy())
-    const body = yield* step(patched(apply, document))
-    const target = targetOf(request)
-    const print = apply.print === undefined ? {} : { printPatch: apply.print }
-    const write = { definition, namespace, findings, dryRun, owners, caller: callerOf(request), ...print }
-    return yield* updateObject(core, { ...write, current, target, isPatch: true }, body)
-  }
-  const written = await run(steps())
+  const written = await run(patchSteps(request, apply, { findings, dryRun, owners }))
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
+}
+
+/** This is not a closure, because V8 makes a new prototype for each generator function, which slows down all code that runs steps. */
+function* patchSteps(
+  request: ApiRequest,
+  apply: ApplyPatch,
+  { findings, dryRun, owners }: Pick<Required<WriteRequest>, 'findings' | 'dryRun' | 'owners'>,
+): Steps<Written> {
+  const { core, definition, namespace } = request
+  const current = currentEntry(request)
+  yield* prepareViews(core, definition, [current])
+  const view = viewOf(definition, current)
+  const document = yield* step(apply.shares === true && isAlreadyNormal(definition) ? view.object : view.copy())
+  const body = yield* step(patched(apply, document))
+  const [target, caller] = [targetOf(request), callerOf(request)]
+  const write = { definition, namespace, findings, dryRun, owners, caller, current, target, isPatch: true }
+  return yield* updateObject(core, apply.print === undefined ? write : { ...write, printPatch: apply.print }, body)
 }
 
 /** Reports whether in-place decoding would leave the stored parts of an object unchanged. */
