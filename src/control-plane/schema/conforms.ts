@@ -45,10 +45,22 @@ const testOf = memoize((schema: Schema): Test => {
   if (type === 'object' && hasOnly('additionalProperties')) return objectTest(schema)
   if (type === 'array' && hasOnly('maxItems')) return listTest(schema)
   if ((type === 'string' || type === 'boolean') && hasOnly()) return (value) => typeof value === type
-  const context = { resolve: noReferences, depth: 0 }
-  return (value, old) =>
-    typeof value !== 'object' && (value === old || validateNode(schema, value, context, '').isValid)
+  return scalarTest(schema)
 })
+
+/** Values such as the type, reason and time of a condition recur in most writes. */
+const RECENT = { values: 16, length: 64 }
+
+function scalarTest(schema: Schema): Test {
+  const recent = new Set<unknown>()
+  const validate = (value: unknown): boolean => {
+    const { isValid } = validateNode(schema, value, { resolve: noReferences, depth: 0 }, '')
+    if (recent.size >= RECENT.values) recent.clear()
+    if (isValid && String(value).length <= RECENT.length) recent.add(value)
+    return isValid
+  }
+  return (value, old) => typeof value !== 'object' && (value === old || recent.has(value) || validate(value))
+}
 
 function objectTest({ properties = {}, additionalProperties: rest, required = [] }: Schema): Test {
   const tests = new Map<string, Test>()
