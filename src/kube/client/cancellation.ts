@@ -4,28 +4,23 @@ import { KubeError } from '../errors.ts'
 import { unreachable } from './response-error.ts'
 
 /** A lightweight substitute for a per-request AbortSignal, which would be a large share of the request's cost. */
-export interface Cancellation {
-  /** Replaces any earlier callback. Runs immediately if already cancelled. */
-  onCancel(destroy: (reason: Error) => void): void
-  readonly isCancelled: boolean
-  cancel(reason: Error): void
-}
+export class Cancellation {
+  #destroy: ((reason: Error) => void) | undefined
+  #reason: Error | undefined
 
-function createCancellation(): Cancellation {
-  let destroyCurrent: ((reason: Error) => void) | undefined
-  let cancelled: Error | undefined
-  return {
-    onCancel(destroy) {
-      destroyCurrent = destroy
-      if (cancelled !== undefined) destroy(cancelled)
-    },
-    get isCancelled() {
-      return cancelled !== undefined
-    },
-    cancel(reason) {
-      cancelled = reason
-      destroyCurrent?.(reason)
-    },
+  /** Replaces any earlier callback. Runs immediately if already cancelled. */
+  onCancel(destroy: (reason: Error) => void): void {
+    this.#destroy = destroy
+    if (this.#reason !== undefined) destroy(this.#reason)
+  }
+
+  get isCancelled(): boolean {
+    return this.#reason !== undefined
+  }
+
+  cancel(reason: Error): void {
+    this.#reason = reason
+    this.#destroy?.(reason)
   }
 }
 
@@ -51,7 +46,7 @@ export async function underDeadline<R>(
   exchange: (cancellation: Cancellation) => Promise<R>,
 ): Promise<R> {
   signal?.throwIfAborted()
-  const cancellation = createCancellation()
+  const cancellation = new Cancellation()
   let late = false
   const cancelTimer = systemClock.setTimer(timeoutMs, () => {
     late = true

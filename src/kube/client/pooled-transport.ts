@@ -83,7 +83,8 @@ class Exchange implements Dispatcher.DispatchHandler {
   onResponseEnd(): void {
     if (this.client !== undefined) this.client.hasAnswered = true
     const { status = 0, headers = {} } = this.#head ?? {}
-    this.#answered.resolve(answerOf(status, headers, Buffer.concat(this.#chunks).toString('utf8')))
+    const body = this.#chunks.length > 1 ? Buffer.concat(this.#chunks) : this.#chunks[0]
+    this.#answered.resolve(answerOf(status, headers, body?.toString('utf8') ?? ''))
   }
 
   onResponseError(_: unknown, error: Error): void {

@@ -204,7 +204,7 @@ class Recorder implements EventRecorder {
     if (written !== undefined && (await this.#countOn(written, pending))) return
     const event = this.#eventOf(pending)
     try {
-      await this.#options.client.create(EVENTS, event)
+      await this.#options.client.create(EVENTS, event, { slim: true })
     } catch (error) {
       // The name is unique, so an earlier attempt whose response was lost created it.
       if (!isKubeError(error, 'AlreadyExists')) throw error
