@@ -11,6 +11,7 @@ import { assertNever } from '../../base/assert-never.ts'
 import { leasedStatus } from '../../core/instance/instance-status.ts'
 import type { LeaseAction } from '../../core/lease/action.ts'
 import { isFree, isReservedFor } from '../../core/lease/candidates.ts'
+import { isPending } from '../../core/lease/lease-state.ts'
 import { leaseStatusChanged, leaseStatusOf } from '../../core/lease/lease-status.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { bindLostNote } from '../../core/lease/pending.ts'
@@ -53,6 +54,8 @@ export async function executeLease(pass: LeasePass, plan: Plan<LeaseAction, Leas
   const planned = pass.lease
   const written = await writeLeaseStatus(pass, plan.status)
   if (written === undefined) return 'gone'
+  // The watch event of this write starts the first reconcile of the bound lease, and nothing is due before it.
+  if (isPending(planned) && written.status?.phase === 'Bound') return 'done'
   return written === planned && plan.actions.length === 0 ? 'done' : 'again'
 }
 
