@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NODES } from '../../src/api/builtin/node.ts'
 import { startSimulatedWorld } from '../../src/simulated-world/world.ts'
-import { FAST } from '../integration/simulated-world/sim.ts'
 import { EMBEDDED_HOST } from './host-under-test.ts'
 import { createTestKobe } from './kobe.ts'
 import { kubectl, NODE, ROOT, run } from './run.ts'
 import { say } from './say.ts'
+import { FAST } from './simulated-world/sim.ts'
 
 export type SimulatedGuest = Awaited<ReturnType<typeof startSimulatedGuest>>
 

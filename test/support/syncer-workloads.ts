@@ -12,10 +12,10 @@ import { VOLUME_DRIVER } from '../../src/simulated-world/initial-objects.ts'
 import { startSimulatedWorld } from '../../src/simulated-world/world.ts'
 import { runSyncer } from '../../src/syncer/syncer.ts'
 import { createWorkloads } from '../../src/syncer/workloads.ts'
-import { FAST } from '../integration/simulated-world/sim.ts'
 import type { HostKind } from './host-under-test.ts'
 import { PLACE, SETTINGS } from './objects/sync.ts'
 import { eventually } from './run.ts'
+import { FAST } from './simulated-world/sim.ts'
 
 export type SyncerWorkloads = Awaited<ReturnType<typeof startSyncerWorkloads>>
 

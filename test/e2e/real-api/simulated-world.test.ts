@@ -3,10 +3,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { missingControllers } from '../../../src/simulated-world/missing-controllers.ts'
 import { NODES_ONLY } from '../../../src/simulated-world/world.ts'
-import { daemonSet, deployment, statefulSet } from '../../integration/simulated-world/manifests.ts'
-import { isPodReady, type Sim, startSim } from '../../integration/simulated-world/sim.ts'
 import { needs } from '../../support/needs.ts'
 import { type RealPair, startRealPair } from '../../support/real-pair.ts'
+import { daemonSet, deployment, statefulSet } from '../../support/simulated-world/manifests.ts'
+import { isPodReady, type Sim, startSim } from '../../support/simulated-world/sim.ts'
 
 describe.runIf(needs('kubectl', 'controller-manager'))(
   `scheduler and kubelets beside a real kube-apiserver and kube-controller-manager`,

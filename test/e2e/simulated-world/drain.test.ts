@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { daemonSet, deployment, statefulSet } from '../../integration/simulated-world/manifests.ts'
-import { isPodReady, type Sim, startSim } from '../../integration/simulated-world/sim.ts'
 import type { HostUnderTest } from '../../support/host-under-test.ts'
 import { HOST_KINDS } from '../../support/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
+import { daemonSet, deployment, statefulSet } from '../../support/simulated-world/manifests.ts'
+import { isPodReady, type Sim, startSim } from '../../support/simulated-world/sim.ts'
 
 describe.each(HOST_KINDS)('kubectl drain in a simulated world, on $name', (kind) => {
   const canRun = needs('kubectl') && (!kind.isReal || needs('kubernetes'))

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { daemonSet, statefulSet } from '../../integration/simulated-world/manifests.ts'
-import { isPodReady, type Sim, startSim } from '../../integration/simulated-world/sim.ts'
 import type { HostUnderTest } from '../../support/host-under-test.ts'
 import { HOST_KINDS } from '../../support/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
+import { daemonSet, statefulSet } from '../../support/simulated-world/manifests.ts'
+import { isPodReady, type Sim, startSim } from '../../support/simulated-world/sim.ts'
 
 describe.each(HOST_KINDS)('workloads in a simulated world, with a real kubectl, on $name', (kind) => {
   const canRun = needs('kubectl') && (!kind.isReal || needs('kubernetes'))

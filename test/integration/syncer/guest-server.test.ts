@@ -25,8 +25,8 @@ import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test
 import { SETTINGS } from '../../support/objects/sync.ts'
 import { freePorts } from '../../support/real-pair.ts'
 import { eventually } from '../../support/run.ts'
+import { FAST } from '../../support/simulated-world/sim.ts'
 import { HOST_NAMESPACE, PORTS, SOON, twinRef } from '../../support/syncer-network.ts'
-import { FAST } from '../simulated-world/sim.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'kobe-guest-server-'))
 const at = (name: string): string => join(dir, name)

@@ -22,7 +22,7 @@ import { isKubeError } from '../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { encodeSecretData } from '../../../src/kube/secret-data.ts'
 import { startSimulatedWorld } from '../../../src/simulated-world/world.ts'
-import { FAST } from '../../integration/simulated-world/sim.ts'
+import { FAST } from '../simulated-world/sim.ts'
 import { IMAGE_LABEL, STAND_IN, type StandInObject, VERSION } from './stand-in-kinds.ts'
 
 export type Guest = Awaited<ReturnType<typeof startGuest>>

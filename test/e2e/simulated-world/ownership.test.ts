@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
-import { daemonSet, deployment, statefulSet } from './manifests.ts'
-import { type Sim, startSim } from './sim.ts'
+import { daemonSet, deployment, statefulSet } from '../../support/simulated-world/manifests.ts'
+import { type Sim, startSim } from '../../support/simulated-world/sim.ts'
 
 const SOON = { timeout: 30_000 }
 

@@ -13,7 +13,7 @@ import { type ProviderHarness, providerContract } from '../../contract/provider-
 import { scalingGroupContract, withScalingGroups } from '../../contract/scaling-group-contract.ts'
 import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
 import { eventually } from '../../support/run.ts'
-import { FAST } from '../simulated-world/sim.ts'
+import { FAST } from '../../support/simulated-world/sim.ts'
 
 interface World {
   readonly client: ClosableKubeClient

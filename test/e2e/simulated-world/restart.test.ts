@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
-import { deployment } from './manifests.ts'
-import { startSim } from './sim.ts'
+import { deployment } from '../../support/simulated-world/manifests.ts'
+import { startSim } from '../../support/simulated-world/sim.ts'
 
 const embedded = EMBEDDED_HOST
 

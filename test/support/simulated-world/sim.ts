@@ -11,8 +11,8 @@ import {
   startSimulatedWorld,
   type Timings,
 } from '../../../src/simulated-world/world.ts'
-import type { HostUnderTest } from '../../support/host-under-test.ts'
-import { eventually, KUBECTL, kubectl, type Result, run } from '../../support/run.ts'
+import type { HostUnderTest } from '../host-under-test.ts'
+import { eventually, KUBECTL, kubectl, type Result, run } from '../run.ts'
 
 export const FAST: Partial<Timings> = {
   startDelayMs: 30,

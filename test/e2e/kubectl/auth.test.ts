@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { renderKubeconfig } from '../../../src/control-plane/index.ts'
+import { ADMIN_TOKEN, startTestServer, type TestServer } from '../../integration/control-plane/harness.ts'
 import { needs } from '../../support/needs.ts'
 import { KUBECTL, kubectl, run } from '../../support/run.ts'
-import { ADMIN_TOKEN, startTestServer, type TestServer } from './harness.ts'
 
 describe.runIf(needs('kubectl'))('kubectl, about access', () => {
   let server: TestServer
