@@ -8,7 +8,8 @@ import { ROOT, type TierName } from './tiers.ts'
 const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   'generated files and citations': ['node', 'scripts/generate/index.ts', '--check'],
   'format and lint': ['biome', 'ci', '--colors=off', '--error-on-warnings', '.'],
-  types: ['tsc', '-p', '.'],
+  // Each thread of tsc checks shared types again, and the tests need the processor time.
+  types: ['tsc', '-p', '.', '--singleThreaded'],
   'types of the web page': ['tsc', '-p', 'src/page'],
   layers: ['depcruise', '--no-progress', 'src'],
   'unused code': ['knip', '--no-progress'],
