@@ -1110,9 +1110,20 @@ spec:
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
+                    maxUnavailableClusters:
+                      description: "No automatic operation starts or continues while this many other clusters of the fleet are rolling or unhealthy. The lowest value in the fleet applies to all of its clusters. Default: no limit."
+                      format: int32
+                      minimum: 1
+                      maximum: 2147483647
+                      type: integer
+                    blockedAfter:
+                      description: "Due work that finishes no node for this long, or for a whole window, is reported as blocked. Default: 12h."
+                      pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
+                      maxLength: 64
+                      type: string
                   default: {}
                 notifications:
-                  description: Who is notified when an operation starts, freezes, resumes or ends, or when the cluster goes to Alert.
+                  description: Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when due work is blocked.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1136,7 +1147,7 @@ spec:
                           - pagerDuty
                         description: Message format.
                       events:
-                        description: "Events to send. Default: all but `Alert` and `Recovered`, which are about the cluster and name no operation; for `pagerDuty`, `AutoFrozen` and `Failed`. PagerDuty is always sent the events that resolve its alerts."
+                        description: "Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`; these four name no operation. Default: for `webhook`, all but these four; for `slack`, all but `Alert` and `Recovered`; for `pagerDuty`, `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts."
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 16
@@ -1155,6 +1166,8 @@ spec:
                             - Superseded
                             - Alert
                             - Recovered
+                            - Blocked
+                            - Unblocked
                           description: An event.
                       url:
                         description: "The URL, if it is not secret. Default for `pagerDuty`: https://events.pagerduty.com/v2/enqueue."
@@ -2104,6 +2117,66 @@ spec:
                       description: Since when the cluster has been on target and healthy.
                       format: date-time
                       type: string
+                    fleetState:
+                      type: string
+                      enum:
+                        - Healthy
+                        - Starting
+                        - Rolling
+                        - Unhealthy
+                        - Unknown
+                      description: "In a fleet: every state but `Healthy` counts against `maxUnavailableClusters`."
+                    restarting:
+                      description: "In a fleet: whether a restart is due or running, which holds the restarts of later waves."
+                      type: boolean
+                    restartedAt:
+                      description: "In a fleet: when the last restart was finished."
+                      format: date-time
+                      type: string
+                    waiting:
+                      description: Automatic work that is due. Also present while the cluster cannot be read.
+                      type: object
+                      properties:
+                        nodes:
+                          description: Nodes that wait for a restart or an update.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        since:
+                          description: Since when some node has been waiting.
+                          format: date-time
+                          type: string
+                        stall:
+                          description: The time without progress. It begins while a window is open, and ends when a node is finished.
+                          type: object
+                          properties:
+                            since:
+                              description: When it began.
+                              format: date-time
+                              type: string
+                            reason:
+                              description: What the work last waited for while a window was open.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
+                            message:
+                              description: The details of that reason.
+                              maxLength: 2048
+                              type: string
+                            spansOpening:
+                              description: Whether a window has opened in this time.
+                              type: boolean
+                            blocked:
+                              description: Whether it has lasted for a whole window or for `policy.blockedAfter`.
+                              type: boolean
+                          required:
+                            - since
+                            - reason
+                            - message
+                      required:
+                        - nodes
+                        - since
                     nextWindow:
                       description: When the next window that is long enough opens. Absent while one is open.
                       format: date-time

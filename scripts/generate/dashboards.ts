@@ -140,6 +140,17 @@ const NODES: readonly Panel[] = [
     queries: { '{{cluster}}/{{group}}': byGroup('kobe_cluster_nodes_out_of_date') },
   },
   {
+    title: 'Waiting nodes',
+    description: 'Nodes whose automatic restart or update is due.',
+    queries: { '{{cluster}}': `max by (cluster) (kobe_cluster_nodes_waiting{${CLUSTER}})` },
+  },
+  {
+    title: 'Waiting time',
+    description: 'How long some node has been waiting.',
+    queries: { '{{cluster}}': `max by (cluster) (kobe_cluster_nodes_waiting_seconds{${CLUSTER}})` },
+    unit: 's',
+  },
+  {
     title: 'Unavailable nodes and budgets',
     description: 'A rollout takes no further node of a group that has used its budget.',
     queries: {

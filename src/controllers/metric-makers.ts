@@ -4,7 +4,7 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 
 export interface MetricMakers {
   counter<L extends string>(name: string, help: string, labelNames: L[], onScrape?: () => void): Counter<L>
-  gauge<L extends string>(name: string, help: string, labelNames: L[]): Gauge<L>
+  gauge<L extends string>(name: string, help: string, labelNames: L[], onScrape?: () => void): Gauge<L>
   histogram<L extends string>(name: string, help: string, options: { labelNames: L[]; buckets: number[] }): Histogram<L>
 }
 
@@ -13,7 +13,8 @@ export function metricMakers(registry: Registry): MetricMakers {
   return {
     counter: (name, help, labelNames, onScrape) =>
       new Counter(omitUndefined({ name, help, labelNames, registers, collect: onScrape })),
-    gauge: (name, help, labelNames) => new Gauge({ name, help, labelNames, registers }),
+    gauge: (name, help, labelNames, onScrape) =>
+      new Gauge(omitUndefined({ name, help, labelNames, registers, collect: onScrape })),
     histogram: (name, help, options) => new Histogram({ name, help, ...options, registers }),
   }
 }

@@ -12,10 +12,10 @@ const CHECK_BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 1, 2.5, 5, 10, 60, 300]
 
 export type NodeMetrics = ReturnType<typeof createNodeMetrics>
 
-/** `onScrape` is called before counters that grow with time are read. */
+/** `onScrape` is called before metrics that grow with time are read. */
 export function createNodeMetrics(registry: Registry, onScrape: () => void = () => undefined) {
   const makers = metricMakers(registry)
-  const gauges = clusterGauges(makers)
+  const gauges = clusterGauges(makers, onScrape)
   const counters = clusterCounters(makers, onScrape)
   const checks = makers.counter('kobe_health_checks_total', 'Results of health checks: `passed` or `failed`.', [
     'type',
@@ -50,7 +50,7 @@ export function createNodeMetrics(registry: Registry, onScrape: () => void = () 
   }
 }
 
-function clusterGauges({ gauge }: MetricMakers) {
+function clusterGauges({ gauge }: MetricMakers, onScrape: () => void) {
   const ofGroup = (name: string, help: string) => gauge(name, help, ['cluster', 'group'])
   return {
     clusterState: gauge('kobe_cluster_state', '1 for the state that a ManagedCluster is in, 0 for the others.', [
@@ -64,6 +64,18 @@ function clusterGauges({ gauge }: MetricMakers) {
     outOfDate: ofGroup('kobe_cluster_nodes_out_of_date', 'Nodes of a group that differ from its settings.'),
     unavailable: ofGroup('kobe_cluster_nodes_unavailable', 'Unavailable nodes of a group, whatever the cause.'),
     budget: ofGroup('kobe_cluster_nodes_unavailable_budget', 'Nodes of a group that may be unavailable at a time.'),
+    waiting: gauge('kobe_cluster_nodes_waiting', 'Nodes whose automatic restart or update is due.', ['cluster']),
+    waitingSeconds: gauge(
+      'kobe_cluster_nodes_waiting_seconds',
+      'How long some node has been waiting; 0 if none is.',
+      ['cluster'],
+      onScrape,
+    ),
+    blocked: gauge(
+      'kobe_cluster_work_blocked',
+      '1 while due work has finished no node for a whole window or `policy.blockedAfter`.',
+      ['cluster'],
+    ),
     operations: gauge('kobe_node_operations', 'NodeOperations, by phase.', ['cluster', 'phase']),
     steps: gauge('kobe_node_operation_nodes', 'Nodes of the current batch, by step.', ['cluster', 'step']),
     checkPassing: gauge('kobe_health_check_passing', '1 if the check last passed, otherwise 0.', ['cluster', 'check']),

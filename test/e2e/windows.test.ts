@@ -3,14 +3,10 @@
  * daylight saving on 14 March 2027 and Berlin on 28 March, each inside its window.
  */
 import { describe, expect, test } from 'vitest'
-import { CONFIG_MAPS, SECRETS } from '../../src/api/builtin/core.ts'
 import { formatTimestamp } from '../../src/api/timestamp.ts'
-import { Label } from '../../src/api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../src/api/v1alpha1/managed-cluster.ts'
-import { MANAGED_CLUSTERS } from '../../src/api/v1alpha1/resources.ts'
 import type { RotationPolicy } from '../../src/api/v1alpha1/rotation-policy.ts'
-import { refOf } from '../../src/kube/client/request-path.ts'
-import { NAMESPACE as namespace, startNodesWorld } from '../support/nodes-world.ts'
+import { addToFleet } from '../support/fleet.ts'
 import { say } from '../support/say.ts'
 import { startVirtualWorld } from '../support/virtual-world.ts'
 import { isOpenOnWallClock } from '../support/wall-clock.ts'
@@ -110,25 +106,8 @@ describe('automatic mode', { timeout: 600_000 }, () => {
 
   test('R4: a later wave waits for the bake time, and stops when the earlier wave freezes', async () => {
     await using world = await startVirtualWorld('2027-03-08T00:00Z', 2)
-    await using staging = await startNodesWorld({ size: { control: 0, workers: 1, etcd: 0 } })
-    const { client } = world
-    const demo = await world.cluster()
-    const labels = { [Label.fleet]: 'shop' }
-    const metadata = { name: 'staging', namespace }
-    const { data = {} } = await staging.client.get(CONFIG_MAPS, { name: 'machines', namespace })
-    await client.create(CONFIG_MAPS, { metadata, data })
-    await client.create(SECRETS, { metadata, stringData: { kubeconfig: staging.kubeconfig } })
-    await client.create(MANAGED_CLUSTERS, {
-      metadata: { ...metadata, labels },
-      spec: {
-        ...demo.spec,
-        connection: { kubeconfigSecretRef: { name: 'staging' }, endpoints: [] },
-        provider: { type: 'simulated', simulated: { configMap: 'staging' } },
-        policy: { bakeTime: '6h' },
-      },
-    })
-    const spec = { policy: { mode: 'Automatic', wave: 1 }, pace: { bakeTime: '3h' } }
-    await client.patch(MANAGED_CLUSTERS, refOf(demo), { type: 'merge', body: { metadata: { labels }, spec } })
+    await using _staging = await addToFleet(world, { bakeTime: '6h' })
+    await world.patchCluster({ policy: { mode: 'Automatic', wave: 1 }, pace: { bakeTime: '3h' } })
     await world.want('workers', { image: 'v2' })
     say(
       `${(await world.runUntil(({ status }) => status?.policy?.message.includes('bakes') === true)).status?.policy?.message}`,

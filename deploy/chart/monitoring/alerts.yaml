@@ -130,3 +130,11 @@ groups:
           summary: A node operation failed.
           description: An operation of type {{ $labels.type }} failed in cluster {{ $labels.cluster }} within the last hour. Run `kobe node status {{ $labels.cluster }}`.
           runbook_url: docs/reference/alerts.md#kobenodeoperationfailed
+      - alert: KobeNodeWorkBlocked
+        expr: max by (job, namespace, cluster) (max_over_time(kobe_cluster_work_blocked[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Automatic restarts or updates of nodes are blocked.
+          description: Due work in cluster {{ $labels.cluster }} makes no progress. Run `kobe cluster show {{ $labels.cluster }}`.
+          runbook_url: docs/reference/alerts.md#kobenodeworkblocked

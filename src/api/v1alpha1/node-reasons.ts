@@ -199,10 +199,14 @@ export const NodeReason = {
   WindowTooShort: 'WindowTooShort',
   /** The policy has an unknown time zone or an unusable duration, so nothing starts automatically. */
   PolicyInvalid: 'PolicyInvalid',
-  /** A cluster of an earlier wave is off target, unhealthy or baking. */
+  /** A cluster of an earlier wave is off target, unhealthy, restarting or baking. */
   WaveWaiting: 'WaveWaiting',
   /** A cluster of an earlier wave is frozen. */
   WaveFrozen: 'WaveFrozen',
+  /** The last restart of this cluster failed, which holds the later waves of its fleet. */
+  LastRestartFailed: 'LastRestartFailed',
+  /** As many clusters of the fleet as `policy.maxUnavailableClusters` allows are rolling or unhealthy. */
+  FleetLimit: 'FleetLimit',
   /** Automatic mode pauses after an operation that left nodes outdated. */
   RetryBackoff: 'RetryBackoff',
 

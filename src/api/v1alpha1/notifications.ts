@@ -15,6 +15,8 @@ export const NOTIFICATION_EVENTS = [
   'Superseded',
   'Alert',
   'Recovered',
+  'Blocked',
+  'Unblocked',
 ] as const
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number]
 
@@ -28,7 +30,7 @@ const ReceiverSchema = withRules(
     type: choice(['webhook', 'slack', 'pagerDuty'] as const, 'Message format.'),
     events: optional(
       list(
-        'Events to send. Default: all but `Alert` and `Recovered`, which are about the cluster and name no operation; for `pagerDuty`, `AutoFrozen` and `Failed`. PagerDuty is always sent the events that resolve its alerts.',
+        'Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`; these four name no operation. Default: for `webhook`, all but these four; for `slack`, all but `Alert` and `Recovered`; for `pagerDuty`, `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.',
         choice(NOTIFICATION_EVENTS, 'An event.'),
         { minItems: 1, maxItems: 16 },
       ),
@@ -61,7 +63,7 @@ const ReceiverSchema = withRules(
 export type Receiver = Static<typeof ReceiverSchema>
 
 export const NotificationsSchema = keyedList(
-  'Who is notified when an operation starts, freezes, resumes or ends, or when the cluster goes to Alert.',
+  'Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when due work is blocked.',
   ReceiverSchema,
   ['name'],
   { maxItems: 8 },

@@ -17,6 +17,7 @@ import {
 
 export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const
 export const POLICY_MODES = ['Manual', 'Automatic'] as const
+export const FLEET_STATES = ['Healthy', 'Starting', 'Rolling', 'Unhealthy', 'Unknown'] as const
 export const MAX_LISTED_FREEZES = 16
 
 const TIME_OF_DAY = { pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', maxLength: 5 }
@@ -101,6 +102,17 @@ export const PolicySchema = object('When operations start and may proceed.', {
       'How long an earlier wave must be on target and healthy before a later one starts. Between two clusters the longer value applies. Default: 1m.',
     ),
   ),
+  maxUnavailableClusters: optional(
+    count(
+      'No automatic operation starts or continues while this many other clusters of the fleet are rolling or unhealthy. The lowest value in the fleet applies to all of its clusters. Default: no limit.',
+      { minimum: 1 },
+    ),
+  ),
+  blockedAfter: optional(
+    duration(
+      'Due work that finishes no node for this long, or for a whole window, is reported as blocked. Default: 12h.',
+    ),
+  ),
 })
 
 export const FreezesStatusSchema = list(
@@ -114,6 +126,20 @@ export const FreezesStatusSchema = list(
   { maxItems: MAX_LISTED_FREEZES },
 )
 
+const WaitingSchema = object('Automatic work that is due. Also present while the cluster cannot be read.', {
+  nodes: count('Nodes that wait for a restart or an update.'),
+  since: timestamp('Since when some node has been waiting.'),
+  stall: optional(
+    object('The time without progress. It begins while a window is open, and ends when a node is finished.', {
+      since: timestamp('When it began.'),
+      reason: name('What the work last waited for while a window was open.', { maxLength: 64 }),
+      message: text('The details of that reason.', { maxLength: 2048 }),
+      spansOpening: optional(flag('Whether a window has opened in this time.')),
+      blocked: optional(flag('Whether it has lasted for a whole window or for `policy.blockedAfter`.')),
+    }),
+  ),
+})
+
 export const PolicyStatusSchema = object(
   'What the policy is doing. Present in automatic mode, with `restarts` and in a fleet.',
   {
@@ -123,6 +149,14 @@ export const PolicyStatusSchema = object(
     target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
     targetSince: timestamp('When that target was first seen.'),
     settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),
+    fleetState: optional(
+      choice(FLEET_STATES, 'In a fleet: every state but `Healthy` counts against `maxUnavailableClusters`.'),
+    ),
+    restarting: optional(
+      flag('In a fleet: whether a restart is due or running, which holds the restarts of later waves.'),
+    ),
+    restartedAt: optional(timestamp('In a fleet: when the last restart was finished.')),
+    waiting: optional(WaitingSchema),
     nextWindow: optional(timestamp('When the next window that is long enough opens. Absent while one is open.')),
     attempt: optional(
       object('The latest automatic operation for this target.', {
@@ -140,6 +174,7 @@ export const PolicyStatusSchema = object(
   },
 )
 
+export type FleetState = (typeof FLEET_STATES)[number]
 export type RotationPolicy = Static<typeof PolicySchema>
 export type MaintenanceWindow = Static<typeof WindowSchema>
 export type PolicyStatus = Static<typeof PolicyStatusSchema>

@@ -71,6 +71,7 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     ['Frozen', cluster.frozen],
     ['Frozen by', cluster.freezes?.map(freezeOrigin).join('; ')],
     ['Policy', policyText(cluster)],
+    ['Blocked', cluster.policy?.blocked],
     ['Next window', cluster.policy?.nextWindowText ?? cluster.policy?.nextWindow],
     ['Capacity', capacity === undefined ? undefined : `${capacity.cpu} CPU, ${capacity.memory}`],
     ['Last error', cluster.lastError],

@@ -6,12 +6,18 @@ import { type ClusterView, totalOf } from './cluster-table.ts'
 
 const waveOf = ({ policy }: ClusterView): number => policy?.wave ?? 0
 
+/** `settledSince` alone is not enough, because the bake time keeps running during restarts and operations. */
+function isSettled({ policy }: ClusterView): boolean {
+  const { settledSince, restarting, fleetState = 'Healthy' } = policy ?? {}
+  return settledSince !== undefined && !restarting && fleetState === 'Healthy'
+}
+
 export async function showFleet(context: CommandContext, fleet: string): Promise<undefined> {
   const { output } = context
   const { clusters: visible } = await context.call('listClusters', {})
   const clusters = visible.filter(({ policy }) => policy?.fleet === fleet).sort((a, b) => waveOf(a) - waveOf(b))
   if (clusters.length === 0) throw unknownFleet(fleet, visible)
-  const settled = clusters.filter(({ policy }) => policy?.settledSince !== undefined).length
+  const settled = clusters.filter(isSettled).length
   const frozen = clusters.filter((cluster) => cluster.frozen !== undefined).length
   await output.result({ fleet, settled, frozen, clusters }, () => {
     output.line(

@@ -2151,6 +2151,18 @@ export interface Operations {
            */
           settledSince?: string
           /**
+           * In a fleet: every state but `Healthy` counts against its limit.
+           */
+          fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+          /**
+           * In a fleet: whether a restart is due or running.
+           */
+          restarting?: boolean
+          /**
+           * If due work is blocked: since when, and by what.
+           */
+          blocked?: string
+          /**
            * When the next maintenance window opens (RFC 3339); absent while one is open.
            */
           nextWindow?: string
@@ -2630,6 +2642,18 @@ export interface Operations {
          */
         settledSince?: string
         /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
+        /**
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
@@ -2927,6 +2951,18 @@ export interface Operations {
          * Since when the cluster has been on target and healthy (RFC 3339).
          */
         settledSince?: string
+        /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
         /**
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
@@ -3303,6 +3339,18 @@ export interface Operations {
          * Since when the cluster has been on target and healthy (RFC 3339).
          */
         settledSince?: string
+        /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
         /**
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
@@ -4304,6 +4352,18 @@ export interface Operations {
          * Since when the cluster has been on target and healthy (RFC 3339).
          */
         settledSince?: string
+        /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
         /**
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
@@ -5370,6 +5430,18 @@ export interface Operations {
          */
         settledSince?: string
         /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
+        /**
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
@@ -5673,6 +5745,18 @@ export interface Operations {
          * Since when the cluster has been on target and healthy (RFC 3339).
          */
         settledSince?: string
+        /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
         /**
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
@@ -8278,6 +8362,18 @@ export interface Operations {
            * Since when the cluster has been on target and healthy (RFC 3339).
            */
           settledSince?: string
+          /**
+           * In a fleet: every state but `Healthy` counts against its limit.
+           */
+          fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+          /**
+           * In a fleet: whether a restart is due or running.
+           */
+          restarting?: boolean
+          /**
+           * If due work is blocked: since when, and by what.
+           */
+          blocked?: string
           /**
            * When the next maintenance window opens (RFC 3339); absent while one is open.
            */

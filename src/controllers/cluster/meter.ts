@@ -51,11 +51,16 @@ class Meter implements NodeMeter {
   readonly #batches: Stopwatches<string>
   /** The monotonic time up to which each frozen cluster's time has been counted. */
   readonly #frozen = new Map<string, number>()
+  /** Since when each cluster has had waiting nodes, in epoch milliseconds. */
+  readonly #waitingSince = new Map<string, number | undefined>()
 
   constructor({ registry, clock, log }: NodeMeterOptions) {
     this.#clock = clock
     this.#log = log
-    this.#metrics = createNodeMetrics(registry, () => this.#countFrozen())
+    this.#metrics = createNodeMetrics(registry, () => {
+      this.#countFrozen()
+      this.#ageWaiting()
+    })
     this.#steps = createStopwatches(clock)
     this.#batches = createStopwatches(clock)
   }
@@ -77,6 +82,7 @@ class Meter implements NodeMeter {
       for (const stop of stops) stop()
       this.#countFrozen()
       this.#frozen.clear()
+      this.#waitingSince.clear()
       this.#steps.clear()
       this.#batches.clear()
       this.#metrics.clearGauges()
@@ -116,6 +122,7 @@ class Meter implements NodeMeter {
     this.#metrics.autoFrozen.set({ cluster }, isAutoFrozen ? 1 : 0)
     this.#groups(object, holder && operations.get(namespace, holder.name)?.spec.maxUnavailable)
     this.#batch(object)
+    this.#waiting(object)
     this.#metrics.initCluster(
       cluster,
       object.spec.healthChecks.map(({ type }) => type),
@@ -133,6 +140,19 @@ class Meter implements NodeMeter {
       const of = spec.nodeGroups.find(({ name }) => name === group)
       this.#metrics.budget.set({ cluster, group }, groupBudget(of, { asked, members: nodes, workers }))
     }
+  }
+
+  #waiting({ metadata: { name: cluster }, status }: ManagedCluster): void {
+    const { nodes = 0, since, stall } = status?.policy?.waiting ?? {}
+    this.#metrics.waiting.set({ cluster }, nodes)
+    this.#metrics.blocked.set({ cluster }, stall?.blocked ? 1 : 0)
+    this.#waitingSince.set(cluster, nodes === 0 ? undefined : parseTimestamp(since))
+  }
+
+  #ageWaiting(): void {
+    const now = this.#clock.now()
+    for (const [cluster, since = now] of this.#waitingSince)
+      this.#metrics.waitingSeconds.set({ cluster }, (now - since) / 1000)
   }
 
   /** Removes the series of groups and checks that the cluster no longer has. */
@@ -193,6 +213,7 @@ class Meter implements NodeMeter {
   #forget({ metadata: { name, uid } }: ManagedCluster): void {
     this.#batches.update(uid, [])
     this.#frozen.delete(name)
+    this.#waitingSince.delete(name)
     this.#metrics
       .forgetCluster(name)
       .catch((error: unknown) => this.#log.error({ err: error }, 'series of a deleted cluster stay'))

@@ -6,7 +6,7 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.
 import type { NodesObserved } from '../../core/nodes/model.ts'
 import { isReplace } from '../../core/nodes/replace/strategy.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
-import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
+import { fleetFacts } from '../../core/nodes/rotation/waves.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { refOf } from '../../kube/client/request-path.ts'
@@ -90,7 +90,7 @@ export async function observeOperation(
       cluster,
       operation,
       capabilities: capabilitiesOf(seen),
-      earlierWaves: earlierWaves(cluster, deps.caches.clusters.list(), triggers),
+      ...fleetFacts(cluster, deps.caches.clusters.list(), triggers),
       freezes,
     },
   }

@@ -4,12 +4,13 @@ import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { storedFleetState } from '../../core/nodes/rotation/fleet-limit.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import type { RotationObserved } from '../../core/nodes/rotation/model.ts'
 import { parseRotateTrigger } from '../../core/nodes/rotation/parse-trigger.ts'
 import { hasPolicy } from '../../core/nodes/rotation/plan-policy.ts'
 import { pendingTriggers } from '../../core/nodes/rotation/plan-triggers.ts'
-import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
+import { fleetFacts } from '../../core/nodes/rotation/waves.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { checkRotation } from '../cluster/insight.ts'
@@ -46,12 +47,16 @@ export async function observeFresh(
     client.list(NODE_OPERATIONS, { namespace }),
     readTriggers(deps, cluster, { fresh: true }),
   ])
-  return await observe(
+  const observed = await observe(
     deps,
     cluster,
     items.filter(({ spec }) => spec.clusterRef.name === name),
     triggers,
   )
+  if (storedFleetState(cluster) !== 'Starting') return observed
+  // IMPORTANT: the others are read after this cluster's `Starting` was stored, and past the cache, or two could start at once.
+  const clusters = await client.list(MANAGED_CLUSTERS, { namespace })
+  return { ...observed, ...fleetFacts(cluster, clusters.items, triggers) }
 }
 
 /** Adds the verdict on the newest pending trigger, which costs provider calls. */
@@ -74,6 +79,6 @@ async function observe(
     operations,
     freezes: freezesFor(cluster, triggers),
     triggers: pendingTriggers(cluster, triggers),
-    earlierWaves: earlierWaves(cluster, deps.caches.clusters.list(), triggers),
+    ...fleetFacts(cluster, deps.caches.clusters.list(), triggers),
   }
 }

@@ -197,6 +197,8 @@ export interface NodesObserved extends ClusterFacts, ObstacleFacts {
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]
   readonly earlierWaves?: readonly FleetPeer[]
+  /** The other clusters of its fleet. */
+  readonly fleet?: readonly ManagedCluster[]
   readonly capabilities: Capabilities
   /** The provider's objections to the stored settings; `unknown` if it did not answer. Absent once the rollout has pinned them. */
   readonly problems?: ProviderProblems | 'unknown'

@@ -1,6 +1,6 @@
 /** What each type of receiver is sent. */
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import type { NotificationEvent, Receiver } from '../../api/v1alpha1/notifications.ts'
+import { NOTIFICATION_EVENTS, type NotificationEvent, type Receiver } from '../../api/v1alpha1/notifications.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import type { Notification } from './transitions.ts'
 
@@ -12,8 +12,20 @@ export interface ClusterRef {
 
 const NEEDS_A_PERSON: readonly NotificationEvent[] = ['AutoFrozen', 'Failed']
 const RESOLVES: readonly NotificationEvent[] = ['Resumed', 'Succeeded']
-/** These are sent only on request, because a receiver written for the other events expects an operation. */
 const ABOUT_THE_CLUSTER: readonly NotificationEvent[] = ['Alert', 'Recovered']
+const ABOUT_DUE_WORK: readonly NotificationEvent[] = ['Blocked', 'Unblocked']
+const ABOUT_OPERATIONS = NOTIFICATION_EVENTS.filter(
+  (event) => ![...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event),
+)
+const DEFAULT_EVENTS: Readonly<Record<Receiver['type'], readonly NotificationEvent[]>> = {
+  // A program that was written for these events expects an operation in each request.
+  webhook: ABOUT_OPERATIONS,
+  slack: [...ABOUT_OPERATIONS, ...ABOUT_DUE_WORK],
+  pagerDuty: [...NEEDS_A_PERSON, 'Blocked'],
+}
+type EventMap = Readonly<Partial<Record<NotificationEvent, NotificationEvent>>>
+const INCLUDED_IN: EventMap = { Blocked: 'Alert', Unblocked: 'Recovered' }
+const ENDS: EventMap = { Recovered: 'Alert', Unblocked: 'Blocked' }
 const PAGERDUTY_SUMMARY_LENGTH = 1_024
 
 const VERBS: Readonly<Record<NotificationEvent, string>> = {
@@ -28,11 +40,13 @@ const VERBS: Readonly<Record<NotificationEvent, string>> = {
   Superseded: 'was superseded',
   Alert: 'is in Alert',
   Recovered: 'has recovered',
+  Blocked: 'has blocked work',
+  Unblocked: 'is no longer blocked',
 }
 
-export function subscribes({ type, events }: Receiver, event: NotificationEvent): boolean {
-  if (type !== 'pagerDuty') return events?.includes(event) ?? !ABOUT_THE_CLUSTER.includes(event)
-  return [...(events ?? NEEDS_A_PERSON), ...RESOLVES].includes(event === 'Recovered' ? 'Alert' : event)
+export function subscribes({ type, events = [...DEFAULT_EVENTS[type]] }: Receiver, event: NotificationEvent): boolean {
+  const lists = (one: NotificationEvent): boolean => events.includes(one) || events.includes(INCLUDED_IN[one] ?? one)
+  return type === 'pagerDuty' ? RESOLVES.includes(event) || lists(ENDS[event] ?? event) : lists(event)
 }
 
 /**
@@ -76,16 +90,17 @@ const escapeSlack = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 
 const isInformational = (event: NotificationEvent): boolean =>
-  ![...NEEDS_A_PERSON, ...RESOLVES, ...ABOUT_THE_CLUSTER].includes(event)
+  ![...NEEDS_A_PERSON, ...RESOLVES, ...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event)
 
 /**
- * One alert for the operations of a cluster, so that a later one resolves the alert of a failed one, and one for its state.
- * Informational events share a third, because a trigger for an alert that is already open notifies nobody.
+ * One alert for the operations of a cluster, so that a later one resolves the alert of a failed one, one for its state and one for
+ * blocked work. Informational events share a fourth, because a trigger for an alert that is already open notifies nobody.
  */
 function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notification: Notification): object[] {
   const { event, time, operation, reason, message } = notification
-  const key = `kobe/${cluster.uid}${operation === undefined ? '/state' : ''}`
-  if (RESOLVES.includes(event) || event === 'Recovered') {
+  const subject = ABOUT_DUE_WORK.includes(event) ? '/blocked' : '/state'
+  const key = `kobe/${cluster.uid}${operation === undefined ? subject : ''}`
+  if (RESOLVES.includes(event) || event in ENDS) {
     const keys = operation !== undefined && events.some(isInformational) ? [key, `${key}/info`] : [key]
     return keys.map((one) => ({ event_action: 'resolve', dedup_key: one }))
   }

@@ -10,6 +10,7 @@ import type { Note, Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
 import { resolvesTooEarly, subscribes } from './payloads.ts'
 import {
+  findBlockedChange,
   findStateChange,
   findTransitions,
   type Notification,
@@ -30,6 +31,7 @@ export interface Delivery {
 export interface Outbox {
   readonly seen: readonly SeenOperation[]
   readonly state?: SeenState
+  readonly blocked?: SeenState
   readonly pending: readonly Delivery[]
 }
 
@@ -66,13 +68,14 @@ const HOUR_MS = 3_600_000
 export function planOutbox(observed: OutboxObserved, now: number): Plan<Send, Outbox> {
   const { seen, notifications: ofOperations } = findTransitions(observed.outbox?.seen, observed.operations, now)
   const state = findStateChange(observed.outbox?.state, observed.cluster, now)
-  const notifications = [...ofOperations, ...state.notifications]
+  const blocked = findBlockedChange(observed.outbox?.blocked, observed.cluster, now)
+  const notifications = [...ofOperations, ...state.notifications, ...blocked.notifications]
   const queues = observed.receivers.map((receiver) => planQueue(observed, receiver, notifications, now))
   const pending = queues.flatMap(({ status }) => status)
   return omitUndefined({
     actions: queues.flatMap(({ actions }) => actions),
     notes: queues.flatMap(({ notes }) => notes),
-    status: omitUndefined<Outbox>({ seen, state: state.seen, pending }),
+    status: omitUndefined<Outbox>({ seen, state: state.seen, blocked: blocked.seen, pending }),
     requeueAfterMs: requeueAt(
       now,
       pending.map(({ dueAt }) => dueAt),

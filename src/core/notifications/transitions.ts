@@ -6,6 +6,7 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { OperationOutcome } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { NotificationEvent } from '../../api/v1alpha1/notifications.ts'
+import { blockedWork } from '../nodes/rotation/waiting.ts'
 import { hasEnded } from '../nodes/run/operation-status.ts'
 
 export interface OperationRef {
@@ -19,7 +20,7 @@ export interface Notification {
   readonly id: string
   readonly event: NotificationEvent
   readonly time: string
-  /** Absent for `Alert` and `Recovered`. */
+  /** Absent for events about the cluster. */
   readonly operation?: OperationRef
   readonly reason: string
   readonly message: string
@@ -118,7 +119,7 @@ const deletionOf = ({ name, uid, type, eventCount }: SeenOperation, now: number)
   message: 'the operation was deleted',
 })
 
-/** Whether the last event about the cluster's state was `Alert`, and how many there were. */
+/** Whether the last event of a pair, such as `Alert` and `Recovered`, was the first of the two, and how many there were. */
 export interface SeenState {
   readonly isAlert: boolean
   readonly eventCount: number
@@ -140,6 +141,27 @@ export function findStateChange(
   const notification: Notification = {
     id: `${metadata.uid}-${eventCount}`,
     event: isAlert ? 'Recovered' : 'Alert',
+    time: formatTimestamp(now),
+    reason,
+    message: message.slice(0, MAX_MESSAGE_LENGTH),
+  }
+  return { seen: { isAlert: !isAlert, eventCount: eventCount + 1 }, notifications: [notification] }
+}
+
+/** Blocked work is reported once, even if its reason changes. */
+export function findBlockedChange(
+  seen: SeenState | undefined,
+  cluster: ManagedCluster,
+  now: number,
+): { seen: SeenState | undefined; notifications: Notification[] } {
+  const { isAlert = false, eventCount = 0 } = seen ?? {}
+  const blocked = blockedWork(cluster)
+  if (isAlert === (blocked !== undefined)) return { seen, notifications: [] }
+  const { reason, message } = blocked ??
+    cluster.status?.policy ?? { reason: NodeReason.Cancelled, message: 'automatic work was turned off' }
+  const notification: Notification = {
+    id: `${cluster.metadata.uid}-blocked-${eventCount}`,
+    event: isAlert ? 'Unblocked' : 'Blocked',
     time: formatTimestamp(now),
     reason,
     message: message.slice(0, MAX_MESSAGE_LENGTH),

@@ -1,13 +1,14 @@
 /** Freezes and policy of a ManagedCluster on the wire. */
 
 import { type Static, Type } from '@sinclair/typebox'
-import { choice, object, optional, text } from '../../api/field.ts'
+import { choice, flag, object, optional, text } from '../../api/field.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { ROTATIONS } from '../../api/v1alpha1/node-phases.ts'
-import { POLICY_MODES } from '../../api/v1alpha1/rotation-policy.ts'
+import { FLEET_STATES, POLICY_MODES } from '../../api/v1alpha1/rotation-policy.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { freezeReason, rotationState } from '../../core/nodes/rotation/freeze.ts'
 import { hasPolicy } from '../../core/nodes/rotation/plan-policy.ts'
+import { blockedWork } from '../../core/nodes/rotation/waiting.ts'
 import { fleetOf, waveOf } from '../../core/nodes/rotation/waves.ts'
 import { describeOpening } from '../../core/nodes/rotation/windows.ts'
 import { array } from '../server/schema.ts'
@@ -19,6 +20,9 @@ const PolicyView = object('Present in automatic mode, with `policy.restarts` and
   reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
   message: optional(text('What is outdated, and what the next operation waits for.')),
   settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
+  fleetState: optional(choice(FLEET_STATES, 'In a fleet: every state but `Healthy` counts against its limit.')),
+  restarting: optional(flag('In a fleet: whether a restart is due or running.')),
+  blocked: optional(text('If due work is blocked: since when, and by what.')),
   nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
   nextWindowText: optional(text('The same for display, also in the time zone of the window.')),
 })
@@ -50,7 +54,7 @@ export function rotationFields(cluster: ManagedCluster): Static<typeof RotationF
 function policyView(cluster: ManagedCluster): Static<typeof PolicyView> {
   const { metadata, spec, status } = cluster
   const current = status?.policy?.observedGeneration === metadata.generation ? status?.policy : undefined
-  const { reason, message, settledSince, nextWindow } = current ?? {}
+  const { reason, message, settledSince, fleetState, restarting, nextWindow } = current ?? {}
   const { mode = 'Manual' } = spec.policy
   return omitUndefined({
     mode,
@@ -59,6 +63,9 @@ function policyView(cluster: ManagedCluster): Static<typeof PolicyView> {
     reason,
     message,
     settledSince,
+    fleetState,
+    restarting,
+    blocked: blockedWork(cluster)?.message,
     nextWindow,
     nextWindowText: nextWindow && describeOpening(spec.policy, Date.parse(nextWindow)),
   })

@@ -28,6 +28,8 @@ const OUTDATED = 'kobe_upgrade_drifted{profile="ci"}'
 const BOUND = 'kobe_claims_total{profile="ci",event="bound"}'
 const UNAVAILABLE = 'kobe_cluster_nodes_unavailable{cluster="prod",group="workers"}'
 const AUTO_FROZEN = 'kobe_cluster_auto_frozen{cluster="prod"}'
+const WAITING = 'kobe_cluster_nodes_waiting{cluster="prod"}'
+const BLOCKED = 'kobe_cluster_work_blocked{cluster="prod"}'
 const CERTIFICATE = 'kobe_certificate_remaining_seconds{certificate="serving"}'
 const DAY = 86_400
 
@@ -157,6 +159,10 @@ export const SCENARIOS: Readonly<Record<string, Readonly<Record<'fires' | 'silen
     silent: [
       { when: 'operations succeed or are cancelled', series: { [ended('Succeeded')]: 1, [ended('Cancelled')]: 1 } },
     ],
+  },
+  KobeNodeWorkBlocked: {
+    fires: [{ when: 'restarts stay blocked', series: { [WAITING]: 2, [BLOCKED]: 1 } }],
+    silent: [{ when: 'restarts wait for their window', series: { [WAITING]: 2, [BLOCKED]: 0 } }],
   },
 }
 

@@ -30,5 +30,6 @@ export const observedRotation = (over: Partial<RotationObserved> = {}): Rotation
   operations: [],
   triggers: [],
   earlierWaves: [],
+  fleet: [],
   ...over,
 })

@@ -1,4 +1,4 @@
-/** Windows and waves bind automatic operations only. A requested operation is the operator's override. */
+/** Windows, waves and the limit of a fleet bind automatic operations only. A requested operation is the operator's override. */
 
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
@@ -6,7 +6,8 @@ import { plural } from '../../../base/plural.ts'
 import { succeed } from '../run/outcome.ts'
 import { momentOf, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
-import { waveHold } from './waves.ts'
+import { fleetHold } from './fleet-limit.ts'
+import { restartHold, waveHold } from './waves.ts'
 import { windowHold } from './windows.ts'
 
 export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.labels?.[Label.automatic] === 'true'
@@ -15,7 +16,12 @@ export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.la
 export function deferred(facts: RunFacts): Step | undefined {
   const { observed, holder, now } = facts
   const { operation, cluster, earlierWaves = [] } = observed
-  const hold = isAutomatic(operation) ? (waveHold(cluster, earlierWaves, now) ?? windowHold(cluster, now)) : undefined
+  if (!isAutomatic(operation)) return undefined
+  const hold =
+    waveHold(cluster, earlierWaves, now) ??
+    windowHold(cluster, now) ??
+    (operation.spec.restart && restartHold(cluster, earlierWaves, now)) ??
+    fleetHold(observed)
   if (hold === undefined) return undefined
   return succeed(facts, `${plural(holder.done ?? 0, 'node')} done, the rest is deferred: ${hold.message}`, hold.reason)
 }

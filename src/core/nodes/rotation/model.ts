@@ -1,7 +1,7 @@
 /** Input and actions of `planRotation`. */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
-import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { Note } from '../../plan.ts'
 import type { FleetPeer, Freeze, ManagedClusterObserved } from '../model.ts'
@@ -12,6 +12,8 @@ export interface RotationObserved extends ManagedClusterObserved {
   readonly capabilities: Capabilities
   readonly freezes: readonly Freeze[]
   readonly earlierWaves: readonly FleetPeer[]
+  /** The other clusters of its fleet. */
+  readonly fleet: readonly ManagedCluster[]
   /** Rotate triggers whose current data has not been acted on, newest first. */
   readonly triggers: readonly ConfigMap[]
   /** The check of the newest trigger, if its data is valid. */

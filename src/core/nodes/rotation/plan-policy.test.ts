@@ -6,75 +6,15 @@ import {
   CAN_RESTART,
   heldNodes,
 } from '../../../../test/support/objects/node-builders.ts'
-import { aTrigger, ON_V1, observedRotation } from '../../../../test/support/objects/rotation-builders.ts'
+import { aTrigger } from '../../../../test/support/objects/rotation-builders.ts'
+import { NIGHTLY, NOON, Scenario, started, V2, workers } from '../../../../test/support/policy-scenario.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
-import type { ManagedCluster, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
+import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'
 import type { RotationObserved } from './model.ts'
-import { planRotation } from './plan-rotation.ts'
-import { earlierWaves } from './waves.ts'
-
-const MINUTE = 60_000
-const NOON = Date.parse('2027-01-04T12:00:00Z')
-const NIGHTLY = { windows: [{ start: '22:00', end: '04:00' }] }
-const V2 = { image: 'v2' }
-
-const workers = (node = {}) =>
-  ['w1', 'w2'].map((name) =>
-    aMember(name, {
-      machine: { ...ON_V1, createdAt: NOON - 600 * MINUTE },
-      node: { kubeletVersion: 'v1.33.1', ...node },
-    }),
-  )
-
-/** Feeds each plan's status and new operations into the next pass. */
-class Scenario {
-  readonly cluster: ManagedCluster
-  operations: NodeOperation[] = []
-  facts: Partial<RotationObserved>
-  now = NOON
-
-  constructor(settings: NodeSettings, policy: RotationPolicy = {}, facts: Partial<RotationObserved> = {}) {
-    this.cluster = aManagedCluster({
-      nodeGroups: [{ name: 'worker', type: 'worker', settings }],
-      policy: { mode: 'Automatic', ...policy },
-    })
-    this.cluster.metadata.labels = { [Label.fleet]: 'all' }
-    this.facts = facts
-  }
-
-  plan() {
-    const { cluster, operations } = this
-    return planRotation(observedRotation({ cluster, operations, members: workers(), ...this.facts }), this.now)
-  }
-
-  advance(minutes: number) {
-    this.now += minutes * MINUTE
-    for (let pass = 0; pass < 3; pass += 1) {
-      const { status, actions } = this.plan()
-      this.cluster.status = status
-      for (const action of actions)
-        if (action.kind === 'CreateOperation')
-          this.operations.push(aNodeOperation(action.operation.spec, action.operation))
-    }
-    return this.cluster.status!.policy!
-  }
-
-  /** Ends the latest operation and returns the pause in minutes. */
-  end(status: NodeOperationStatus): number {
-    this.operations.at(-1)!.status = status
-    return (Date.parse(this.advance(0).attempt!.retryAt!) - this.now) / MINUTE
-  }
-}
-
-function started(...args: ConstructorParameters<typeof Scenario>): Scenario {
-  const scenario = new Scenario(...args)
-  scenario.advance(0)
-  return scenario
-}
+import { fleetFacts } from './waves.ts'
 
 describe('R3: the target is stated once', () => {
   const inPlace = { capabilities: { ...CAN_RESTART, upgrade: true } }
@@ -261,9 +201,7 @@ describe('R4: waves', () => {
     const first = started(settings, { mode: 'Manual', bakeTime: '1h' })
     first.cluster.metadata.name = 'staging'
     const second = new Scenario(V2, { wave: 5 })
-    second.facts = {
-      earlierWaves: earlierWaves(second.cluster, [first.cluster, second.cluster, aManagedCluster()], triggers),
-    }
+    second.facts = fleetFacts(second.cluster, [first.cluster, second.cluster, aManagedCluster()], triggers)
     const advance = (minutes: number) => first.advance(minutes) && second.advance(minutes)
     return { first, second, advance }
   }

@@ -1,6 +1,6 @@
 /**
  * Automatic mode, and what a fleet needs to know of a cluster. First match: invalid policy; frozen; an operation is running; no
- * data; no drift; manual mode without a due restart; wave, backoff or window, obstacle; otherwise start an operation.
+ * data; no drift; manual mode without a due restart; wave, backoff or window, obstacle; the fleet's limit; otherwise start an operation.
  */
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -11,21 +11,23 @@ import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { fnv1a64 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { holderOf } from '../cluster/held-cluster.ts'
+import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import { missingData, type Problem } from '../limits/problem.ts'
 import { hasEnded } from '../run/operation-status.ts'
 import { note } from '../run/step.ts'
 import { describeUnreported } from '../settings/out-of-date.ts'
 import { type Attempts, attemptName, backoffHold, futileHold, trackAttempt } from './attempts.ts'
 import { type Drift, describeDrift, findDrift, obstacle } from './drift.ts'
+import { awaitTurn, fleetState } from './fleet-limit.ts'
 import { freezeReason } from './freeze.ts'
 import { isAutomatic } from './gate.ts'
 import type { RotationAction, RotationObserved, RotationStep } from './model.ts'
 import { isActive, isSupersedable } from './plan-requests.ts'
 import { restartRemarks, restartsAutomatically } from './requested-restarts.ts'
 import { type OperationOptions, renderOperation } from './rotate-request.ts'
-import { healthProblem, settledSince } from './settled.ts'
-import { fleetOf, waveHold } from './waves.ts'
+import { failedRestart, healthProblem, restartProgress, settledSince } from './settled.ts'
+import { trackWaiting } from './waiting.ts'
+import { fleetOf, restartHold, waveHold } from './waves.ts'
 import { type Hold, windowHold } from './windows.ts'
 
 export interface PolicyStep extends RotationStep {
@@ -43,18 +45,28 @@ interface PolicyFacts {
 
 interface Decision extends Hold {
   readonly start?: OperationOptions
+  /** Whether the cluster takes, or keeps, its turn in the fleet. */
+  readonly isStarting?: boolean
 }
 
 const isAutomaticMode = ({ spec }: ManagedCluster): boolean => spec.policy.mode === 'Automatic'
 
-export const hasPolicy = (cluster: ManagedCluster): boolean =>
-  isAutomaticMode(cluster) || restartsAutomatically(cluster) || fleetOf(cluster) !== undefined
+const isUnattended = (cluster: ManagedCluster): boolean => isAutomaticMode(cluster) || restartsAutomatically(cluster)
+
+export const hasPolicy = (cluster: ManagedCluster): boolean => isUnattended(cluster) || fleetOf(cluster) !== undefined
 
 /** Requested restarts have a switch of their own. */
 const mayStart = (cluster: ManagedCluster, { restart }: OperationOptions): boolean =>
   restart === undefined ? isAutomaticMode(cluster) : restartsAutomatically(cluster)
 
-const ROUTINE: ReadonlySet<NodeReason> = new Set(['UpToDate', 'Drifted', 'Operating', 'WindowClosed', 'WaveWaiting'])
+const ROUTINE: ReadonlySet<NodeReason> = new Set([
+  'UpToDate',
+  'Drifted',
+  'Operating',
+  'WindowClosed',
+  'WaveWaiting',
+  'FleetLimit',
+])
 
 export function planPolicy(observed: RotationObserved, now: number): PolicyStep {
   const { cluster } = observed
@@ -63,7 +75,7 @@ export function planPolicy(observed: RotationObserved, now: number): PolicyStep 
   if (!hasPolicy(cluster)) return { actions, notes: [] }
   const window = windowHold(cluster, now)
   const drifts = findDrift(observed, now)
-  const { reason, message, start, until } = decide({ observed, attempts, drifts, window, now })
+  const { reason, message, start, until, isStarting = false } = decide({ observed, attempts, drifts, window, now })
   const status = omitUndefined<PolicyStatus>({
     ...attempts,
     observedGeneration: cluster.metadata.generation ?? 0,
@@ -71,11 +83,18 @@ export function planPolicy(observed: RotationObserved, now: number): PolicyStep 
     message: message.slice(0, 2048),
     settledSince: settledSince(observed, drifts, now),
     nextWindow: window?.until === undefined ? undefined : formatTimestamp(window.until),
+    ...(fleetOf(cluster) !== undefined && {
+      fleetState: fleetState(observed, isStarting),
+      ...restartProgress(observed, drifts, now),
+    }),
   })
+  const due = drifts.filter(({ remedy }) => mayStart(cluster, remedy))
+  const expectsWork = isUnattended(cluster) && stateOf(cluster) !== 'Stopped'
+  const waiting = expectsWork ? trackWaiting(observed, due, status, now) : undefined
   return {
     actions: start === undefined ? actions : [...actions, create(cluster, attempts, start)],
     notes: [note(reason, status.message, ROUTINE.has(reason) ? 'Info' : 'Warning')],
-    status,
+    status: omitUndefined<PolicyStatus>({ ...status, waiting }),
     wakeAt: until,
   }
 }
@@ -121,7 +140,7 @@ function decide(facts: PolicyFacts): Decision {
   const { observed, drifts } = facts
   const blocked = invalidPolicy(facts) ?? occupied(observed) ?? missingData(observed)
   if (blocked !== undefined) return blocked
-  if (drifts.length === 0) return healthProblem(observed) ?? withoutDrift(observed)
+  if (drifts.length === 0) return healthProblem(observed) ?? failedRestart(observed) ?? withoutDrift(observed)
   const decision = decideOnDrift(facts)
   return { ...decision, message: `${describeDrift(drifts)}: ${decision.message}` }
 }
@@ -135,7 +154,9 @@ function withoutDrift(observed: RotationObserved): Problem {
 /** Reported before any drift, so that the mistake shows when it is made. */
 function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
   const { policy } = observed.cluster.spec
-  const field = (['maxNodeAge', 'bakeTime'] as const).find((key) => parseDuration(policy[key] ?? '1s') === undefined)
+  const field = (['maxNodeAge', 'bakeTime', 'blockedAfter'] as const).find(
+    (key) => parseDuration(policy[key] ?? '1s') === undefined,
+  )
   if (field !== undefined) return { reason: NodeReason.PolicyInvalid, message: `policy.${field} may be 8760h at most` }
   return window?.until === undefined ? window : undefined
 }
@@ -150,7 +171,6 @@ function occupied({ cluster, freezes, operations }: RotationObserved): Problem |
 function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyFacts): Decision {
   const { cluster, earlierWaves, triggers } = observed
   const drifts = all.filter(({ remedy }) => mayStart(cluster, remedy))
-  const drifted = (message: string): Decision => ({ reason: NodeReason.Drifted, message })
   if (drifts.length === 0) return drifted('policy.mode is Manual, so an operation must be requested')
   // Operation names, backoff and bake time rest on this record, so it is stored first.
   const stored = cluster.status?.policy
@@ -161,12 +181,23 @@ function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyF
     waveHold(cluster, earlierWaves, now) ??
     futileHold(observed, attempts) ??
     longer(backoffHold(observed, attempts, now), window)
-  if (hold !== undefined) return hold
-  const obstacles = drifts.map((drift) => obstacle(observed, drift, now))
-  const start = drifts[obstacles.indexOf(undefined)]?.remedy
-  if (start !== undefined) return { ...drifted(`starting operation ${attemptName(attempts, 1)}`), start }
-  return obstacles[0] ?? drifted('nothing can start')
+  return hold ?? startFirst({ observed, attempts, drifts, window, now })
 }
+
+/** Starts the first remedy that nothing stands in the way of. */
+function startFirst({ observed, attempts, drifts, now }: PolicyFacts): Decision {
+  const { cluster, earlierWaves } = observed
+  const obstacles = drifts.map(
+    (drift) => (drift.remedy.restart && restartHold(cluster, earlierWaves, now)) ?? obstacle(observed, drift, now),
+  )
+  const start = drifts[obstacles.indexOf(undefined)]?.remedy
+  if (start === undefined) return obstacles[0] ?? drifted('nothing can start')
+  return (
+    awaitTurn(observed) ?? { ...drifted(`starting operation ${attemptName(attempts, 1)}`), start, isStarting: true }
+  )
+}
+
+const drifted = (message: string): Decision => ({ reason: NodeReason.Drifted, message })
 
 const longer = (a: Hold | undefined, b: Hold | undefined): Hold | undefined =>
   (a?.until ?? 0) > (b?.until ?? 0) ? a : b

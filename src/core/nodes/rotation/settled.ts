@@ -1,14 +1,19 @@
 /** Since when a cluster has been on target and healthy: the start of its bake time. */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import { clusterProblem } from '../limits/health.ts'
-import type { Problem } from '../limits/problem.ts'
+import { missingData, type Problem } from '../limits/problem.ts'
+import type { NodesObserved } from '../model.ts'
 import { foreseenHealth } from '../preview/foreseen-health.ts'
+import { momentOf } from '../run/run-facts.ts'
 import type { Drift } from './drift.ts'
 import type { RotationObserved } from './model.ts'
+import { fleetOf } from './waves.ts'
 
-export function healthProblem(observed: RotationObserved): Problem | undefined {
+export function healthProblem(observed: Omit<NodesObserved, 'operation'>): Problem | undefined {
   const problem = clusterProblem(observed)
   if (problem !== undefined) return problem
   if (observed.members.length === 0) return { reason: NodeReason.Unhealthy, message: 'no node matches a group' }
@@ -24,9 +29,45 @@ export function settledSince(observed: RotationObserved, drifts: readonly Drift[
   const before = cluster.status?.policy?.settledSince
   // Some node is always about to age out or to request a restart, which says nothing about the target.
   if (drifts.some(({ cause }) => cause !== 'age' && cause !== 'restart')) return undefined
-  if ((nodesError ?? machinesError) !== undefined) return undefined
+  if ((nodesError ?? machinesError ?? failedRestart(observed)) !== undefined) return undefined
   const problem = healthProblem(observed)
   // An operation takes nodes down on purpose, and a restarted operator has no results yet. Neither restarts a bake of days.
   if (holderOf(cluster) !== undefined || problem?.reason === NodeReason.NoData) return before
   return problem === undefined ? (before ?? formatTimestamp(now)) : undefined
+}
+
+/** A restart can fail on its last node and leave no request behind, so the failure counts until a later rollout succeeds. */
+export function failedRestart({ cluster, operations }: RotationObserved): Problem | undefined {
+  if (fleetOf(cluster) === undefined) return undefined
+  const last = cluster.status?.lastOperation
+  const ended = operations
+    .filter(({ spec, status }) => spec.type === 'Rollout' && status?.startedAt !== undefined)
+    // The cluster has the outcome before the operation does.
+    .map(({ metadata: { name, uid }, spec, status = {} }) => ({
+      ...(uid === last?.uid ? last : status),
+      name,
+      uid,
+      spec,
+    }))
+    .filter(({ phase, spec }) => phase === 'Succeeded' || (phase === 'Failed' && spec.restart !== undefined))
+    .sort((a, b) => momentOf(b.finishedAt, 0) - momentOf(a.finishedAt, 0))
+  const latest = ended.find(({ uid }) => uid === last?.uid) ?? ended[0]
+  if (latest?.phase !== 'Failed') return undefined
+  const message = `restart ${latest.name} failed, so later waves wait until a rollout succeeds here or that operation is deleted`
+  return { reason: NodeReason.LastRestartFailed, message }
+}
+
+/** What later waves need to know about the restarts of this cluster, whoever requested them. */
+export function restartProgress(
+  observed: RotationObserved,
+  drifts: readonly Drift[],
+  now: number,
+): Pick<PolicyStatus, 'restarting' | 'restartedAt'> {
+  const { cluster, operations } = observed
+  const { restarting, restartedAt } = cluster.status?.policy ?? {}
+  const running = operations.find(({ metadata }) => metadata.uid === holderOf(cluster)?.uid)
+  if (running?.spec.restart !== undefined || drifts.some(({ cause }) => cause === 'restart'))
+    return { restarting: true }
+  if (restarting && missingData(observed) === undefined) return { restartedAt: formatTimestamp(now) }
+  return omitUndefined({ restarting, restartedAt })
 }

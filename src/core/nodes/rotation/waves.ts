@@ -16,17 +16,20 @@ export const fleetOf = ({ metadata }: ManagedCluster): string | undefined => met
 
 export const waveOf = ({ spec }: ManagedCluster): number => spec.policy.wave ?? 0
 
-/** Earliest wave first. */
-export function earlierWaves(
+/** The other clusters of the fleet, earliest wave first. */
+export function fleetFacts(
   cluster: ManagedCluster,
   clusters: readonly ManagedCluster[],
   triggers: readonly ConfigMap[],
-): FleetPeer[] {
-  const fleet = fleetOf(cluster)
-  return clusters
-    .filter((other) => fleet !== undefined && fleetOf(other) === fleet && waveOf(other) < waveOf(cluster))
+): { fleet: ManagedCluster[]; earlierWaves: FleetPeer[] } {
+  const name = fleetOf(cluster)
+  const fleet = clusters
+    .filter((other) => name !== undefined && fleetOf(other) === name && other.metadata.name !== cluster.metadata.name)
     .sort((a, b) => waveOf(a) - waveOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))
+  const earlierWaves = fleet
+    .filter((other) => waveOf(other) < waveOf(cluster))
     .map((other) => ({ cluster: other, freezes: freezesFor(other, triggers) }))
+  return { fleet, earlierWaves }
 }
 
 /** First match: a frozen cluster, one that has not settled, the one that bakes longest. */
@@ -35,6 +38,34 @@ export function waveHold(cluster: ManagedCluster, earlier: readonly FleetPeer[],
   const bakes = peers.map((peer) => bakeOf(cluster, peer, now)).filter(({ until }) => until > now)
   return [...earlier.flatMap(frozen), ...peers.flatMap(unsettled), ...bakes.sort((a, b) => b.until - a.until)][0]
 }
+
+/** What holds a restart in addition to `waveHold`. Other work does not wait for restarts, which may come every day. */
+export function restartHold(cluster: ManagedCluster, earlier: readonly FleetPeer[], now: number): Hold | undefined {
+  const peers = earlier.map((peer) => peer.cluster)
+  const reason = NodeReason.WaveWaiting
+  const busy = peers.find(({ status }) => status?.policy?.restarting)
+  if (busy !== undefined) return { reason, message: `${describe(busy)} has not finished its restarts` }
+  const dueSince = momentOf(cluster.status?.policy?.waiting?.since, now)
+  const holds = peers.flatMap((peer) => [
+    bakeFrom(cluster, peer, momentOf(peer.status?.policy?.restartedAt, 0)),
+    // A patch that reaches all clusters at once may be noticed here first.
+    {
+      reason,
+      message: `${describe(peer)} goes first if its nodes request a restart too`,
+      until: dueSince + Math.min(bakeMsOf(cluster, peer), DEFAULT_BAKE_MS),
+    },
+  ])
+  return holds.filter(({ until }) => until > now).sort((a, b) => b.until - a.until)[0]
+}
+
+/** How long a change bakes on its way through the earlier waves. */
+export function totalBakeMs(cluster: ManagedCluster, earlier: readonly FleetPeer[]): number {
+  const waves = Map.groupBy(earlier, (peer) => waveOf(peer.cluster))
+  return [...waves.values()].reduce((sum, wave) => sum + bakeMsOf(cluster, ...wave.map((peer) => peer.cluster)), 0)
+}
+
+const bakeMsOf = (...clusters: ManagedCluster[]): number =>
+  Math.max(...clusters.map(({ spec }) => parseDuration(spec.policy.bakeTime ?? '') ?? 0)) || DEFAULT_BAKE_MS
 
 const describe = (peer: ManagedCluster): string => `cluster ${peer.metadata.name} of wave ${waveOf(peer)}`
 
@@ -56,10 +87,13 @@ function unsettled(peer: ManagedCluster): Hold[] {
  * wave looks settled until its own arrives.
  */
 function bakeOf(cluster: ManagedCluster, peer: ManagedCluster, now: number): Required<Hold> {
-  const configured = [cluster, peer].map(({ spec }) => parseDuration(spec.policy.bakeTime ?? '') ?? 0)
-  const bakeMs = Math.max(...configured) || DEFAULT_BAKE_MS
   const starts = [peer.status?.policy?.settledSince, cluster.status?.policy?.targetSince]
-  const until = Math.max(...starts.map((since) => momentOf(since, now))) + bakeMs
+  return bakeFrom(cluster, peer, Math.max(...starts.map((since) => momentOf(since, now))))
+}
+
+function bakeFrom(cluster: ManagedCluster, peer: ManagedCluster, start: number): Required<Hold> {
+  const bakeMs = bakeMsOf(cluster, peer)
+  const until = start + bakeMs
   const message = `${describe(peer)} bakes for ${formatDuration(bakeMs)}, until ${formatTimestamp(until)}`
   return { reason: NodeReason.WaveWaiting, message, until }
 }

@@ -1,0 +1,78 @@
+/**
+ * Records due work, and finds out when it is blocked. Progress decides that, so every reason to wait is covered.
+ *
+ *   waiting -> stalled   a window is open
+ *   stalled -> blocked   no node was finished for `policy.blockedAfter`, or from the opening of a window to its close
+ *   any     -> waiting   a node was finished; or the window closed on an operation that was going well
+ */
+import { parseDuration } from '../../../api/duration.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { missingData } from '../limits/problem.ts'
+import { momentOf } from '../run/run-facts.ts'
+import type { Drift } from './drift.ts'
+import type { RotationObserved } from './model.ts'
+import { totalBakeMs } from './waves.ts'
+
+type Waiting = NonNullable<PolicyStatus['waiting']>
+type Stall = NonNullable<Waiting['stall']>
+
+/** Less than a day, so that a node that is stuck shows even if others are restarted every night. */
+const DEFAULT_BLOCKED_AFTER_MS = 12 * 3_600_000
+
+const isUnderWay = ({ reason }: { readonly reason: string }): boolean =>
+  reason === NodeReason.Drifted || reason === NodeReason.Operating
+
+export function blockedWork({ status }: ManagedCluster): Pick<Stall, 'reason' | 'message'> | undefined {
+  const stall = status?.policy?.waiting?.stall
+  if (!stall?.blocked) return undefined
+  return { reason: stall.reason, message: `no progress since ${stall.since}: ${stall.message}` }
+}
+
+/** `status` is the result of this pass. A cluster that cannot be read keeps its count, and stalls even if that is 0. */
+export function trackWaiting(
+  observed: RotationObserved,
+  due: readonly Drift[],
+  status: PolicyStatus,
+  now: number,
+): Waiting | undefined {
+  const before = observed.cluster.status?.policy?.waiting ?? { nodes: 0, since: formatTimestamp(now) }
+  if (missingData(observed) !== undefined) return withStall(observed, before, status, now)
+  const nodes = new Set(due.flatMap(({ members }) => members.map(({ name }) => name))).size
+  if (nodes === 0) return undefined
+  if (before.nodes === 0) return withStall(observed, { nodes, since: formatTimestamp(now) }, status, now)
+  return withStall(observed, nodes < before.nodes ? { nodes, since: before.since } : { ...before, nodes }, status, now)
+}
+
+function withStall(observed: RotationObserved, waiting: Waiting, status: PolicyStatus, now: number): Waiting {
+  const { cluster, earlierWaves } = observed
+  const bakesUntil = momentOf(waiting.since, now) + totalBakeMs(cluster, earlierWaves)
+  if (status.reason === NodeReason.WaveWaiting && now < bakesUntil && !waiting.stall?.blocked)
+    return { nodes: waiting.nodes, since: waiting.since }
+  const stall =
+    status.nextWindow === undefined
+      ? whileOpen(observed, waiting.stall, status, now)
+      : waiting.stall && whileClosed(waiting.stall, status)
+  const limitMs = parseDuration(cluster.spec.policy.blockedAfter ?? '') ?? DEFAULT_BLOCKED_AFTER_MS
+  const isLate = stall !== undefined && now >= momentOf(stall.since, now) + limitMs
+  return omitUndefined<Waiting>({ ...waiting, stall: isLate ? { ...stall, blocked: true } : stall })
+}
+
+function whileOpen({ cluster }: RotationObserved, stall: Stall | undefined, status: PolicyStatus, now: number): Stall {
+  // The failure before a retry says more than that the retry is running.
+  const { reason, message } = stall !== undefined && isUnderWay(status) && status.attempt?.failures ? stall : status
+  const hasOpened = cluster.status?.policy?.nextWindow !== undefined
+  return { since: formatTimestamp(now), ...stall, reason, message, ...(hasOpened && { spansOpening: true }) }
+}
+
+function whileClosed(stall: Stall, { reason, attempt }: PolicyStatus): Stall | undefined {
+  // The last batch of the window may still finish.
+  if (reason === NodeReason.Operating || stall.blocked) return stall
+  const failure = attempt?.failures ? attempt.result : undefined
+  const last = failure && isUnderWay(stall) ? { ...stall, reason: NodeReason.RetryBackoff, message: failure } : stall
+  if (last.spansOpening) return { ...last, blocked: true }
+  return isUnderWay(last) ? undefined : last
+}
