@@ -1174,6 +1174,10 @@ var init_routes = __esmMin((() => {
 			method: "PATCH",
 			path: "/v1/clusters/{name}/settings"
 		},
+		setClusterKubeconfig: {
+			method: "PATCH",
+			path: "/v1/clusters/{name}/connection"
+		},
 		rotateCluster: {
 			method: "POST",
 			path: "/v1/clusters/{name}/rotate"

@@ -110,6 +110,8 @@ rbac:
   nodes: false
   # Also let it run the Jobs of the provider `reboot` in kube-system. This amounts to root on every node.
   reboot: false
+  # Also let it patch Deployments, to start the new pod of one that has opted in before the old pod goes.
+  startFirst: false
   clusterApi:
     # Let Kobe create and delete Cluster API clusters in its namespace, for pools of type capi.
     pools: false

@@ -21,6 +21,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   'cluster-api-machines.yaml': '(.Values.rbac.clusterApi).machineNamespaces',
   'nodes.yaml': '.Values.rbac.nodes',
   'reboot.yaml': '.Values.rbac.reboot',
+  'start-first.yaml': '.Values.rbac.startFirst',
 }
 
 /** Placeholders are plain YAML strings until the object is serialized. */

@@ -167,6 +167,10 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
     exitCode: EXIT.refused,
     fix: 'create a self-contained one with `kubectl config view --flatten --minify --raw`',
   },
+  credentials_refused: {
+    exitCode: EXIT.refused,
+    fix: 'renew the credentials, or let `kobe cluster create --admin-kubeconfig` set up an account',
+  },
   selector_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the nodes' },
   scale_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the groups and nodes' },
   upgrade_refused: { exitCode: EXIT.refused, fix: 'docs/guides/upgrade-a-cluster.md explains each check' },

@@ -8,7 +8,7 @@ import { createSessions } from './auth/sessions.ts'
 import { installEarlyBodies } from './auth/ssh/early-body.ts'
 import { cloudStackRoutes } from './cloudstack/routes.ts'
 import { createClusterServices } from './clusters/cluster-services.ts'
-import { clusterRoutes } from './clusters/routes/cluster.ts'
+import { clusterRoutes, connectionRoute } from './clusters/routes/cluster.ts'
 import { clustersRoutes } from './clusters/routes/clusters.ts'
 import { unregisterRoute } from './clusters/routes/unregister.ts'
 import { createLeaseProxy } from './connect/lease-proxy.ts'
@@ -102,6 +102,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     cloudStackRoutes(scope, clusters)
     clustersRoutes(scope, clusters)
     clusterRoutes(scope, clusters)
+    connectionRoute(scope, clusters)
     unregisterRoute(scope, clusters)
     rotationRoutes(scope, clusters)
     operationsRoutes(scope, clusters)

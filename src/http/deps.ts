@@ -16,6 +16,7 @@ import type { PoolObserved } from '../core/pool/observed.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
+import type { KubeError } from '../kube/errors.ts'
 import type { Log } from '../kube/log.ts'
 import type { StatusPrunedError } from '../kube/pruned-status.ts'
 import type { GuestKubeconfig } from './connect/guest.ts'
@@ -132,6 +133,8 @@ export interface HttpDeps {
   observeLease(name: string): Promise<LeaseObserved | undefined>
   /** Read-only queries about managed clusters. */
   readonly insight: ClusterInsight
+  /** Returns why a cluster cannot be read with this kubeconfig, if it cannot. */
+  tryKubeconfig(kubeconfig: string): Promise<KubeError | undefined>
   /** Runs the checks of `kobe doctor`. */
   examine(): Promise<readonly Finding[]>
   /** The machine providers that this operator can run. */

@@ -1,9 +1,12 @@
 /** Connects to the API servers of a ManagedCluster. */
+import { NODES } from '../api/builtin/node.ts'
 import { KUBECONFIG_KEY } from '../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
+import { errorMessage } from '../base/error-message.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { processEnv } from '../config.ts'
 import type { ClosableClient } from '../controllers/cluster/sessions.ts'
+import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { KubeconfigError } from '../kube/client/connection.ts'
 import { createFallbackClient, type FallbackOptions } from '../kube/client/fallback-client.ts'
@@ -11,9 +14,14 @@ import { createKubeClient } from '../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../kube/client/kubeconfig.ts'
 import { isHttpsUrl, refusedField } from '../kube/client/kubeconfig-check.ts'
 import { readClusterSecret, UnusableSecret } from '../kube/cluster-secret.ts'
+import { isKubeError, KubeError } from '../kube/errors.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
 import { KOBE_VERSION } from '../version.ts'
+
+const userAgent = `kobe/${KOBE_VERSION}`
+/** An HTTP request waits for the trial. */
+const TRIAL_SECONDS = 3
 
 /** @throws KubeconfigError, KubeError */
 export async function connectCluster(
@@ -33,7 +41,6 @@ export async function connectCluster(
       { cluster: objectKey(cluster) },
       'skipping the entries of spec.connection.endpoints that are not https URLs',
     )
-  const userAgent = `kobe/${KOBE_VERSION}`
   const clients = [undefined, ...secure].map((server) =>
     createKubeClient(omitUndefined({ kubeconfig, userAgent, env: processEnv(), server })),
   )
@@ -50,5 +57,34 @@ async function kubeconfigOf(host: KubeClient, { metadata, spec }: ManagedCluster
     return text
   } catch (cause) {
     throw cause instanceof UnusableSecret ? new KubeconfigError(cause.message, { cause }) : cause
+  }
+}
+
+export const cachedKubeconfig = (
+  { secrets }: ControllerCaches,
+  { metadata, spec }: ManagedCluster,
+): string | undefined =>
+  secrets.get(metadata.namespace, spec.connection.kubeconfigSecretRef?.name ?? '')?.data?.[KUBECONFIG_KEY]
+
+/** Wakes the controllers of a cluster when the Secret with its kubeconfig changes. */
+export function followKubeconfigs({ caches, sessions }: ControllerDeps): void {
+  caches.secrets.on(({ object: { metadata } }) => {
+    for (const cluster of caches.clusters.list())
+      if (cluster.spec.connection.kubeconfigSecretRef?.name === metadata.name) sessions.notify(objectKey(cluster))
+  })
+}
+
+/** Lists one node, and returns the error if that fails. The kubeconfig must have passed `refuseKubeconfig`. */
+export async function tryKubeconfig(kubeconfig: string): Promise<KubeError | undefined> {
+  const client = createKubeClient({ kubeconfig, userAgent, env: processEnv() })
+  const signal = AbortSignal.timeout(TRIAL_SECONDS * 1_000)
+  try {
+    await client.list(NODES, { limit: 1, signal })
+    return undefined
+  } catch (error) {
+    if (signal.aborted) return new KubeError('Timeout', `no answer within ${TRIAL_SECONDS} seconds`)
+    return isKubeError(error) ? error : new KubeError('Unknown', errorMessage(error))
+  } finally {
+    client.close()
   }
 }

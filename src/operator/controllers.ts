@@ -34,7 +34,7 @@ import { environmentProxy } from '../net/request.ts'
 import type { Provider } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createProviders } from './catalog.ts'
-import { connectCluster } from './connect-cluster.ts'
+import { cachedKubeconfig, connectCluster, followKubeconfigs } from './connect-cluster.ts'
 import { randomHex } from './random-hex.ts'
 
 export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics' | 'ownNode'> {
@@ -65,6 +65,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
   const meter = createNodeMeter({ registry, clock, log })
   const sessions = createSessions({
     connect: (cluster) => connectCluster(client, cluster, { ...options.probing, clock }, log),
+    kubeconfigOf: (cluster) => cachedKubeconfig(caches, cluster),
     recorderOf,
     clock,
     log,
@@ -104,6 +105,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     ownNode: options.ownNode,
   })
   forgetDeleted(deps)
+  followKubeconfigs(deps)
   return deps
 }
 

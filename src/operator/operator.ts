@@ -24,6 +24,7 @@ import type { Log } from '../kube/log.ts'
 import { secretText } from '../kube/secret-data.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, requiredCaches, startCaches, unsyncedCaches } from './caches.ts'
+import { tryKubeconfig } from './connect-cluster.ts'
 import { createControllerDeps, runControllers } from './controllers.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { examineInstallation } from './doctor/examine-installation.ts'
@@ -220,6 +221,7 @@ async function serve(
       random,
       caches,
       insight: createClusterInsight(deps),
+      tryKubeconfig,
       providerTypes: [...deps.providers.keys()],
       version: KOBE_VERSION,
       endpoint: (host) => clientEndpoint(tls, tls.publicUrl ?? publicUrl ?? '', host),

@@ -24,6 +24,7 @@ import { checkAnswer, type OpenApiDocument } from '../support/answer-check.ts'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../support/kobe.ts'
 import { eventually } from '../support/run.ts'
 import { say } from '../support/say.ts'
+import { startScriptedServer } from '../support/scripted-server.ts'
 
 const NAMESPACE = 'kobe-system'
 const ALICE = 'token-of-alice-4d1f'
@@ -90,6 +91,10 @@ async function show(...args: Parameters<typeof send>): Promise<Answer> {
   return answer
 }
 
+/** Registration connects to the cluster. This server speaks no TLS, so the cluster is unreachable. */
+const unreachable = await startScriptedServer((_request, response) => response.end())
+afterAll(() => unreachable.close())
+
 /** As somebody would send it. */
 const clusterKubeconfig = (): string =>
   stringify({
@@ -97,7 +102,7 @@ const clusterKubeconfig = (): string =>
     kind: 'Config',
     'current-context': 'c',
     contexts: [{ name: 'c', context: { cluster: 'k', user: 'u' } }],
-    clusters: [{ name: 'k', cluster: { server: 'https://127.0.0.1:1' } }],
+    clusters: [{ name: 'k', cluster: { server: unreachable.url.replace('http:', 'https:') } }],
     users: [{ name: 'u', user: { token: CLUSTER_TOKEN } }],
   })
 
@@ -170,6 +175,7 @@ const BODIES: Readonly<Record<string, object>> = {
   'PATCH /v1/leases/{id}': { extend_ttl: '1m' },
   'POST /v1/clusters': standingCluster('prod-2'),
   'PATCH /v1/clusters/{name}/settings': { groups: { workers: { offering: 'large' } } },
+  'PATCH /v1/clusters/{name}/connection': { kubeconfig: clusterKubeconfig() },
   'POST /v1/clusters/{name}/plan': {},
   'POST /v1/operations': { cluster: CLUSTER, type: 'Stop' },
 }

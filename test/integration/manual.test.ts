@@ -24,7 +24,7 @@ const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'libraries.md': ['test/release/first-minutes/controller-runtime.test.ts'],
   'helm.md': HELM,
   'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts', 'test/e2e/no-loss/previous-release.test.ts'],
-  'restart-nodes.md': REAL_NODES,
+  'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
 }
 /** The image step needs Docker and a registry. The release tests build the same Dockerfile with buildah. */

@@ -128,6 +128,7 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       examine: async () => [],
       providerTypes: ['reboot', 'webhook', 'simulated'],
       insight: QUIET_INSIGHT,
+      tryKubeconfig: async () => undefined,
       registry: metrics,
       ...options.deps,
     })

@@ -21,6 +21,9 @@
 {{- if and .rbac.reboot (not .rbac.nodes) }}
   {{- fail "rbac.reboot needs rbac.nodes=true" }}
 {{- end }}
+{{- if and .rbac.startFirst (not .rbac.nodes) }}
+  {{- fail "rbac.startFirst needs rbac.nodes=true" }}
+{{- end }}
 {{- if and .tests.pool (not .admin.enabled) }}
   {{- fail "tests.pool needs admin.enabled=true, because the test uses that token" }}
 {{- end }}

@@ -23,7 +23,7 @@ export const clusterCommand = defineCommand({
     { name: 'show', summary: 'Show a cluster with its groups and nodes', load: async () => showClusterCommand },
     {
       name: 'set',
-      summary: 'Store node group settings without rolling them out',
+      summary: 'Store node group settings or a new kubeconfig',
       load: async () => setSettingsCommand,
     },
     { name: 'create', summary: 'Register an existing cluster', load: async () => createClusterCommand },

@@ -2513,7 +2513,7 @@ export interface Operations {
       }[]
     }
     /**
-     * One cluster.
+     * One cluster, after its kubeconfig was tried.
      */
     answer: {
       /**
@@ -2810,6 +2810,10 @@ export interface Operations {
         lastTransitionTime: string
         [k: string]: unknown
       }[]
+      /**
+       * Why Kobe cannot read the cluster yet.
+       */
+      warning?: string
     }
   }
   /**
@@ -4521,6 +4525,335 @@ export interface Operations {
         lastTransitionTime: string
         [k: string]: unknown
       }[]
+    }
+  }
+  /**
+   * Replace a cluster's kubeconfig.
+   */
+  setClusterKubeconfig: {
+    params: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+    }
+    query?: {
+      /**
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
+       */
+      fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
+    }
+    /**
+     * New credentials for the same cluster.
+     */
+    body: {
+      /**
+       * As in a registration. It must have the server or the CA of the present one.
+       */
+      kubeconfig: string
+    }
+    /**
+     * One cluster, after its kubeconfig was tried.
+     */
+    answer: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+      /**
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
+       */
+      uid: string
+      /**
+       * When it was registered (RFC 3339).
+       */
+      createdAt?: string
+      /**
+       * Lifecycle state of the cluster.
+       */
+      state:
+        | 'Created'
+        | 'Running'
+        | 'Alert'
+        | 'Updating'
+        | 'Upgrading'
+        | 'Scaling'
+        | 'Starting'
+        | 'Stopping'
+        | 'Stopped'
+        | 'Recovering'
+        | 'Error'
+        | 'Destroying'
+      /**
+       * The machine provider.
+       */
+      provider: string
+      /**
+       * The operation that holds the cluster, if any.
+       */
+      operation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * Operation type.
+         */
+        type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+        /**
+         * When it acquired the cluster (RFC 3339).
+         */
+        since: string
+      }
+      /**
+       * The previous operation.
+       */
+      lastOperation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * How it ended.
+         */
+        phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+        /**
+         * When it released the cluster (RFC 3339).
+         */
+        endedAt: string
+      }
+      /**
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
+       */
+      frozen?: string
+      /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What is outdated, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * In a fleet: every state but `Healthy` counts against its limit.
+         */
+        fleetState?: 'Healthy' | 'Starting' | 'Rolling' | 'Unhealthy' | 'Unknown'
+        /**
+         * In a fleet: whether a restart is due or running.
+         */
+        restarting?: boolean
+        /**
+         * If due work is blocked: since when, and by what.
+         */
+        blocked?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
+      }
+      /**
+       * The groups, in the order of the ManagedCluster.
+       *
+       * Items: One group.
+       */
+      groups: {
+        /**
+         * Name of the group.
+         */
+        name: string
+        /**
+         * Role of the group's nodes.
+         */
+        type: 'control' | 'worker' | 'etcd'
+        /**
+         * Number of nodes. All counts are absent until the cluster is first observed.
+         */
+        nodes?: number
+        /**
+         * Available nodes.
+         */
+        ready?: number
+        /**
+         * Nodes that differ from the settings of the group.
+         */
+        outOfDate?: number
+        /**
+         * Nodes that are unavailable for any reason.
+         */
+        unavailable?: number
+        /**
+         * Desired settings for every node in the group.
+         */
+        settings: {
+          /**
+           * Machine size, in the provider's terms.
+           */
+          offering?: string
+          /**
+           * Size of the root disk in GB.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The complete list of the machine's affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: One group.
+           */
+          affinityGroups?: string[]
+          /**
+           * Image of the machine. Only a replacement changes it.
+           */
+          image?: string
+        }
+        /**
+         * Maximum number of unavailable nodes.
+         */
+        maxUnavailable: number | string
+      }[]
+      /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
+      }[]
+      /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
+      /**
+       * Total capacity of the control and worker machines.
+       */
+      capacity?: {
+        /**
+         * CPU cores.
+         */
+        cpu: number
+        /**
+         * Memory as a Kubernetes quantity.
+         */
+        memory: string
+      }
+      /**
+       * Why the last operation stopped and which nodes failed; absent after a success.
+       */
+      lastError?: string
+      /**
+       * The first few nodes and machines that match no group.
+       *
+       * Items: Name.
+       */
+      ungrouped?: string[]
+      /**
+       * Other registrations of the same Kubernetes cluster that you may view.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
+       * Absent when there are none.
+       *
+       * Items: One aspect of the state of the object.
+       */
+      conditions?: {
+        /**
+         * Aspect.
+         */
+        type: string
+        /**
+         * True, False or Unknown.
+         */
+        status: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+        /**
+         * When the status last changed.
+         */
+        lastTransitionTime: string
+        [k: string]: unknown
+      }[]
+      /**
+       * Why Kobe cannot read the cluster yet.
+       */
+      warning?: string
     }
   }
   /**

@@ -29,6 +29,7 @@ export const ROUTES = {
   planRollout: { method: 'GET', path: '/v1/clusters/{name}/plan' },
   planRolloutOfSettings: { method: 'POST', path: '/v1/clusters/{name}/plan' },
   setClusterSettings: { method: 'PATCH', path: '/v1/clusters/{name}/settings' },
+  setClusterKubeconfig: { method: 'PATCH', path: '/v1/clusters/{name}/connection' },
   rotateCluster: { method: 'POST', path: '/v1/clusters/{name}/rotate' },
   planRotation: { method: 'POST', path: '/v1/clusters/{name}/rotate/plan' },
   freezeCluster: { method: 'POST', path: '/v1/clusters/{name}/freeze' },

@@ -42,7 +42,13 @@ function world() {
     }
   }
   const recorder = { record: () => undefined, flush: async () => undefined, close: () => undefined }
-  const sessions = createSessions({ connect, recorderOf: () => recorder, clock, log: silentLog })
+  const sessions = createSessions({
+    connect,
+    kubeconfigOf: () => undefined,
+    recorderOf: () => recorder,
+    clock,
+    log: silentLog,
+  })
   return {
     clock,
     kube,

@@ -1,6 +1,6 @@
 /**
  * Connections to managed clusters, each with its watch caches. A session opens on first use and closes when the cluster is
- * deleted or its connection changes. One whose watches stay down is reopened.
+ * deleted or its connection or kubeconfig changes. One whose watches stay down is reopened.
  */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -30,6 +30,8 @@ export interface ClosableClient extends KubeClient {
 interface SessionsOptions {
   /** @throws when the kubeconfig is missing or unusable. */
   readonly connect: (cluster: ManagedCluster) => Promise<ClosableClient>
+  /** The kubeconfig as the cache has it. It is only compared, to notice a change. */
+  readonly kubeconfigOf: (cluster: ManagedCluster) => string | undefined
   readonly recorderOf: (client: KubeClient) => EventRecorder
   readonly clock: Clock
   readonly log: Log
@@ -86,7 +88,7 @@ export function createSessions(options: SessionsOptions): Sessions {
     await open?.close()
   }
   const current = async (key: string, cluster: ManagedCluster): Promise<ClusterSession> => {
-    const connection = JSON.stringify([cluster.metadata.uid, cluster.spec.connection, untrimmedKinds(cluster)])
+    const connection = fingerprint(options, cluster)
     const present = held.get(key)
     if (present?.connection === connection && isUsable(present, options.clock.monotonic())) return present.session
     await close(key)
@@ -112,6 +114,9 @@ export function createSessions(options: SessionsOptions): Sessions {
     },
   }
 }
+
+const fingerprint = ({ kubeconfigOf }: SessionsOptions, cluster: ManagedCluster): string =>
+  JSON.stringify([cluster.metadata.uid, cluster.spec.connection, kubeconfigOf(cluster), untrimmedKinds(cluster)])
 
 /** Addresses and credentials of one cluster may differ; the UIDs of its Nodes do not. */
 function sharingNodes(held: ReadonlyMap<string, OpenSession>, key: string): string[] {

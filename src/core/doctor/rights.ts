@@ -7,7 +7,7 @@ import { someOf } from '../some-of.ts'
 import { error, orOk, type Verdict } from './finding.ts'
 import { GRANTS } from './generated/grants.ts'
 
-interface Grant {
+export interface Grant {
   readonly role: string
   readonly namespaced: boolean
   readonly verbs: readonly string[]
@@ -49,6 +49,7 @@ const CHART_VALUES: Partial<Record<Need['set'], string>> = {
   velero: 'velero.enabled=true',
   nodes: 'rbac.nodes=true',
   reboot: 'rbac.reboot=true',
+  'start-first': 'rbac.startFirst=true',
 }
 
 export function poolNeeds({ metadata: { namespace = '' }, spec: { backend, snapshot } }: ClusterPool): Need[] {

@@ -230,6 +230,11 @@ const NodeView = object('One node.', {
 export const ClusterView = object('One cluster.', clusterFields)
 export type ClusterView = Static<typeof ClusterView>
 
+export const RegisteredCluster = object('One cluster, after its kubeconfig was tried.', {
+  ...clusterFields,
+  warning: optional(text('Why Kobe cannot read the cluster yet.')),
+})
+
 export const ClusterDetail = object('One cluster with its nodes.', {
   ...clusterFields,
   nodes: array('In the order of the groups, then by name.', NodeView),

@@ -13,6 +13,7 @@ import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { type DecidedField, decidedFields, ownMachines } from '../../core/access/registration.ts'
 import { isAdministrator } from '../../core/access/rule.ts'
+import { truncate } from '../../core/nodes/run/step-view.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { isHttpsUrl, refuseKubeconfig } from '../../kube/client/kubeconfig-check.ts'
 import { refOf } from '../../kube/client/request-path.ts'
@@ -35,12 +36,17 @@ const MOST_ERRORS = 10
 /** The limit per identity. The operator keeps connections and caches for each cluster. */
 const MOST_CLUSTERS = 100
 
+export interface Registration {
+  readonly cluster: ManagedCluster
+  readonly warning: string | undefined
+}
+
 /** @throws ApiError, leaving nothing behind */
 export async function createCluster(
   services: Stores,
   principal: Principal,
   body: CreateClusterBody,
-): Promise<ManagedCluster> {
+): Promise<Registration> {
   const { deps } = services
   requireVerbs(principal, body.name, 'create')
   if (!DNS_LABEL.test(body.name))
@@ -61,7 +67,7 @@ export async function createCluster(
   if (!deps.providerTypes.includes(type))
     throw invalidRequest('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await refuseReservedSecrets(services, named)
-  await checkConnection(services, body)
+  const warning = await checkConnection(services, body)
   await checkProviderSecrets(services, cluster, secretName)
   requireRoom(services, principal)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
@@ -71,7 +77,7 @@ export async function createCluster(
     const created = await deps.client.create(MANAGED_CLUSTERS, cluster)
     services.clusters.wrote(created)
     if (secret !== undefined) await setSecretOwner(services, secret, created)
-    return created
+    return { cluster: created, warning }
   } catch (error) {
     if (secret !== undefined && !isKubeError(error, 'Unreachable', 'Timeout')) await drop(services, secret)
     throw translated(error, body.name)
@@ -88,7 +94,7 @@ function requireRoom({ clusters }: Stores, principal: Principal): void {
   throw new ApiError('too_many_clusters', { detail })
 }
 
-function parsedUpload({ kubeconfig: text }: CreateClusterBody): { kubeconfig?: object } {
+export function parsedUpload({ kubeconfig: text }: Pick<CreateClusterBody, 'kubeconfig'>): { kubeconfig?: object } {
   if (text === undefined) return {}
   requireSafe(text, 'kubeconfig')
   return { kubeconfig: parseKubeconfig({ text }) }
@@ -152,7 +158,8 @@ async function refuseReservedSecrets({ deps }: Stores, named: readonly DecidedFi
   }
 }
 
-async function checkConnection(services: Stores, body: CreateClusterBody): Promise<void> {
+/** Returns a warning if the cluster cannot be read yet. */
+async function checkConnection(services: Stores, body: CreateClusterBody): Promise<string | undefined> {
   const { kubeconfig, kubeconfigSecret, inCluster, endpoints = [] } = body
   const plain = endpoints.findIndex((endpoint) => !isHttpsUrl(endpoint))
   if (plain >= 0)
@@ -163,7 +170,18 @@ async function checkConnection(services: Stores, body: CreateClusterBody): Promi
   const ways = [kubeconfig !== undefined, kubeconfigSecret !== undefined, inCluster === true].filter(Boolean)
   if (ways.length !== 1)
     throw invalidRequest('kubeconfig', 'set exactly one of kubeconfig, kubeconfigSecret and inCluster: true')
-  if (kubeconfigSecret !== undefined) requireSafe(await kubeconfigIn(services, kubeconfigSecret), 'kubeconfigSecret')
+  if (kubeconfigSecret === undefined) return kubeconfig && (await tryCredentials(services, kubeconfig, 'kubeconfig'))
+  const stored = await kubeconfigIn(services, kubeconfigSecret)
+  requireSafe(stored, 'kubeconfigSecret')
+  return await tryCredentials(services, stored, 'kubeconfigSecret')
+}
+
+/** Anything but a refused credential is returned as a warning, because the cluster may be stopped, or get its roles later. */
+export async function tryCredentials({ deps }: Stores, kubeconfig: string, field: string): Promise<string | undefined> {
+  const error = await deps.tryKubeconfig(kubeconfig)
+  if (error?.code !== 'Unauthorized') return error && `Kobe cannot read the cluster yet: ${truncate(error.message)}`
+  const detail = 'its API server answered 401 Unauthorized: the token or certificate is wrong, expired or revoked'
+  throw new ApiError('credentials_refused', { detail, field })
 }
 
 function requireSafe(text: string, field: string): void {
@@ -197,7 +215,7 @@ async function readUserSecret({ deps }: Stores, name: string, key: string): Prom
 }
 
 /** Created before the cluster, so that the first reconcile can connect. */
-async function createCredentialsSecret(
+export async function createCredentialsSecret(
   { deps }: Stores,
   name: string,
   entries: Record<string, string>,
@@ -210,7 +228,7 @@ async function createCredentialsSecret(
 }
 
 /** Makes the cluster the Secret's owner, so that both are deleted together. */
-async function setSecretOwner({ deps }: Stores, secret: Secret, { metadata }: ManagedCluster): Promise<void> {
+export async function setSecretOwner({ deps }: Stores, secret: Secret, { metadata }: ManagedCluster): Promise<void> {
   const { name, uid } = metadata
   const owner = { apiVersion: API_VERSION, kind: MANAGED_CLUSTERS.kind, name, uid }
   const patch = fencedPatch(secret, { metadata: { ownerReferences: [owner] } })

@@ -41,6 +41,11 @@ export const CLUSTER_ERRORS = {
     'The kubeconfig is refused',
     'The kubeconfig is incomplete, would run a program or read a file on the operator, or its Secret is unusable. `detail` names the field.',
   ),
+  credentials_refused: define(
+    422,
+    'The cluster refuses the credentials',
+    'Its API server answered 401 to the kubeconfig. Nothing was stored.',
+  ),
   selector_refused: define(
     422,
     'The node selection is refused',

@@ -6,7 +6,7 @@ import type { RouteDeps } from '../server/route-deps.ts'
 
 export interface Change {
   readonly ManagedCluster: string
-  /** `create`, `set`, `cancel`, or the type of the operation. */
+  /** `create`, `set`, `kubeconfig`, `cancel`, or the type of the operation. */
   readonly change: string
   readonly NodeOperation?: string
   readonly overrides?: Overrides | undefined

@@ -36,7 +36,7 @@ describe('a field that refers to a Secret, an address or a program', () => {
     expect(found.filter((path) => !(path in DECISIONS))).toEqual([])
   })
 
-  test('exists in no other request, because only registrations are checked', () => {
+  test('exists in no other request, because only registrations and new kubeconfigs are checked', () => {
     const paths: Record<string, Record<string, Operation>> = JSON.parse(
       readFileSync('deploy/openapi.json', 'utf8'),
     ).paths
@@ -45,7 +45,7 @@ describe('a field that refers to a Secret, an address or a program', () => {
       .filter(({ requestBody }) => referring(requestBody?.content['application/json']?.schema ?? {}).length > 0)
       .map(({ operationId }) => operationId)
     // Kobe passes `redirectUri` on to the issuer, and never connects to it.
-    expect(inBodies).toEqual(['createCluster', 'redeemOidcGrant'])
+    expect(inBodies).toEqual(['createCluster', 'setClusterKubeconfig', 'redeemOidcGrant'])
     const parameters = [
       ...operations.flatMap(({ parameters = [] }) => parameters.map(({ name }) => name)),
       ...[...COMMANDS.values()].flatMap(({ params }) => Object.keys(params)),

@@ -143,6 +143,25 @@ export function embeddedClientCertificate(kubeconfig: string): string | undefine
   return data && Buffer.from(data, 'base64').toString('utf8')
 }
 
+/** Whether two kubeconfigs share their server or their CA. True if one is too broken to tell. Reads no file and runs no plugin. */
+export function mayBeSameCluster(one: string, other: string): boolean {
+  const marksOf = (kubeconfig: string): string[] => {
+    const config = parseKubeconfig({ text: kubeconfig })
+    const cluster = named(config, 'clusters', text(contextOf(config), 'cluster'), 'cluster')
+    const ca = Buffer.from(text(cluster, 'certificate-authority-data') ?? '', 'base64')
+      .toString()
+      .trim()
+    return [URL.parse(text(cluster, 'server') ?? '')?.href ?? '', ca].filter(Boolean)
+  }
+  try {
+    const known = marksOf(one)
+    return marksOf(other).some((mark) => known.includes(mark))
+  } catch (error) {
+    if (error instanceof KubeconfigError) return true
+    throw error
+  }
+}
+
 /** @throws KubeconfigError naming the field that is missing or wrong. */
 export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Connection {
   const config = parseKubeconfig(source)

@@ -98,6 +98,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server',
     ['ingress.enabled=true,publicUrl=https://192.0.2.1', 'needs a host name'],
     ['tls.secretName=mine', 'must be set together'],
     ['rbac.reboot=true', 'needs rbac.nodes'],
+    ['rbac.startFirst=true', 'needs rbac.nodes'],
     ['diagnostics.s3.region=eu-west-1', 'need diagnostics.s3.url'],
     [`members.namespace=${NAMESPACE}`, 'must differ'],
   ])('%s is refused', async (setting, message) => {

@@ -79,7 +79,7 @@ type Any = any
 const documents = (): Any[] =>
   readdirSync(RBAC)
     // Members and restarts need a real cluster: test/release/k3s-contract.test.ts and real-nodes.test.ts use those rights.
-    .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml'].includes(name))
+    .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml', 'start-first.yaml'].includes(name))
     // test/release/capi, test/release/velero and test/cluster/vkobe.test.ts use these.
     .filter((name) => !/^(cluster-api|velero|vkobe)/.test(name))
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))

@@ -27,6 +27,7 @@ const VALID: Readonly<Record<string, object>> = {
   },
   'post /v1/clusters/{name}/plan': {},
   'patch /v1/clusters/{name}/settings': { groups: { worker: {} } },
+  'patch /v1/clusters/{name}/connection': { kubeconfig: 'KUBECONFIG' },
   'post /v1/clusters/{name}/rotate': {},
   'post /v1/clusters/{name}/rotate/plan': {},
   'post /v1/clusters/{name}/freeze': {},

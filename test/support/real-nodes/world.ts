@@ -60,6 +60,7 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
   let operator = await kobe.up(['--no-pool'])
   const kubeconfig = await restrictedKubeconfig(cluster)
   for (const file of ['lab.yaml', 'prod.yaml']) writeFileSync(join(kobe.dir, file), kubeconfig)
+  symlinkSync(cluster.kubeconfigPath, join(kobe.dir, 'admin.yaml'))
   symlinkSync(join(ROOT, 'test/support/webhook/cluster-driver.sh'), join(kobe.dir, 'driver.sh'))
   symlinkSync(join(ROOT, 'examples'), join(kobe.dir, 'examples'))
   const env = {

@@ -1,12 +1,14 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { parseCertificates, parseYaml, readUserFile } from '../../../client/user-file.ts'
+import { parseCertificates, readUserFile } from '../../../client/user-file.ts'
 import {
   type CommandContext,
   type CommandInput,
   defineCommand,
+  flagOf,
   listOption,
   stringOption,
 } from '../../define-command.ts'
+import { printAccess, readKubeconfig, setUpAccess } from '../../nodes/cluster-access.ts'
 import { aboutCluster } from '../../nodes/cluster-argument.ts'
 import { type ClusterDescription, readDescription } from '../../nodes/cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
@@ -18,7 +20,11 @@ type GroupType = (typeof TYPES)[number]
 
 export const createClusterCommand = defineCommand({
   details: [
-    'Registers an existing cluster so that Kobe can manage its nodes. The cluster itself is not changed.',
+    'Registers an existing cluster so that Kobe can manage its nodes.',
+    '',
+    'With --admin-kubeconfig, it first creates the ServiceAccount kobe-access in the cluster, with the roles that the provider and the',
+    "health checks need. Kobe gets that account's token, never your credentials. Run it again to update the roles and the token.",
+    'Without that option, the cluster itself is not changed.',
     '',
     '--file takes a ManagedCluster, or only its spec, in YAML or JSON, and options override it. docs/reference/kinds.md lists the',
     'fields; an unknown field is refused. The default groups are `control` and `workers`, and for CloudStack also `etcd`.',
@@ -27,7 +33,7 @@ export const createClusterCommand = defineCommand({
     'or file paths. `kubectl config view --flatten --minify --raw` embeds the files.',
   ].join('\n'),
   examples: [
-    ['kobe cluster create prod --kubeconfig ./prod.yaml --provider reboot', 'nodes that restart themselves'],
+    ['kobe cluster create prod --admin-kubeconfig ./admin.yaml --provider reboot', 'nodes that restart themselves'],
     [
       'kobe cluster create lab --kubeconfig ./lab.yaml --provider webhook --webhook-url https://vms.example.com --webhook-secret-file ./secret',
       'machines behind your own service',
@@ -42,6 +48,16 @@ export const createClusterCommand = defineCommand({
   args: [{ name: 'cluster', description: 'name of the cluster; a DNS label', required: true }],
   options: [
     { flags: '-f, --file <path>', description: 'a ManagedCluster or its spec, YAML or JSON', complete: 'file' },
+    {
+      flags: '--admin-kubeconfig <path>',
+      description: "set up Kobe's account with this kubeconfig's current context",
+      complete: 'file',
+    },
+    {
+      flags: '--start-first',
+      description: 'with --admin-kubeconfig: also allow patching Deployments, to start new pods first',
+    },
+    { flags: '--dry-run', description: 'with --admin-kubeconfig: print the manifests and change nothing' },
     { flags: '--kubeconfig <path>', description: 'kubeconfig of the cluster; `-`: stdin', complete: 'file' },
     { flags: '--kubeconfig-secret <name>', description: 'read the kubeconfig from this Secret (key kubeconfig)' },
     { flags: '--in-cluster', description: 'register the cluster that the operator runs in' },
@@ -59,12 +75,34 @@ export const createClusterCommand = defineCommand({
   ],
   async run(context, input) {
     const { output } = context
+    const isAdmin = input.options['adminKubeconfig'] !== undefined
+    const stray = isAdmin ? undefined : ['startFirst', 'dryRun'].find((name) => input.options[name] === true)
+    if (stray !== undefined)
+      throw usageError(`${flagOf(stray)} needs --admin-kubeconfig`, 'add that option, or remove this one')
     const body = await bodyOf(context, input)
-    const query = { fieldValidation: 'Strict' } as const
-    const cluster = await aboutCluster(body.name, context.call('createCluster', { body, query }))
-    await output.result(cluster, () => printClusters(context, [cluster]))
+    if (input.options['dryRun'] === true) return await printAccess(context, input, body)
+    const cluster = await aboutCluster(
+      body.name,
+      isAdmin ? registerAccount(context, input, body) : register(context, body),
+    )
+    if (cluster.warning !== undefined) output.note(cluster.warning)
+    return await output.result(cluster, () => printClusters(context, [cluster]))
   },
 })
+
+const register = (context: CommandContext, body: ClusterDescription) =>
+  context.call('createCluster', { body, query: { fieldValidation: 'Strict' } })
+
+async function registerAccount(context: CommandContext, input: CommandInput, body: ClusterDescription) {
+  const { name } = body
+  // Kobe is asked first, so that nothing is created in the cluster while Kobe is unreachable.
+  const { clusters } = await context.call('listClusters', {})
+  const kubeconfig = await setUpAccess(context, input, body)
+  if (!clusters.some((cluster) => cluster.name === name)) return await register(context, { ...body, kubeconfig })
+  const cluster = await context.call('setClusterKubeconfig', { params: { name }, body: { kubeconfig } })
+  context.output.note(`${name} was already registered: it uses this account now, and its other settings are unchanged`)
+  return cluster
+}
 
 async function bodyOf(context: CommandContext, input: CommandInput): Promise<ClusterDescription> {
   const { cwd } = context
@@ -103,7 +141,10 @@ type Nullable<T> = { readonly [K in keyof T]: T[K] | undefined }
 function describedConnection(described: Nullable<Connection>): Connection {
   const { kubeconfig, kubeconfigSecret, inCluster } = described
   if ((kubeconfig ?? kubeconfigSecret) !== undefined || inCluster === true) return omitUndefined(described)
-  throw usageError('how is the cluster reached?', 'add --kubeconfig, --kubeconfig-secret or --in-cluster')
+  throw usageError(
+    'how is the cluster reached?',
+    'add --admin-kubeconfig, --kubeconfig, --kubeconfig-secret or --in-cluster',
+  )
 }
 
 /** Options take precedence over the file. */
@@ -111,18 +152,13 @@ async function givenConnection(input: CommandInput, cwd: string): Promise<Connec
   const path = stringOption(input, 'kubeconfig')
   const secret = stringOption(input, 'kubeconfigSecret')
   const isInside = input.options['inCluster'] === true
-  const given = [path !== undefined, secret !== undefined, isInside].filter(Boolean)
+  const isAdmin = input.options['adminKubeconfig'] !== undefined
+  const given = [isAdmin, path !== undefined, secret !== undefined, isInside].filter(Boolean)
   if (given.length > 1) throw usageError('the connection is given twice', 'keep one of the options')
+  if (isAdmin) return {}
   if (path !== undefined) return { kubeconfig: await readKubeconfig(path, cwd) }
   if (secret !== undefined) return { kubeconfigSecret: secret }
   return isInside ? { inCluster: true } : undefined
-}
-
-/** Parses it here too, to report a mistake with its line. */
-async function readKubeconfig(path: string, cwd: string): Promise<string> {
-  const file = readUserFile(path, { flag: '--kubeconfig', cwd })
-  await parseYaml(file)
-  return file.text
 }
 
 function groupsOf(

@@ -1,4 +1,5 @@
-import { defineCommand } from '../../define-command.ts'
+import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
+import { readKubeconfig } from '../../nodes/cluster-access.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import type { ClusterView } from '../../nodes/cluster-table.ts'
 import { SETTINGS_OPTIONS, settingsOptions, settingsText } from '../../nodes/settings-options.ts'
@@ -8,26 +9,34 @@ export const setSettingsCommand = defineCommand({
   details: [
     'Stores the desired settings; `kobe node rollout <cluster>` applies them. A setting that you do not name stays as',
     'it is. Refused while an operation holds the cluster, and while it is being destroyed.',
+    '',
+    '--kubeconfig replaces the credentials of the cluster instead, also during an operation.',
   ].join('\n'),
   examples: [
     ['kobe cluster set prod-1 --group workers --offering large --root-disk 40', 'a larger machine and disk'],
     ['kobe cluster set prod-1 --group worker --affinity a,b', 'for every group of workers'],
     ['kobe cluster set prod-1 --group workers --unset root-disk', 'leave the disks as they are'],
+    ['kobe cluster set prod-1 --kubeconfig ./prod-1.yaml', 'new credentials'],
   ],
   args: [CLUSTER_ARGUMENT],
   options: [
     ...SETTINGS_OPTIONS,
     { flags: '--image <image>', description: 'machine image; `kobe node rotate` applies it' },
+    { flags: '--kubeconfig <path>', description: 'a new kubeconfig of the same cluster; `-`: stdin', complete: 'file' },
   ],
   async run(context, input) {
     const { output } = context
     const groups = settingsOptions(input)
+    const name = input.args[0] ?? ''
+    const path = stringOption(input, 'kubeconfig')
+    if (path !== undefined && groups !== undefined)
+      throw usageError('--kubeconfig cannot be combined with settings', 'run the command once for each')
+    if (path !== undefined) return await setKubeconfig(context, name, path)
     if (groups === undefined)
       throw usageError('nothing to store', 'add --group and --offering, --root-disk or --affinity')
-    const name = input.args[0] ?? ''
     const stored = { params: { name }, body: { groups } }
     const cluster = await aboutCluster(name, context.call('setClusterSettings', stored))
-    await output.result(cluster, () => {
+    return await output.result(cluster, () => {
       const changed = cluster.groups.filter(
         ({ name, type }) => Object.hasOwn(groups, name) || Object.hasOwn(groups, type),
       )
@@ -37,6 +46,13 @@ export const setSettingsCommand = defineCommand({
     })
   },
 })
+
+async function setKubeconfig({ call, cwd, output }: CommandContext, name: string, path: string): Promise<undefined> {
+  const body = { kubeconfig: await readKubeconfig(path, cwd) }
+  const cluster = await aboutCluster(name, call('setClusterKubeconfig', { params: { name }, body }))
+  if (cluster.warning !== undefined) output.note(cluster.warning)
+  await output.result(cluster, () => output.line(`${name}: the kubeconfig is replaced`))
+}
 
 function nextStep({ name, policy }: ClusterView, hasImage: boolean): string {
   if (policy?.mode === 'Automatic') return `automatic mode applies it, \`kobe cluster show ${name}\` says when`

@@ -67,6 +67,9 @@ export const GRANTS = {
     {"role":"Role kobe-reboot","namespaced":true,"apiGroups":[""],"resources":["pods"],"verbs":["create"]},
     {"role":"Role kobe-reboot","namespaced":true,"apiGroups":["apps"],"resources":["daemonsets"],"verbs":["get","create","patch","delete"],"optional":"For `markerFile`; leave it out where there is none."},
   ],
+  'start-first': [
+    {"role":"ClusterRole kobe-start-first","namespaced":false,"apiGroups":["apps"],"resources":["deployments"],"verbs":["patch"]},
+  ],
   'velero': [
     {"role":"Role kobe-velero","namespaced":true,"apiGroups":["velero.io"],"resources":["backupstoragelocations"],"verbs":["get"]},
     {"role":"Role kobe-velero","namespaced":true,"apiGroups":[""],"resources":["pods"],"verbs":["get","list","create","delete"]},

@@ -2,17 +2,19 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { choice, optional, text } from '../../../api/field.ts'
+import { choice, object, optional, text } from '../../../api/field.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
 import type { RolloutRequest } from '../../../core/nodes/preview/cluster-insight.ts'
 import { amountOf, requireFieldsOfType } from '../../operations/operation-request.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { storeAsCaller } from '../caller-actions.ts'
-import { ClusterDetail, ClusterView, StoreSettingsBody } from '../cluster-schema.ts'
+import { ClusterDetail, ClusterView, RegisteredCluster, StoreSettingsBody } from '../cluster-schema.ts'
 import type { ClusterServices } from '../cluster-services.ts'
 import { clusterDetail, clusterView } from '../cluster-view.ts'
 import { visibleCluster } from '../find-cluster.ts'
+import { recordChange } from '../record-change.ts'
+import { replaceKubeconfig } from '../replace-kubeconfig.ts'
 import { PlanBody, RolloutPlanView } from '../rollout-plan-schema.ts'
 import { rolloutPlanView } from '../rollout-plan-view.ts'
 import { type ClusterParams, clusterRoute } from '../route-schema.ts'
@@ -61,6 +63,34 @@ const STORE_SCHEMA = clusterRoute('setClusterSettings', {
     'cluster_unreachable',
   ],
 })
+
+const KubeconfigBody = object('New credentials for the same cluster.', {
+  kubeconfig: text('As in a registration. It must have the server or the CA of the present one.'),
+})
+const KUBECONFIG_SCHEMA = clusterRoute('setClusterKubeconfig', {
+  summary: "Replace a cluster's kubeconfig",
+  description:
+    'Also works while an operation holds the cluster. Requires the verb `set`, and the grants that registering this cluster would need.',
+  querystring: FieldValidation,
+  body: KubeconfigBody,
+  response: { 200: RegisteredCluster },
+  errors: ['cluster_forbidden', 'invalid_kubeconfig', 'credentials_refused', 'conflict_retryable'],
+})
+
+export function connectionRoute(app: FastifyInstance, services: ClusterServices): void {
+  const { sessions } = services
+  app.patch<{ Params: ClusterParams; Body: Static<typeof KubeconfigBody> }>(
+    '/v1/clusters/:name/connection',
+    { schema: KUBECONFIG_SCHEMA, onRequest: sessions.requireCounted },
+    async (request) => {
+      const principal = sessions.principalOf(request)
+      const found = await visibleCluster(services, principal, request.params.name)
+      const { cluster, warning } = await replaceKubeconfig(services, principal, found, request.body.kubeconfig)
+      recordChange(services, request, { ManagedCluster: cluster.metadata.name, change: 'kubeconfig' })
+      return { ...clusterView(cluster, principal), warning }
+    },
+  )
+}
 
 export function clusterRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions, deps, operations } = services

@@ -235,3 +235,37 @@ describe('POST /v1/clusters', () => {
     expect((await post({ ...BODY, name: 'test-1' }, 'token-of-few')).status).toBe(201)
   })
 })
+
+describe('PATCH /v1/clusters/:name/connection', () => {
+  const RENEWED = kubeconfigOf({ token: 'renewed' })
+  const replace = (kubeconfig: string, token = TOKEN) =>
+    world.call('PATCH', '/v1/clusters/prod-1/connection', { kubeconfig }, { authorization: `Bearer ${token}` })
+  const stored = async () => (await secrets()).map(({ data }) => atob(data?.['kubeconfig'] ?? ''))
+  const OWN = { ...BODY, provider: { type: 'reboot' } }
+
+  it.each<[string, object, ('create' | 'set')[], string, number]>([
+    ['a cluster that the caller could register', OWN, ['create', 'set'], RENEWED, 200],
+    ['no `set`', OWN, ['create'], RENEWED, 403],
+    ['no `create`', OWN, ['set'], RENEWED, 403],
+    ["a cluster with an administrator's machines", BODY, ['create', 'set'], RENEWED, 403],
+    ['a proxy', OWN, ['create', 'set'], kubeconfigOf({}, { 'proxy-url': 'http://127.0.0.1:1' }), 403],
+    ['a plugin', OWN, ['create', 'set'], kubeconfigOf({ exec: { command: 'true' } }), 422],
+    ['another cluster', OWN, ['create', 'set'], kubeconfigOf({}, { server: 'https://127.0.0.1:1' }), 422],
+  ])('with %s', async (_, ...[body, verbs, kubeconfig, status]) => {
+    await world.policy('team', 'token-of-team', { clusters: [{ names: ['prod-*'], verbs: ['view', ...verbs] }] })
+    await post(body)
+    await world.synced()
+    expect((await replace(kubeconfig, 'token-of-team')).status).toBe(status)
+    expect(await stored()).toEqual([status === 200 ? RENEWED : KUBECONFIG])
+  })
+
+  it("leaves the user's own Secret as it is", async () => {
+    const metadata = { name: 'my-kubeconfig', namespace: NAMESPACE }
+    await world.kube.create(SECRETS, { metadata, data: { kubeconfig: btoa(KUBECONFIG) } })
+    await post({ ...BODY, kubeconfig: undefined, kubeconfigSecret: metadata.name })
+    await replace(RENEWED)
+    expect(await stored()).toEqual([KUBECONFIG, RENEWED])
+    const { spec } = await clusterNow(world, 'prod-1')
+    expect(spec.connection.kubeconfigSecretRef?.name).toBe((await secrets())[1]?.metadata.name)
+  })
+})

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
-import { ClusterList, ClusterView, CREATE_CLUSTER_FIELDS, CreateClusterBody } from '../cluster-schema.ts'
+import { ClusterList, CREATE_CLUSTER_FIELDS, CreateClusterBody, RegisteredCluster } from '../cluster-schema.ts'
 import type { ClusterServices } from '../cluster-services.ts'
 import { clusterView } from '../cluster-view.ts'
 import { createCluster } from '../create-cluster.ts'
@@ -22,11 +22,12 @@ const CREATE_SCHEMA = collectionRoute('createCluster', {
     'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. Requires the verb `create`; Secrets, URLs, `inCluster` and most providers also need `create` and `rollout` on `*`.',
   querystring: FieldValidation,
   body: CreateClusterBody,
-  response: { 201: ClusterView },
+  response: { 201: RegisteredCluster },
   errors: [
     'cluster_forbidden',
     'cluster_exists',
     'invalid_kubeconfig',
+    'credentials_refused',
     'too_many_clusters',
     'rate_limited',
     'kubernetes_unavailable',
@@ -44,9 +45,9 @@ export function clustersRoutes(app: FastifyInstance, services: ClusterServices):
     { schema: CREATE_SCHEMA, config: { knownFields: CREATE_CLUSTER_FIELDS }, onRequest: sessions.requireCounted },
     async (request, reply) => {
       const principal = sessions.principalOf(request)
-      const cluster = await createCluster(services, principal, request.body)
+      const { cluster, warning } = await createCluster(services, principal, request.body)
       recordChange(services, request, { ManagedCluster: request.body.name, change: 'create' })
-      return reply.status(201).send(clusterView(cluster, principal))
+      return reply.status(201).send({ ...clusterView(cluster, principal), warning })
     },
   )
 }

@@ -1,0 +1,49 @@
+/** How `kobe cluster create` and `kobe cluster set` get the kubeconfig that they upload. */
+import { resolve } from 'node:path'
+import { isRecord } from '../../base/is-record.ts'
+import { parseYaml, readUserFile } from '../../client/user-file.ts'
+import { type CommandContext, type CommandInput, stringOption } from '../define-command.ts'
+import { UserError } from '../user-error.ts'
+import type { ClusterDescription } from './cluster-file.ts'
+
+/** It contains a Kubernetes client, which other commands should not have to load. */
+const loadAccess = () => import('../../operator/start/access-command.ts')
+
+/** Parses it here too, to report a mistake with its line. */
+export async function readKubeconfig(path: string, cwd: string): Promise<string> {
+  const file = readUserFile(path, { flag: '--kubeconfig', cwd })
+  await parseYaml(file)
+  return file.text
+}
+
+function needsOf(input: CommandInput, { provider, healthChecks }: ClusterDescription) {
+  const { namespace = 'kube-system' } = isRecord(provider['reboot']) ? provider['reboot'] : {}
+  return {
+    rebootNamespace: provider.type === 'reboot' ? String(namespace) : undefined,
+    jobChecks: [healthChecks].flat().some((check) => isRecord(check) && check['type'] === 'job'),
+    startFirst: input.options['startFirst'] === true,
+  }
+}
+
+export async function printAccess(
+  { output, format }: CommandContext,
+  input: CommandInput,
+  cluster: ClusterDescription,
+): Promise<undefined> {
+  const items = (await loadAccess()).accessManifests(needsOf(input, cluster))
+  await output.data({ apiVersion: 'v1', kind: 'List', items }, format === 'json' ? 'json' : 'yaml')
+}
+
+/** Sets up Kobe's account with `--admin-kubeconfig`, and returns the kubeconfig of that account. */
+export async function setUpAccess(
+  context: CommandContext,
+  input: CommandInput,
+  cluster: ClusterDescription,
+): Promise<string> {
+  const { cwd, signal, output } = context
+  const kubeconfigPath = resolve(cwd, stringOption(input, 'adminKubeconfig') ?? '')
+  const result = await (await loadAccess()).grantAccess(needsOf(input, cluster), { kubeconfigPath, signal })
+  if ('why' in result) throw new UserError("cannot set up Kobe's account in the cluster", result)
+  output.hint(`the ServiceAccount kobe-access and its roles are set up in ${result.server}`)
+  return result.kubeconfig
+}
