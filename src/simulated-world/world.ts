@@ -72,7 +72,7 @@ const CONTROLLERS = {
 
 export type WorldControllerName = keyof typeof CONTROLLERS
 
-/** What a cloud would provide. Off by default: on a host, people set up claims and volumes by hand to try drains. */
+/** What a cloud would provide. Off by default: a host may have real volumes and load balancers. */
 export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer']
 
 /** Off by default: in a cluster of an earlier release, they would add objects for those that exist. */

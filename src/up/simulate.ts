@@ -3,6 +3,7 @@ import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import type { NodeSpec } from '../simulated-world/node-spec.ts'
+import type { WorldControllerName } from '../simulated-world/world.ts'
 import type { UpOptions } from './up-options.ts'
 
 interface Simulation {
@@ -11,26 +12,43 @@ interface Simulation {
 
 /** Returns undefined, and loads nothing, if no simulation was requested. */
 export async function startSimulation(
-  { simulateNodes, demo, namespace }: Pick<UpOptions, 'simulateNodes' | 'demo' | 'namespace'>,
+  {
+    simulateNodes,
+    demo,
+    namespace,
+    hostKubeconfig,
+  }: Pick<UpOptions, 'simulateNodes' | 'demo' | 'namespace' | 'hostKubeconfig'>,
   client: KubeClient,
   log: Log,
 ): Promise<Simulation | undefined> {
-  if (demo === 'nodes') return await startNodesDemo(client, namespace, log)
+  // The volumes of another host may hold data, and the simulation deletes those that are released.
+  const volumes = hostKubeconfig === undefined ? (['claim', 'volume'] as const) : []
+  if (demo === 'nodes') return await startNodesDemo(client, namespace, log, volumes)
   return simulateNodes === undefined ? undefined : await startWorld(client, simulateNodes, log)
 }
 
-async function startWorld(client: KubeClient, nodes: number | readonly NodeSpec[], log: Log): Promise<Simulation> {
+async function startWorld(
+  client: KubeClient,
+  nodes: number | readonly NodeSpec[],
+  log: Log,
+  extra: readonly WorldControllerName[] = [],
+): Promise<Simulation> {
   const { startSimulatedWorld } = await import('../simulated-world/world.ts')
   const { missingControllers } = await import('../simulated-world/missing-controllers.ts')
-  const controllers = await missingControllers(client, systemClock.now())
+  const controllers = [...(await missingControllers(client, systemClock.now())), ...extra]
   return await startSimulatedWorld({ client, nodes, controllers, log: log.child({ part: 'simulated-world' }) })
 }
 
 /** Starts the demo: simulated nodes and workloads, the simulated cloud with its machines, and the ManagedCluster. */
-async function startNodesDemo(client: KubeClient, namespace: string, log: Log): Promise<Simulation> {
+async function startNodesDemo(
+  client: KubeClient,
+  namespace: string,
+  log: Log,
+  extra: readonly WorldControllerName[],
+): Promise<Simulation> {
   const { DEMO_CONFIG_MAP, currentDemoNodes, seedDemo } = await import('./demo-nodes.ts')
   const { startSimulatedCloud } = await import('../providers/simulated/cloud.ts')
-  const world = await startWorld(client, await currentDemoNodes(client, namespace), log)
+  const world = await startWorld(client, await currentDemoNodes(client, namespace), log, extra)
   await seedDemo(client, namespace)
   const cloud = await startSimulatedCloud({
     client,

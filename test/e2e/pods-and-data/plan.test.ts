@@ -84,8 +84,11 @@ describe('a plan', () => {
 
   test('names pod, claim, volume and node of the only copy, which a restart keeps', async () => {
     const storage = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, local: { path: '/data' } }
-    const spec = { ...localVolume('ledger', 'worker-2', 'ledger').spec, ...storage }
+    const spec = { ...localVolume('ledger', 'worker-2', 'ledger').spec, ...storage, claimRef: undefined }
     await apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'ledger' }, spec })
+    const claim = { accessModes: storage.accessModes, resources: { requests: storage.capacity }, volumeName: 'ledger' }
+    await apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'ledger' }, spec: claim })
+    await host('wait', 'pv/ledger', 'pvc/ledger', '--for=jsonpath={.status.phase}=Bound', '--timeout=60s')
     await runApp('ledger', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }] })
     expect(await rotation('--node worker-2 --max-surge 0')).toMatch(
       /worker-2 +LocalData +it holds the only copy of volume ledger \(claim default\/ledger, pod default\/ledger-0\)/,
