@@ -48,3 +48,11 @@ test('a long list of pods keeps those that do not fit', () => {
   expect(printed(printPlan, plan)).toMatch(/default\/large +n1 +DoesNotFit +- +Insufficient cpu\n+and 11 more/)
   expect(printed(printPlan, plan, 'wide')).toContain('default/web-59')
 })
+
+test.each([printPlan, printPlanInShort])('a timeout is not shown as an estimate', (print) => {
+  const estimateMs = 1_800_000
+  const batches = [{ group: 'workers', nodes: [{ name: 'n1', reasons: [], findings: [] }], waitsFor: [], estimateMs }]
+  const text = printed(print, { totalNodes: 1, batches, estimateMs, estimateUnknown: true })
+  expect(text).toContain('unknown')
+  expect(text).not.toContain('30m')
+})

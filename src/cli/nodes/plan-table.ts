@@ -17,7 +17,7 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
     ['State', plan.state],
     ['Refused', plan.refused === undefined ? undefined : `${plan.refused.reason}: ${plan.refused.message}`],
     ['Nodes', `${plan.totalNodes} in ${plural(plan.batches.length, 'batch', 'batches')}`],
-    ['Estimate', plan.totalNodes === 0 ? undefined : `${elapsed(plan.estimateMs)} (${plan.estimateBasis})`],
+    ['Estimate', plan.totalNodes === 0 ? undefined : `${estimateOf(plan)} (${plan.estimateBasis})`],
   ])
   output.line()
   const nothing = plan.leftOut.length === 0 ? 'Nothing to roll.' : 'No node can be rolled: see LEFT OUT below.'
@@ -25,7 +25,7 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
   else {
     output.table(
       ['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'],
-      plan.batches.flatMap((batch, index) => batchRows(batch, index + 1)),
+      plan.batches.flatMap((batch, index) => batchRows(batch, index + 1, estimateOf(plan, batch))),
     )
   }
   printPods(context, plan)
@@ -42,10 +42,13 @@ function awaitedAnswers({ leftOut }: RolloutPlan): string | undefined {
     : `whether ${plural(count, 'node needs', 'nodes need')} a restart is not known yet: the answers are pending`
 }
 
-function batchRows({ group, nodes, estimateMs }: Batch, number: number): string[][] {
+const estimateOf = (plan: RolloutPlan, { estimateMs }: Batch | RolloutPlan = plan): string =>
+  plan.estimateUnknown ? 'unknown' : elapsed(estimateMs)
+
+function batchRows({ group, nodes }: Batch, number: number, estimate: string): string[][] {
   return nodes.map(({ name, reasons, findings }, index) => {
     const because = reasons.join('; ')
-    return [String(number), name, group, because, blockedBy(findings), index === 0 ? elapsed(estimateMs) : '']
+    return [String(number), name, group, because, blockedBy(findings), index === 0 ? estimate : '']
   })
 }
 
@@ -101,11 +104,14 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
   output.section(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
 }
 
+const durationOf = ({ estimateUnknown, estimateMs }: RolloutPlan): string =>
+  estimateUnknown ? 'duration unknown' : `about ${elapsed(estimateMs)}`
+
 /** Prints the summary that precedes an operation. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
-  const { cluster, batches, totalNodes, estimateMs, leftOut } = plan
+  const { cluster, batches, totalNodes, leftOut } = plan
   const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`
-  const work = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}, about ${elapsed(estimateMs)}`
+  const work = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}, ${durationOf(plan)}`
   output.line(`${cluster}: ${totalNodes === 0 ? nothing : work}`)
   for (const { group, names, most } of groupsOf(batches)) {
     output.line(`  ${group}: ${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)

@@ -37,6 +37,7 @@ export function announcePlan(
   const { output, format } = context
   if (format === 'json') output.event({ event: 'plan', plan })
   else if (format !== 'yaml' && plan.refused === undefined) printPlanInShort(context, plan, type)
+  if (plan.estimateUnknown) return {}
   return Object.fromEntries(plan.batches.map(({ group, estimateMs }) => [group, estimateMs]))
 }
 

@@ -3739,6 +3739,10 @@ export interface Operations {
        */
       estimateBasis: string
       /**
+       * True if the duration is unknown. Each `estimateMs` is then only a timeout.
+       */
+      estimateUnknown?: boolean
+      /**
        * Additional notes.
        *
        * Items: One decision, or one decision not to act, and why.
@@ -4155,6 +4159,10 @@ export interface Operations {
        * The basis of the estimate.
        */
       estimateBasis: string
+      /**
+       * True if the duration is unknown. Each `estimateMs` is then only a timeout.
+       */
+      estimateUnknown?: boolean
       /**
        * Additional notes.
        *
@@ -5583,6 +5591,10 @@ export interface Operations {
        * The basis of the estimate.
        */
       estimateBasis: string
+      /**
+       * True if the duration is unknown. Each `estimateMs` is then only a timeout.
+       */
+      estimateUnknown?: boolean
       /**
        * Additional notes.
        *

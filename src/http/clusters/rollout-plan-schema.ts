@@ -95,6 +95,7 @@ export const RolloutPlanView = object('A read-only preview of a rollout.', {
   totalNodes: count('Nodes in all batches.'),
   estimateMs: count('Estimated total duration, in milliseconds.'),
   estimateBasis: text('The basis of the estimate.'),
+  estimateUnknown: optional(flag('True if the duration is unknown. Each `estimateMs` is then only a timeout.')),
   notes: array('Additional notes.', NoteView),
 })
 export type RolloutPlanView = Static<typeof RolloutPlanView>

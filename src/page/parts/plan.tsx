@@ -11,6 +11,7 @@ type PlannedNode = Plan['batches'][number]['nodes'][number]
 
 export function PlanPreview({ plan }: { plan: Plan }) {
   const { refused, totalNodes, batches, estimateMs, notes, leftOut, groups } = plan
+  const duration = plan.estimateUnknown ? 'duration unknown' : `about ${shortDuration(estimateMs)}`
   const heading = useRef<HTMLHeadingElement>(null)
   // Otherwise a second Enter would start the rollout before anybody has read its plan.
   useLayoutEffect(() => heading.current?.focus(), [])
@@ -23,7 +24,7 @@ export function PlanPreview({ plan }: { plan: Plan }) {
   return (
     <div class="plan">
       <h3 ref={heading} tabIndex={-1}>
-        {totalNodes === 0 ? 'No node would change' : `${size}, about ${shortDuration(estimateMs)}`}
+        {totalNodes === 0 ? 'No node would change' : `${size}, ${duration}`}
       </h3>
       {refused && <Notice tone="bad">The rollout cannot start now: {refused.message}</Notice>}
       <Remarks lines={remarks} />

@@ -165,5 +165,7 @@ export interface RolloutPlan {
   readonly estimateMs: number
   /** A readable description of what the estimate is based on. */
   readonly estimateBasis: string
+  /** Set if the estimates are only timeouts. */
+  readonly estimateUnknown?: boolean
   readonly notes: readonly Note[]
 }

@@ -1,6 +1,6 @@
 /**
- * Estimates the duration of a batch from earlier rollouts, else from the provider's figure, else from `nodeTimeout`. For
- * display only.
+ * Estimates the duration of a batch from earlier rollouts, else from the provider's figure, for display only. Without
+ * either, the duration is unknown.
  */
 
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
@@ -21,6 +21,8 @@ export interface Pace {
   /** The additional time for a drain, in milliseconds. Machines of an external etcd are not drained. */
   readonly drainMs: number
   readonly basis: string
+  /** Set if `batchMs` is only the timeout. */
+  readonly isUnknown?: true
 }
 
 /** How many recent rollouts count. */
@@ -53,6 +55,7 @@ export function paceOf({
     batchMs,
     bakeMs,
     drainMs: 0,
+    isUnknown: true,
     basis: `no rollout before: at most nodeTimeout (${nodeTimeoutOf(cluster.spec)}) a batch`,
   }
 }

@@ -227,6 +227,7 @@ describe('the estimate', () => {
     ['of the timeout, otherwise', {}, 2 * 1_800_000, 'no rollout before: at most nodeTimeout (1800s) a batch'],
   ])('%s', (_what, over, ms, basis) => {
     expect(plan(members, {}, {}, over)).toMatchObject({ totalNodes: 2, estimateMs: ms, estimateBasis: basis })
+    expect(plan(members, {}, {}, over).estimateUnknown === true).toBe(basis.includes('nodeTimeout'))
   })
 })
 

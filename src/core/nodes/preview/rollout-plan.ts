@@ -80,6 +80,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
     totalNodes: batches.reduce((sum, { nodes }) => sum + nodes.length, 0),
     estimateMs: batches.reduce((sum, { estimateMs }) => sum + estimateMs, 0),
     estimateBasis: pace.basis,
+    estimateUnknown: pace.isUnknown,
     notes: [
       ...obstacleNotes(facts),
       ...planNotes(observed, facts, batches),
