@@ -10,26 +10,12 @@ import { plural } from '../../../base/plural.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import { named, type Problem } from '../limits/problem.ts'
 import type { NodesObserved } from '../model.ts'
-import { hasEnded } from '../run/operation-status.ts'
-import type { RotationObserved } from './model.ts'
-import { healthProblem } from './settled.ts'
+import { healthOf } from './health-problem.ts'
 
 type Observed = Omit<NodesObserved, 'operation'>
 
 export const storedFleetState = (cluster: ManagedCluster): FleetState =>
   holderOf(cluster) === undefined ? (cluster.status?.policy?.fleetState ?? 'Unknown') : 'Rolling'
-
-export function fleetState(observed: RotationObserved, isStarting: boolean): FleetState {
-  if (holderOf(observed.cluster) !== undefined || !observed.operations.every(hasEnded)) return 'Rolling'
-  return isStarting ? 'Starting' : healthOf(observed)
-}
-
-function healthOf(observed: Observed): FleetState {
-  const problem = healthProblem(observed)
-  if (problem === undefined) return 'Healthy'
-  const hasError = (observed.nodesError ?? observed.machinesError) !== undefined
-  return problem.reason === NodeReason.NoData && !hasError ? 'Unknown' : 'Unhealthy'
-}
 
 /** A cluster that is unhealthy counts already, so it has no limit. Otherwise two of them would keep each other from being repaired. */
 function limitOf(observed: Observed): number | undefined {

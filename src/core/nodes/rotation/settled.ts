@@ -1,27 +1,20 @@
-/** Since when a cluster has been on target and healthy: the start of its bake time. */
+/** What a cluster tells its fleet: its state, its restarts, and since when it has been on target and healthy. */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
+import type { FleetState, PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
-import { clusterProblem } from '../limits/health.ts'
 import { missingData, type Problem } from '../limits/problem.ts'
-import type { NodesObserved } from '../model.ts'
-import { foreseenHealth } from '../preview/foreseen-health.ts'
+import { hasEnded } from '../run/operation-status.ts'
 import { momentOf } from '../run/run-facts.ts'
 import type { Drift } from './drift.ts'
+import { healthOf, healthProblem } from './health-problem.ts'
 import type { RotationObserved } from './model.ts'
 import { fleetOf } from './waves.ts'
 
-export function healthProblem(observed: Omit<NodesObserved, 'operation'>): Problem | undefined {
-  const problem = clusterProblem(observed)
-  if (problem !== undefined) return problem
-  if (observed.members.length === 0) return { reason: NodeReason.Unhealthy, message: 'no node matches a group' }
-  const failing = foreseenHealth(observed).filter(({ passes }) => passes === 0)
-  const check = failing.find(({ pending }) => !pending) ?? failing[0]
-  if (check === undefined) return undefined
-  const reason = check.pending ? NodeReason.NoData : NodeReason.HealthCheckFailing
-  return { reason, message: `health check ${check.name}: ${check.message}` }
+export function fleetState(observed: RotationObserved, isStarting: boolean): FleetState {
+  if (holderOf(observed.cluster) !== undefined || !observed.operations.every(hasEnded)) return 'Rolling'
+  return isStarting ? 'Starting' : healthOf(observed)
 }
 
 export function settledSince(observed: RotationObserved, drifts: readonly Drift[], now: number): string | undefined {
