@@ -195,3 +195,21 @@ spec:
     expect(bench.bodyOf('POST /v1/operations')).toMatchObject({ cluster: 'demo', type: 'Destroy' })
   })
 })
+
+test('the status of a fleet does not call a restarting or rolling cluster settled', async () => {
+  const settled = {
+    mode: 'Manual',
+    fleet: 'shop',
+    wave: 0,
+    settledSince: '2027-01-04T12:00:00Z',
+    fleetState: 'Healthy',
+  }
+  const clusters = [{}, { restarting: true }, { fleetState: 'Rolling' }].map((now) => ({
+    ...CLUSTER,
+    policy: { ...settled, ...now },
+  }))
+  bench.answers['GET /v1/clusters'] = json(200, { clusters })
+  expect((await bench.kobe('node', 'status', '--fleet', 'shop')).stdout).toContain(
+    '1 of 3 clusters on target and healthy',
+  )
+})
