@@ -7,7 +7,7 @@ import { createInformer } from '../../src/kube/cache/informer.ts'
 import { createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { refOf } from '../../src/kube/client/request-path.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
-import { createTestKobe } from './kobe.ts'
+import { createTestKobe, type TestKobeOptions } from './kobe.ts'
 import { eventually, NODE, ROOT, run } from './run.ts'
 import { say } from './say.ts'
 
@@ -20,8 +20,8 @@ export const until = <T>(what: string, check: () => T | Promise<T>) =>
 
 export type BriskDemo = Awaited<ReturnType<typeof startBriskDemo>>
 
-export async function startBriskDemo(cleanup: AsyncDisposableStack) {
-  const kobe = cleanup.adopt(createTestKobe(), (it) => it.dispose())
+export async function startBriskDemo(cleanup: AsyncDisposableStack, options: TestKobeOptions = {}) {
+  const kobe = cleanup.adopt(createTestKobe(options), (it) => it.dispose())
   await kobe.up(['--demo', 'nodes', '--no-pool', '--memory'])
   const client = cleanup.adopt(createKubeClient({ kubeconfigPath: kobe.hostKubeconfig }), (it) => it.close())
   const nodes = createInformer(client, NODES)

@@ -30,12 +30,14 @@ export interface TestKobeOptions {
   readonly hostKubeconfig?: string
   /** The folder of the Kobe to run, such as an installed package. Default: this clone. */
   readonly root?: string
+  /** Whether a real host needs a controller manager, for work that the embedded one does by itself. */
+  readonly realControllers?: boolean
 }
 
 /** Longer than `kobe up` itself waits for its pools to become warm. */
 const READY_MS = 120_000
 
-export function createTestKobe({ hostKubeconfig, root = ROOT }: TestKobeOptions = {}): TestKobe {
+export function createTestKobe({ hostKubeconfig, root = ROOT, realControllers }: TestKobeOptions = {}): TestKobe {
   const bin = join(root, 'bin', 'kobe.js')
   let pair: RealPair | undefined
   const dir = mkdtempSync(join(tmpdir(), 'kobe-e2e-'))
@@ -48,7 +50,8 @@ export function createTestKobe({ hostKubeconfig, root = ROOT }: TestKobeOptions 
     env,
     hostKubeconfig: join(stateDir, 'host.kubeconfig'),
     async up(args = []) {
-      if (ON_REAL_HOST && hostKubeconfig === undefined) pair ??= await startRealPair()
+      if (ON_REAL_HOST && hostKubeconfig === undefined)
+        pair ??= await startRealPair(realControllers ? { controllers: '*' } : {})
       const given = hostKubeconfig ?? pair?.kubeconfigPath
       const host = given === undefined ? [] : ['--host-kubeconfig', given]
       const running = start(NODE, [bin, 'up', '--http-port', '0', '--https-port', '0', ...host, ...args], {

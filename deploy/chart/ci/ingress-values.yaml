@@ -22,6 +22,7 @@ members: {namespace: guests}
 rbac:
   nodes: true
   reboot: true
+  startFirst: true
   clusterApi: {pools: true, machineNamespaces: [default]}
 serviceAccount:
   annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::111122223333:role/kobe"}

@@ -84,7 +84,7 @@ describe.runIf(needs('kubectl', 'promtool'))('the installation', () => {
     const prometheusRule = { enabled: true, alertLabels: { team: 'platform' }, disabled, runbookUrl }
     const { rule } = await render(`--values=${save({ prometheusRule })}`)
     const labels = { severity: 'warning', team: 'platform' }
-    const annotations = { runbook_url: `${runbookUrl}#kobenodeoperationfailed` }
+    const annotations = { runbook_url: `${runbookUrl}#kobenodeworkblocked` }
     expect(rule.spec.groups).toMatchObject([{ rules: [{ labels, annotations }] }])
     await expect(render('--set=prometheusRule.disabled={KobeDwon}')).rejects.toThrow('KobeDown')
   })

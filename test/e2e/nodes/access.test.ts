@@ -49,7 +49,7 @@ describe.runIf(needs('kubectl'))('access to a cluster', { timeout: PATIENCE_MS }
     Promise.all([may('get', '', 'secrets'), may('create', 'batch', 'jobs'), may('patch', 'apps', 'deployments')])
 
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startBriskDemo(cleanup, { realControllers: true })
     admin = readFileSync(demo.kobe.hostKubeconfig, 'utf8')
     write('admin.yaml', admin)
   }, PATIENCE_MS)

@@ -31,7 +31,7 @@ describe('a plan', () => {
   }
 
   beforeAll(async () => {
-    kobe = createTestKobe()
+    kobe = createTestKobe({ realControllers: true })
     await kobe.up(['--demo', 'nodes'])
     await eventually('the demo runs', 90_000, async () => /State +Running/.test(await cli('cluster show demo')))
     await host('wait', 'pods', '--all', '--for=condition=Ready', '--timeout=90s')
