@@ -45,6 +45,21 @@ describe('an expression', () => {
     expect(() => evaluate(text, 20_000)).toThrow(CelCostError)
   })
 
+  it.each(['x == x', '!(x != x)', 'x in [x]', '[x].indexOf(x) == 0'])(
+    'pays little for %s on a pod template',
+    (text) => {
+      const spec =
+        "{'template': {'spec': {'containers': [{'env': [{'valueFrom': {'fieldRef': {'fieldPath': 'a'}}}]}]}}}"
+      expect(evaluate(`[${spec}].all(x, ${text})`, 300)).toBe(true)
+    },
+  )
+
+  it('pays for comparing huge values, however they are nested', () => {
+    expect(() => evaluate('[[lists.range(10000)]].all(x, lists.range(200).all(i, x == x))', 20_000)).toThrow(
+      CelCostError,
+    )
+  })
+
   it('is rejected if it nests too deeply', () => {
     for (const text of [`${'!'.repeat(60_000)}true`, '('.repeat(60_000), '[1]'.concat('.map(x, x)'.repeat(5000))]) {
       expect(compileExpression(text, {}).ok).toBe(false)

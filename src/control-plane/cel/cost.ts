@@ -58,21 +58,33 @@ function sizeOf(value: CelValue | undefined): number {
   return value instanceof ObjectValue ? value.names.length : 1
 }
 
-const smaller: CostOf = ([left, right]) => Math.max(1, tenth(Math.min(deepSize(left), deepSize(right))))
+const smaller: CostOf = ([left, right]) =>
+  Math.max(tenth(Math.min(sizeOf(left), sizeOf(right))), Math.min(depthCost(left), depthCost(right)))
 const receiver: CostOf = ([text]) => Math.max(1, tenth(sizeOf(text)))
 const both: CostOf = ([left, right]) => Math.max(1, tenth(sizeOf(left) + sizeOf(right)))
 const product: CostOf = ([left, right]) => Math.max(1, sizeOf(left) * sizeOf(right))
+const search: CostOf = ([whole, part]) =>
+  Math.max(
+    1,
+    whole instanceof ListValue ? sizeOf(whole) * depthCost(part) : tenth(sizeOf(whole)) * Math.floor(deepSize(part)),
+  )
 const items: CostOf = ([list]) => Math.max(1, sizeOf(list))
 const squared: CostOf = ([list]) => Math.max(1, sizeOf(list) ** 2)
 const regex: CostOf = ([text, pattern]) => Math.max(1, tenth(sizeOf(text) + 1) * Math.ceil(sizeOf(pattern) * 0.25))
 
-/** Returns the size of everything that a comparison may have to read. */
+/** Counts the values that a comparison may have to read. A hundred characters take about as long as one value. */
 function deepSize(value: CelValue | undefined): number {
-  if (value instanceof ListValue) return value.items.reduce<number>((sum, item) => sum + 10 * deepSize(item), 1)
-  if (value instanceof ObjectValue) return value.names.reduce((sum, name) => sum + 10 * deepSize(value.get(name)), 1)
-  if (!(value instanceof MapValue)) return sizeOf(value)
-  return [...value.entries.values()].reduce((sum, [, item]) => sum + 10 * deepSize(item), 1)
+  if (value instanceof ListValue) return value.items.reduce<number>((sum, item) => sum + deepSize(item), 1)
+  if (value instanceof ObjectValue) return value.names.reduce((sum, name) => sum + deepSize(value.get(name)), 1)
+  if (!(value instanceof MapValue)) return 1 + sizeOf(value) / 100
+  return [...value.entries.values()].reduce((sum, [, item]) => sum + deepSize(item), 1)
 }
+
+/**
+ * kube-apiserver charges a comparison for its top level alone. A unit for every hundred values below keeps the meter running, so that
+ * the time limit also stops a rule that compares huge objects.
+ */
+const depthCost = (value: CelValue | undefined): number => Math.max(1, Math.floor(deepSize(value) / 100))
 
 const COSTS: Readonly<Record<string, CostOf>> = {
   '_==_': smaller,
@@ -82,7 +94,7 @@ const COSTS: Readonly<Record<string, CostOf>> = {
   '_>_': smaller,
   '_>=_': smaller,
   '_+_': both,
-  '@in': ([item, list]) => (list instanceof ListValue ? sizeOf(list) * Math.max(1, tenth(deepSize(item))) : 1),
+  '@in': ([item, list]) => (list instanceof ListValue ? sizeOf(list) * depthCost(item) : 1),
   /** The result may be longer than the input. */
   replace: ([text, , to]) => Math.max(1, tenth(sizeOf(text)) * Math.max(1, tenth(sizeOf(to)))),
   contains: ([text, part]) => Math.max(1, tenth(sizeOf(text)) * tenth(sizeOf(part))),
@@ -91,8 +103,8 @@ const COSTS: Readonly<Record<string, CostOf>> = {
   matches: regex,
   find: regex,
   findAll: regex,
-  indexOf: product,
-  lastIndexOf: product,
+  indexOf: search,
+  lastIndexOf: search,
   distinct: squared,
   'sets.contains': product,
   'sets.equivalent': product,
