@@ -38,7 +38,7 @@ module.exports = {
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
       '^src/control-plane/',
-      ['^src/pki/', '^src/net/(join-sockets|node-http)\\.ts$'],
+      ['^src/pki/', '^src/net/(join-sockets|node-http|track-sockets)\\.ts$'],
     ),
     only(
       'controllers',

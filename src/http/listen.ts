@@ -10,6 +10,7 @@ import { createSecureContext } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { toError } from '../base/error-message.ts'
 import { readThroughStream } from '../base/read-through-stream.ts'
+import { trackSockets } from '../net/track-sockets.ts'
 import { answerClientErrors, refuseLongUrl } from './server/client-error.ts'
 import type { ServingTls } from './serving-tls.ts'
 
@@ -69,7 +70,7 @@ export async function startHttp(
   const { secure, setTls } = createSecureServer(app, https)
   secure.on('secureConnection', readThroughStream)
   acceptUpgrades(app, secure)
-  const servers: Server[] = [secure]
+  const servers = new Map<Server, () => void>([[secure, trackSockets(secure)]])
   secure.headersTimeout = headersTimeoutMs
   try {
     await listen(secure, https)
@@ -77,7 +78,7 @@ export async function startHttp(
     if (http === undefined) return running
     const plain = createHttpServer(LIMITS, app.routing)
     plain.headersTimeout = headersTimeoutMs
-    servers.push(plain)
+    servers.set(plain, trackSockets(plain))
     await listen(plain, http)
     return { ...running, httpUrl: urlOf('http', plain) }
   } catch (error) {
@@ -148,14 +149,14 @@ function listen(server: Server, { host, port }: HttpListener): Promise<void> {
 }
 
 /** Stops accepting connections, ends streams, then gives other requests the grace period. */
-async function closeAll(app: FastifyInstance, servers: readonly Server[]): Promise<void> {
-  const closed = servers
+async function closeAll(app: FastifyInstance, servers: ReadonlyMap<Server, () => void>): Promise<void> {
+  const closed = [...servers.keys()]
     .filter((server) => server.listening)
     .map((server) => new Promise<void>((resolve) => server.close(() => resolve())))
   await app.close()
-  for (const server of servers) server.closeIdleConnections()
+  for (const server of servers.keys()) server.closeIdleConnections()
   const force = setTimeout(() => {
-    for (const server of servers) server.closeAllConnections()
+    for (const destroySockets of servers.values()) destroySockets()
   }, GRACE_MS)
   await Promise.all(closed)
   clearTimeout(force)

@@ -7,6 +7,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { readThroughStream } from '../../base/read-through-stream.ts'
 import { nodeHttp } from '../../net/node-http.ts'
+import { trackSockets } from '../../net/track-sockets.ts'
 import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
 import type { Dispatch } from './dispatch.ts'
 import { isTunnelRequest, isWebSocketRequest } from './websocket.ts'
@@ -66,8 +67,9 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
   // A failed handshake is the client's problem, so only close the socket.
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   answerClientErrors(server, open)
+  const destroySockets = trackSockets(server)
   await listen(server, options)
-  return { port: (server.address() as AddressInfo).port, close: () => close(server, open) }
+  return { port: (server.address() as AddressInfo).port, close: () => close(server, open, destroySockets) }
 }
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void
@@ -110,7 +112,7 @@ function listen(server: Server, { host, port }: HttpsOptions): Promise<void> {
 }
 
 /** Lets requests in flight finish, and closes the connections that take too long. */
-async function close(server: Server, open: ReadonlySet<ServerResponse>): Promise<void> {
+async function close(server: Server, open: ReadonlySet<ServerResponse>, destroySockets: () => void): Promise<void> {
   const closed = new Promise<void>((resolve, reject) => {
     server.close((error) => (error === undefined ? resolve() : reject(error)))
   })
@@ -121,8 +123,6 @@ async function close(server: Server, open: ReadonlySet<ServerResponse>): Promise
   timer.abort()
   // The timer rejects when it is cancelled.
   await tooLong.catch(() => undefined)
-  server.closeAllConnections()
-  // The HTTP server no longer tracks upgraded connections.
-  for (const response of open) response.destroy()
+  destroySockets()
   await closed
 }

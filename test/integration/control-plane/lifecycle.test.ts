@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CONFIGMAPS, configMap, startTestServer, type TestServer } from './harness.ts'
 
@@ -261,4 +263,13 @@ describe('evictions', () => {
   it('report nothing unforeseen', () => {
     expect(server.errors).toEqual([])
   })
+})
+
+it('closes while a client is in its TLS handshake', async () => {
+  const own = await startTestServer()
+  const socket = connect(own.controlPlane.port, '127.0.0.1').resume()
+  await once(socket, 'connect')
+  // Connections are accepted in order, so the first has arrived once this one is answered.
+  await own.get('/healthz')
+  await Promise.all([own.close(), once(socket, 'close')])
 })
