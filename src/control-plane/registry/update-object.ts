@@ -187,7 +187,7 @@ function withField(fields: Record<string, unknown>, name: string, value: unknown
 function nextMeta(request: UpdateRequest, draft: Draft, old: StoredMeta): StoredMeta {
   if (typeof request.target === 'object') return { ...old }
   if (request.target === 'status' && statusWriteKeepsMetadata(request.definition)) return { ...old }
-  const meta = request.target === 'object' ? draft.meta : { ...old, ...draft.meta }
+  const { meta } = draft
   const labels = request.target === 'status' && keepsLabels(request.definition)
   const ownedByServer = labels ? ([...SERVER_OWNED, 'labels'] as const) : SERVER_OWNED
   return orderMeta({

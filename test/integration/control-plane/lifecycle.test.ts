@@ -273,3 +273,9 @@ it('closes while a client is in its TLS handshake', async () => {
   await own.get('/healthz')
   await Promise.all([own.close(), once(socket, 'close')])
 })
+
+it('removes the annotations that a write of the status leaves out', async () => {
+  await server.post(PODS, pod('annotated', {}, { annotations: { x: 'y' } }))
+  const { status, json } = await server.put(`${PODS}/annotated/status`, pod('annotated'))
+  expect([status, json.metadata.annotations]).toEqual([200, undefined])
+})
