@@ -1,6 +1,7 @@
 /** GitLab's runner: inputs are variables, and the template's shell reads the results from the file `variables`. */
+
 import { join } from 'node:path'
-import { quoted } from '../src/cli/show-lease.ts'
+import { shellQuoted } from '../src/base/shell-quoted.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { writePrivate } from '../src/client/save-file.ts'
 import type { Variables } from '../src/config.ts'
@@ -25,8 +26,8 @@ export function gitlabRunner(env: Variables): Runner {
     // A job cannot add to what GitLab masks.
     mask: () => undefined,
     publish(folder, { variables, path }) {
-      const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${quoted(value)}\n`)
-      if (path !== undefined) lines.push(`export PATH=${quoted(path)}:"$PATH"\n`)
+      const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuoted(value)}\n`)
+      if (path !== undefined) lines.push(`export PATH=${shellQuoted(path)}:"$PATH"\n`)
       writePrivate(join(folder, 'variables'), lines.join(''))
     },
     report: (level, text) => process.stderr.write(`${logLine(level === 'info' ? text : `${level}: ${text}`)}\n`),

@@ -1,9 +1,10 @@
 /** A Kobe on the runner, from the checkout that this program lies in. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
-import { quoted } from '../src/cli/show-lease.ts'
+import { shellQuoted } from '../src/base/shell-quoted.ts'
 import { KobeError } from '../src/client/errors.ts'
 import type { ClientFile } from '../src/client/target.ts'
 import { processEnv } from '../src/config.ts'
@@ -31,7 +32,7 @@ export async function startLocalKobe(folder: string, signal: AbortSignal): Promi
   await run('start Kobe', [KOBE, 'up', ...flags], signal)
   const bin = join(folder, 'bin')
   mkdirSync(bin)
-  writeFileSync(join(bin, 'kobe'), `#!/bin/sh\nexec ${quoted(process.execPath)} ${quoted(KOBE)} "$@"\n`, {
+  writeFileSync(join(bin, 'kobe'), `#!/bin/sh\nexec ${shellQuoted(process.execPath)} ${shellQuoted(KOBE)} "$@"\n`, {
     mode: 0o755,
   })
   return { ...JSON.parse(readFileSync(join(stateOf(folder), 'client.json'), 'utf8')), bin }

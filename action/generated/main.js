@@ -570,268 +570,9 @@ async function requestToken(url, token) {
 	command$1("add-mask", value);
 	return value;
 }
-// src/base/short-duration.ts
-function shortDuration(ms) {
-	const seconds = Math.max(0, Math.round(ms / 1e3));
-	if (seconds < 60) return `${seconds}s`;
-	const minutes = Math.floor(seconds / 60);
-	if (minutes < 60) return `${minutes}m`;
-	return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
-}
-// src/base/backoff.ts
-function backoffMs(failures, options = DEFAULT_BACKOFF) {
-	const { baseMs, multiplier = 2, maxMs, random } = options;
-	if (failures <= 0 || baseMs === 0) return 0;
-	const full = Math.min(baseMs * multiplier ** (failures - 1), maxMs);
-	return random === void 0 ? full : full * (.5 + random() / 2);
-}
-var DEFAULT_BACKOFF;
-var init_backoff = __esmMin((() => {
-	DEFAULT_BACKOFF = {
-		baseMs: 5e3,
-		multiplier: 2,
-		maxMs: 12e4
-	};
-}));
-// src/client/retry.ts
-function isTransient(error) {
-	if (!(error instanceof KobeError)) return false;
-	const { code, status = 0, reason = "" } = error;
-	return code === "unreachable" || isBusy(error) || (status === 429 || status >= 500) && !FINAL_REASONS.includes(reason);
-}
-function isKnownToPass(error) {
-	return ["ETIMEDOUT", "EHOSTUNREACH"].includes(codeOf(error.cause)) || error.fromGateway || isBusy(error) || error.retryAfterSeconds !== void 0;
-}
-async function withRetry(send, options) {
-	const nextPauseMs = createSchedule(options.clock, options);
-	for (;;) try {
-		return await send();
-	} catch (error) {
-		const pauseMs = isTransient(error) && options.mayRepeat(error) ? nextPauseMs(error) : void 0;
-		if (pauseMs === void 0) throw error;
-		await options.clock.pause(pauseMs, { signal: options.signal });
-	}
-}
-function createSchedule(clock, options) {
-	const { patienceMs = DEFAULT_PATIENCE_MS, maxRetries = Number.POSITIVE_INFINITY } = options;
-	const deadline = clock.now() + patienceMs;
-	let failures = 0;
-	let isPatient = options.expectServer === true;
-	return (error) => {
-		failures += 1;
-		isPatient ||= isKnownToPass(error);
-		const [leftMs, advisedMs] = [deadline - clock.now(), (error.retryAfterSeconds ?? 0) * 1e3];
-		if (failures > maxRetries || leftMs <= advisedMs) return void 0;
-		if (!isPatient && (failures > BRIEF_RETRIES || isMisconfigured(error))) return void 0;
-		const pauseMs = Math.min(retryPauseMs(failures, advisedMs), leftMs);
-		options.onRetry?.(error, pauseMs, !isPatient);
-		return pauseMs;
-	};
-}
-function countDown(timeoutMs, clock = systemClock) {
-	const startedAt = clock.now();
-	return () => timeoutMs === void 0 ? void 0 : Math.max(0, startedAt + timeoutMs - clock.now());
-}
-var systemClock, DEFAULT_PATIENCE_MS, OUTAGE_PATIENCE_MS, ATTEMPT_TIMEOUT_MS, BRIEF_RETRIES, BACKOFF, BUSY_REASONS, FINAL_REASONS, isBusy, retryPauseMs, hadNoEffect;
-var init_retry = __esmMin((() => {
-	init_backoff();
-	init_error_code();
-	init_errors();
-	init_transport();
-	systemClock = {
-		now: () => performance.now(),
-		pause: (ms, options) => setTimeout$1(ms, void 0, options)
-	};
-	DEFAULT_PATIENCE_MS = 3e4;
-	OUTAGE_PATIENCE_MS = 75e3;
-	ATTEMPT_TIMEOUT_MS = 15e3;
-	BRIEF_RETRIES = 4;
-	BACKOFF = {
-		baseMs: 125,
-		maxMs: 2e3
-	};
-	BUSY_REASONS = [
-		"admission_busy",
-		"conflict_retryable",
-		"rate_limited",
-		"server_busy",
-		"starting"
-	];
-	FINAL_REASONS = [
-		"capacity_blocked",
-		"cluster_unreachable",
-		"operation_not_started",
-		"pool_deleting",
-		"pool_exhausted",
-		"quota_exhausted",
-		"receipts_unacknowledged",
-		"too_many_clusters"
-	];
-	isBusy = ({ reason = "" }) => BUSY_REASONS.includes(reason);
-	retryPauseMs = (failures, shortestMs = 0) => Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2);
-	hadNoEffect = (error) => isBusy(error) || !wasSent(error);
-}));
-// src/client/poll.ts
-init_errors();
-init_retry();
-init_transport();
-async function poll({ clock = systemClock }, wait) {
-	const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait;
-	const deadline = clock.now() + timeoutMs;
-	const leftMs = () => Math.max(0, deadline - clock.now());
-	let last;
-	const timeout = (outage) => {
-		const { message, ...details } = wait.timedOut(last);
-		return new KobeError("timeout", message, {
-			...details,
-			...outage && {
-				why: outage.message,
-				cause: outage
-			}
-		});
-	};
-	for (let expectServer = wait.expectServer;; expectServer = true) {
-		const [readAt, patienceMs] = [clock.now(), Math.min(leftMs(), OUTAGE_PATIENCE_MS)];
-		const options = {
-			signal,
-			patienceMs,
-			expectServer,
-			leftMs: leftMs(),
-			timeoutMs: ATTEMPT_TIMEOUT_MS
-		};
-		const value = await wait.read(options, leftMs()).catch((error) => {
-			if (!isTransient(error)) throw error;
-			throw expectServer && patienceMs < 75e3 || leftMs() === 0 && wasSent(error) ? timeout(error) : error;
-		});
-		last = value;
-		if (await wait.isDone(value, leftMs())) return value;
-		if (leftMs() === 0) throw timeout();
-		const restMs = Math.max(0, readAt + wait.intervalMs - clock.now());
-		const isLast = wait.isLongPoll === true && restMs >= leftMs();
-		await clock.pause(Math.min(restMs, leftMs()), { signal });
-		if (isLast) throw timeout();
-	}
-}
-// src/client/wait-for-lease.ts
-init_errors();
-init_retry();
-const ENDED_PHASES = new Set([
-	"Released",
-	"Expired",
-	"Recycling",
-	"Quarantined"
-]);
-const STALL_CHECK_INTERVAL_MS = 1e4;
-async function waitForLease(api, id, options = {}) {
-	const { signal, timeoutMs, onWaiting } = options;
-	const failIfStalled = createStallCheck(api, signal);
-	return await poll(api, {
-		signal,
-		timeoutMs,
-		intervalMs: 1e3,
-		expectServer: true,
-		isLongPoll: true,
-		read(retries, leftMs) {
-			const seconds = leftMs > 1e3 ? 2 : 1;
-			const limits = {
-				...retries,
-				timeoutMs: seconds * 1e3 + ATTEMPT_TIMEOUT_MS
-			};
-			return api.call("getLease", {
-				params: { id },
-				query: { wait: `${seconds}s` }
-			}, limits);
-		},
-		async isDone(lease, leftMs) {
-			if (lease.phase === "Bound" && lease.kubeconfig !== void 0) return true;
-			if (ENDED_PHASES.has(lease.phase)) throw ended(lease);
-			await onWaiting?.(lease);
-			await failIfStalled(lease, leftMs);
-			return false;
-		},
-		timedOut: (last) => ({
-			message: `${id} was not ready in time`,
-			why: last && describeWait(last),
-			fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`
-		})
-	});
-}
-function createStallCheck(api, signal) {
-	let lastReason;
-	let dueAt = 0;
-	return async (lease, leftMs) => {
-		if (lease.phase !== "Pending" || lease.reason === lastReason && performance.now() < dueAt) return;
-		lastReason = lease.reason;
-		dueAt = performance.now() + STALL_CHECK_INTERVAL_MS;
-		const limits = {
-			signal,
-			leftMs,
-			timeoutMs: ATTEMPT_TIMEOUT_MS,
-			maxRetries: 0
-		};
-		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
-		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled);
-	};
-}
-function stalledPoolError(pool, { reason, message }) {
-	return new KobeError("stalled", `pool ${pool} is stalled: ${reason}`, {
-		why: message,
-		fix: `fix the pool and try again; \`kobe explain pool ${pool}\` shows the details`
-	});
-}
-function stallBlocksLease({ stalled, ready }, { reason }) {
-	if (stalled === void 0) return false;
-	return reason === "UpgradeFloor" || reason === "Paused" || reason === stalled.reason || ready === 0 && stalled.reason !== "FloorNeverSatisfied";
-}
-function describeWait(lease) {
-	const place = lease.queue_position ? `place ${lease.queue_position} in the queue` : "waiting";
-	const because = [lease.reason, lease.message].filter(Boolean).join(": ");
-	const estimate = lease.estimate_seconds === void 0 ? "" : `about ${shortDuration(lease.estimate_seconds * 1e3)}`;
-	return [
-		`${lease.id}: ${place}`,
-		because,
-		estimate,
-		describeDeadline(lease)
-	].filter(Boolean).join(" - ");
-}
-function describeDeadline({ queue_timeout_seconds: left, estimate_seconds: estimate = 0 }) {
-	if (left === void 0) return "";
-	const warning = estimate > left ? ", probably before a cluster is free" : "";
-	return `the queue times out in ${shortDuration(left * 1e3)}${warning}`;
-}
-function ended(lease) {
-	return new KobeError("ended", `${lease.id} ended before it was ready: ${lease.phase}`, {
-		why: lease.message,
-		fix: "check the pool with `kobe pools`, then try again"
-	});
-}
-// src/cli/progress.ts
-const FIRST_REPEAT_MS = 3e4;
-const MAX_REPEAT_MS = 3e5;
-function createLogProgress(stderr, now = () => performance.now()) {
-	const printed = new Set();
-	let intervalMs = FIRST_REPEAT_MS;
-	let printedAt = 0;
-	return {
-		show(text) {
-			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
-			if (printed.has(wording)) {
-				if (now() - printedAt < intervalMs) return;
-				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
-			}
-			printed.add(wording);
-			printedAt = now();
-			stderr.write(`${text}\n`);
-		},
-		done() {
-			printed.clear();
-			intervalMs = FIRST_REPEAT_MS;
-		}
-	};
-}
-// src/cli/show-lease.ts
-function quoted(path) {
-	return /^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+// src/base/shell-quoted.ts
+function shellQuoted(word) {
+	return /^[\w./@:+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 // src/client/make-folder.ts
 function makeFolder(path) {
@@ -939,8 +680,8 @@ function gitlabRunner(env) {
 		saveFolder: () => void 0,
 		mask: () => void 0,
 		publish(folder, { variables, path }) {
-			const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${quoted(value)}\n`);
-			if (path !== void 0) lines.push(`export PATH=${quoted(path)}:"$PATH"\n`);
+			const lines = Object.entries(variables).map(([name, value]) => `export ${name}=${shellQuoted(value)}\n`);
+			if (path !== void 0) lines.push(`export PATH=${shellQuoted(path)}:"$PATH"\n`);
 			writePrivate(join(folder, "variables"), lines.join(""));
 		},
 		report: (level, text) => process.stderr.write(`${logLine(level === "info" ? text : `${level}: ${text}`)}\n`)
@@ -1047,6 +788,38 @@ function leaseVariables(lease, kubeconfigPath) {
 		KOBE_POOL: lease.profile,
 		...lease.cluster_name === void 0 ? {} : { KOBE_CLUSTER: lease.cluster_name },
 		...lease.expires_at === void 0 ? {} : { KOBE_EXPIRES_AT: lease.expires_at }
+	};
+}
+// src/base/short-duration.ts
+function shortDuration(ms) {
+	const seconds = Math.max(0, Math.round(ms / 1e3));
+	if (seconds < 60) return `${seconds}s`;
+	const minutes = Math.floor(seconds / 60);
+	if (minutes < 60) return `${minutes}m`;
+	return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
+}
+// src/cli/progress.ts
+const FIRST_REPEAT_MS = 3e4;
+const MAX_REPEAT_MS = 3e5;
+function createLogProgress(stderr, now = () => performance.now()) {
+	const printed = new Set();
+	let intervalMs = FIRST_REPEAT_MS;
+	let printedAt = 0;
+	return {
+		show(text) {
+			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
+			if (printed.has(wording)) {
+				if (now() - printedAt < intervalMs) return;
+				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
+			}
+			printed.add(wording);
+			printedAt = now();
+			stderr.write(`${text}\n`);
+		},
+		done() {
+			printed.clear();
+			intervalMs = FIRST_REPEAT_MS;
+		}
 	};
 }
 // src/client/event-parser.ts
@@ -1277,6 +1050,99 @@ function pathOf(template, params = {}, query = {}) {
 var init_operations = __esmMin((() => {
 	init_routes();
 }));
+// src/base/backoff.ts
+function backoffMs(failures, options = DEFAULT_BACKOFF) {
+	const { baseMs, multiplier = 2, maxMs, random } = options;
+	if (failures <= 0 || baseMs === 0) return 0;
+	const full = Math.min(baseMs * multiplier ** (failures - 1), maxMs);
+	return random === void 0 ? full : full * (.5 + random() / 2);
+}
+var DEFAULT_BACKOFF;
+var init_backoff = __esmMin((() => {
+	DEFAULT_BACKOFF = {
+		baseMs: 5e3,
+		multiplier: 2,
+		maxMs: 12e4
+	};
+}));
+// src/client/retry.ts
+function isTransient(error) {
+	if (!(error instanceof KobeError)) return false;
+	const { code, status = 0, reason = "" } = error;
+	return code === "unreachable" || isBusy(error) || (status === 429 || status >= 500) && !FINAL_REASONS.includes(reason);
+}
+function isKnownToPass(error) {
+	return ["ETIMEDOUT", "EHOSTUNREACH"].includes(codeOf(error.cause)) || error.fromGateway || isBusy(error) || error.retryAfterSeconds !== void 0;
+}
+async function withRetry(send, options) {
+	const nextPauseMs = createSchedule(options.clock, options);
+	for (;;) try {
+		return await send();
+	} catch (error) {
+		const pauseMs = isTransient(error) && options.mayRepeat(error) ? nextPauseMs(error) : void 0;
+		if (pauseMs === void 0) throw error;
+		await options.clock.pause(pauseMs, { signal: options.signal });
+	}
+}
+function createSchedule(clock, options) {
+	const { patienceMs = DEFAULT_PATIENCE_MS, maxRetries = Number.POSITIVE_INFINITY } = options;
+	const deadline = clock.now() + patienceMs;
+	let failures = 0;
+	let isPatient = options.expectServer === true;
+	return (error) => {
+		failures += 1;
+		isPatient ||= isKnownToPass(error);
+		const [leftMs, advisedMs] = [deadline - clock.now(), (error.retryAfterSeconds ?? 0) * 1e3];
+		if (failures > maxRetries || leftMs <= advisedMs) return void 0;
+		if (!isPatient && (failures > BRIEF_RETRIES || isMisconfigured(error))) return void 0;
+		const pauseMs = Math.min(retryPauseMs(failures, advisedMs), leftMs);
+		options.onRetry?.(error, pauseMs, !isPatient);
+		return pauseMs;
+	};
+}
+function countDown(timeoutMs, clock = systemClock) {
+	const startedAt = clock.now();
+	return () => timeoutMs === void 0 ? void 0 : Math.max(0, startedAt + timeoutMs - clock.now());
+}
+var systemClock, DEFAULT_PATIENCE_MS, OUTAGE_PATIENCE_MS, ATTEMPT_TIMEOUT_MS, BRIEF_RETRIES, BACKOFF, BUSY_REASONS, FINAL_REASONS, isBusy, retryPauseMs, hadNoEffect;
+var init_retry = __esmMin((() => {
+	init_backoff();
+	init_error_code();
+	init_errors();
+	init_transport();
+	systemClock = {
+		now: () => performance.now(),
+		pause: (ms, options) => setTimeout$1(ms, void 0, options)
+	};
+	DEFAULT_PATIENCE_MS = 3e4;
+	OUTAGE_PATIENCE_MS = 75e3;
+	ATTEMPT_TIMEOUT_MS = 15e3;
+	BRIEF_RETRIES = 4;
+	BACKOFF = {
+		baseMs: 125,
+		maxMs: 2e3
+	};
+	BUSY_REASONS = [
+		"admission_busy",
+		"conflict_retryable",
+		"rate_limited",
+		"server_busy",
+		"starting"
+	];
+	FINAL_REASONS = [
+		"capacity_blocked",
+		"cluster_unreachable",
+		"operation_not_started",
+		"pool_deleting",
+		"pool_exhausted",
+		"quota_exhausted",
+		"receipts_unacknowledged",
+		"too_many_clusters"
+	];
+	isBusy = ({ reason = "" }) => BUSY_REASONS.includes(reason);
+	retryPauseMs = (failures, shortestMs = 0) => Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2);
+	hadNoEffect = (error) => isBusy(error) || !wasSent(error);
+}));
 // src/client/api.ts
 function createApi(target, defaults = {}) {
 	const { clock = systemClock } = defaults;
@@ -1489,6 +1355,140 @@ function probeOf({ status, body }) {
 		state: DOWN_STATUSES.includes(status) ? "down" : "up",
 		message
 	};
+}
+// src/client/poll.ts
+init_errors();
+init_retry();
+init_transport();
+async function poll({ clock = systemClock }, wait) {
+	const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait;
+	const deadline = clock.now() + timeoutMs;
+	const leftMs = () => Math.max(0, deadline - clock.now());
+	let last;
+	const timeout = (outage) => {
+		const { message, ...details } = wait.timedOut(last);
+		return new KobeError("timeout", message, {
+			...details,
+			...outage && {
+				why: outage.message,
+				cause: outage
+			}
+		});
+	};
+	for (let expectServer = wait.expectServer;; expectServer = true) {
+		const [readAt, patienceMs] = [clock.now(), Math.min(leftMs(), OUTAGE_PATIENCE_MS)];
+		const options = {
+			signal,
+			patienceMs,
+			expectServer,
+			leftMs: leftMs(),
+			timeoutMs: ATTEMPT_TIMEOUT_MS
+		};
+		const value = await wait.read(options, leftMs()).catch((error) => {
+			if (!isTransient(error)) throw error;
+			throw expectServer && patienceMs < 75e3 || leftMs() === 0 && wasSent(error) ? timeout(error) : error;
+		});
+		last = value;
+		if (await wait.isDone(value, leftMs())) return value;
+		if (leftMs() === 0) throw timeout();
+		const restMs = Math.max(0, readAt + wait.intervalMs - clock.now());
+		const isLast = wait.isLongPoll === true && restMs >= leftMs();
+		await clock.pause(Math.min(restMs, leftMs()), { signal });
+		if (isLast) throw timeout();
+	}
+}
+// src/client/wait-for-lease.ts
+init_errors();
+init_retry();
+const ENDED_PHASES = new Set([
+	"Released",
+	"Expired",
+	"Recycling",
+	"Quarantined"
+]);
+const STALL_CHECK_INTERVAL_MS = 1e4;
+async function waitForLease(api, id, options = {}) {
+	const { signal, timeoutMs, onWaiting } = options;
+	const failIfStalled = createStallCheck(api, signal);
+	return await poll(api, {
+		signal,
+		timeoutMs,
+		intervalMs: 1e3,
+		expectServer: true,
+		isLongPoll: true,
+		read(retries, leftMs) {
+			const seconds = leftMs > 1e3 ? 2 : 1;
+			const limits = {
+				...retries,
+				timeoutMs: seconds * 1e3 + ATTEMPT_TIMEOUT_MS
+			};
+			return api.call("getLease", {
+				params: { id },
+				query: { wait: `${seconds}s` }
+			}, limits);
+		},
+		async isDone(lease, leftMs) {
+			if (lease.phase === "Bound" && lease.kubeconfig !== void 0) return true;
+			if (ENDED_PHASES.has(lease.phase)) throw ended(lease);
+			await onWaiting?.(lease);
+			await failIfStalled(lease, leftMs);
+			return false;
+		},
+		timedOut: (last) => ({
+			message: `${id} was not ready in time`,
+			why: last && describeWait(last),
+			fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`
+		})
+	});
+}
+function createStallCheck(api, signal) {
+	let lastReason;
+	let dueAt = 0;
+	return async (lease, leftMs) => {
+		if (lease.phase !== "Pending" || lease.reason === lastReason && performance.now() < dueAt) return;
+		lastReason = lease.reason;
+		dueAt = performance.now() + STALL_CHECK_INTERVAL_MS;
+		const limits = {
+			signal,
+			leftMs,
+			timeoutMs: ATTEMPT_TIMEOUT_MS,
+			maxRetries: 0
+		};
+		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
+		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled);
+	};
+}
+function stalledPoolError(pool, { reason, message }) {
+	return new KobeError("stalled", `pool ${pool} is stalled: ${reason}`, {
+		why: message,
+		fix: `fix the pool and try again; \`kobe explain pool ${pool}\` shows the details`
+	});
+}
+function stallBlocksLease({ stalled, ready }, { reason }) {
+	if (stalled === void 0) return false;
+	return reason === "UpgradeFloor" || reason === "Paused" || reason === stalled.reason || ready === 0 && stalled.reason !== "FloorNeverSatisfied";
+}
+function describeWait(lease) {
+	const place = lease.queue_position ? `place ${lease.queue_position} in the queue` : "waiting";
+	const because = [lease.reason, lease.message].filter(Boolean).join(": ");
+	const estimate = lease.estimate_seconds === void 0 ? "" : `about ${shortDuration(lease.estimate_seconds * 1e3)}`;
+	return [
+		`${lease.id}: ${place}`,
+		because,
+		estimate,
+		describeDeadline(lease)
+	].filter(Boolean).join(" - ");
+}
+function describeDeadline({ queue_timeout_seconds: left, estimate_seconds: estimate = 0 }) {
+	if (left === void 0) return "";
+	const warning = estimate > left ? ", probably before a cluster is free" : "";
+	return `the queue times out in ${shortDuration(left * 1e3)}${warning}`;
+}
+function ended(lease) {
+	return new KobeError("ended", `${lease.id} ended before it was ready: ${lease.phase}`, {
+		why: lease.message,
+		fix: "check the pool with `kobe pools`, then try again"
+	});
 }
 // src/client/keep-alive.ts
 init_errors();
@@ -1811,7 +1811,7 @@ async function startLocalKobe(folder, signal) {
 	], signal);
 	const bin = join(folder, "bin");
 	mkdirSync(bin);
-	writeFileSync(join(bin, "kobe"), `#!/bin/sh\nexec ${quoted(process.execPath)} ${quoted(KOBE)} "$@"\n`, { mode: 493 });
+	writeFileSync(join(bin, "kobe"), `#!/bin/sh\nexec ${shellQuoted(process.execPath)} ${shellQuoted(KOBE)} "$@"\n`, { mode: 493 });
 	return {
 		...JSON.parse(readFileSync(join(stateOf(folder), "client.json"), "utf8")),
 		bin

@@ -1,12 +1,12 @@
 /** A file of `NAME=value` lines for later steps: `.env`, or the file that a CI system takes environment variables from. */
 
 import { resolve } from 'node:path'
+import { shellQuoted } from '../base/shell-quoted.ts'
 import { decodeText } from '../base/text-encoding.ts'
 import type { LeaseDetail } from '../client/api.ts'
 import { contentOf, saveFile, writing } from '../client/save-file.ts'
 import type { CommandContext } from './define-command.ts'
 import { readRecords } from './file-records.ts'
-import { quoted } from './show-lease.ts'
 import { UserError, usageError } from './user-error.ts'
 
 /** Environment variables for commands that use the cluster. */
@@ -50,7 +50,7 @@ export function writeDotenv(
     )
   const assignments = Object.entries(variables).map(([name, value]) => {
     if (/[\r\n]/.test(value)) throw new UserError(`cannot write ${name} to ${file}: its value has a line break`)
-    return `${name}=${isPlain ? value : quoted(value)}`
+    return `${name}=${isPlain ? value : shellQuoted(value)}`
   })
   // A shell would take a carriage return for a part of the value.
   const eol = isPlain && text.includes('\r\n') ? '\r\n' : '\n'
@@ -70,7 +70,7 @@ function warnOfReplacing({ env, output }: Pick<CommandContext, 'env' | 'output'>
 
 /** The assignment of KUBECONFIG, unless it is empty or names a file that Kobe put a lease into. */
 function usersKubeconfigLine(text: string, env: CommandContext['env']): string | undefined {
-  const kobes = readRecords(env).flatMap(({ path }) => [path, quoted(path)])
+  const kobes = readRecords(env).flatMap(({ path }) => [path, shellQuoted(path)])
   return [...text.matchAll(ASSIGNMENT)]
     .filter(([, , name]) => name === 'KUBECONFIG')
     .map(([line]) => line.trim())

@@ -1,5 +1,6 @@
 /** Prints one lease, never including its credential. */
 
+import { shellQuoted } from '../base/shell-quoted.ts'
 import type { LeaseDetail } from '../client/api.ts'
 import { describeWait } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
@@ -29,7 +30,7 @@ function printLease({ output, format }: CommandContext, lease: ShownLease, kubec
   ])
   if (kubeconfigPath === undefined) return
   output.line()
-  output.line(`export KUBECONFIG=${quoted(kubeconfigPath)}`)
+  output.line(`export KUBECONFIG=${shellQuoted(kubeconfigPath)}`)
 }
 
 /** Aligned `Name  value` lines; a field without a value is left out. */
@@ -39,11 +40,6 @@ export function printFields(
 ): void {
   const width = Math.max(12, ...rows.map(([name, value]) => (value ? name.length + 1 : 0)))
   for (const [name, value] of rows) if (value) output.line([piece(name.padEnd(width), 'faint'), piece(value)])
-}
-
-/** Quotes a path for the shell if necessary. */
-export function quoted(path: string): string {
-  return /^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 }
 
 /** Reports what a lease is waiting for; `timeoutMs` is the command's own limit, counted from now. */

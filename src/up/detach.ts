@@ -1,10 +1,11 @@
 /** `kobe up --detach`: starts `kobe up` in the background, and returns when it is ready. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellQuoted } from '../base/shell-quoted.ts'
 import type { CommandContext } from '../cli/define-command.ts'
-import { quoted } from '../cli/show-lease.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { createApi } from '../client/api.ts'
 import type { ClientFile } from '../client/target.ts'
@@ -127,4 +128,4 @@ function reportRunning({ pid }: RunningKobe, dir: StateDir, { output, cwd }: Com
 }
 
 const downCommand = ({ path }: StateDir, cwd: string): string =>
-  path === join(cwd, '.kobe') ? 'kobe down' : `kobe down --state-dir ${quoted(path)}`
+  path === join(cwd, '.kobe') ? 'kobe down' : `kobe down --state-dir ${shellQuoted(path)}`

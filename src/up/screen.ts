@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import { delimiter, join, relative, resolve } from 'node:path'
+import { shellQuoted } from '../base/shell-quoted.ts'
 import { piece } from '../cli/live/line.ts'
 import type { Output } from '../cli/output.ts'
-import { quoted } from '../cli/show-lease.ts'
 import type { Variables } from '../config.ts'
 import type { Demo } from './up-options.ts'
 import type { PoolSummary } from './wait-warm.ts'
@@ -96,7 +96,7 @@ export function shellSetup(env: Variables, cwd: string, stateDir: string): strin
   // npm puts node_modules/.bin on the PATH of `npm start` and `npx` only.
   const isLocalInstall = bin?.endsWith(join('node_modules', '.bin')) === true
   return [
-    ...(isLocalInstall ? [`export PATH=${quoted(bin)}:"$PATH"`] : []),
-    ...(stateDir === resolve(cwd, '.kobe') ? [] : [`export KOBE_STATE_DIR=${quoted(stateDir)}`]),
+    ...(isLocalInstall ? [`export PATH=${shellQuoted(bin)}:"$PATH"`] : []),
+    ...(stateDir === resolve(cwd, '.kobe') ? [] : [`export KOBE_STATE_DIR=${shellQuoted(stateDir)}`]),
   ]
 }

@@ -1,10 +1,12 @@
 /** Runs what users install: the compiled files, with only the packages that package.json declares as dependencies. */
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+
+import { existsSync, globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { Agent, request } from 'undici'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
+import { installPackage } from '../support/built-package.ts'
 import { createTestKobe } from '../support/kobe.ts'
 import { needs } from '../support/needs.ts'
 import { KUBECTL, kubectl, NODE, ok, ROOT, type Running } from '../support/run.ts'
@@ -14,17 +16,7 @@ const PATIENTLY = { timeout: 150_000, interval: 1_000 }
 const project = createTestKobe()
 const installed = join(project.dir, 'node_modules', 'kobe')
 
-beforeAll(async () => {
-  const { files, dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-  for (const name of ['package.json', ...files].filter((name) => name !== 'dist'))
-    cpSync(join(ROOT, name), join(installed, name), { recursive: true })
-  await ok(NODE, [join(ROOT, 'scripts', 'build.ts'), installed], { timeoutMs: 170_000 })
-  for (const name of Object.keys(dependencies)) {
-    const link = join(project.dir, 'node_modules', name)
-    mkdirSync(dirname(link), { recursive: true })
-    symlinkSync(join(ROOT, 'node_modules', name), link)
-  }
-})
+beforeAll(() => installPackage(project.dir))
 afterAll(() => project.dispose())
 
 describe('the built package', () => {

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { shellQuoted } from '../../base/shell-quoted.ts'
 import { findUpwards, LOCK_FILE } from '../../client/config-files.ts'
 import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
 import { cleanUpAfterKobe } from '../lease-files.ts'
 import { requireServerRuntime } from '../listener-options.ts'
-import { quoted } from '../show-lease.ts'
 import { usageError } from '../user-error.ts'
 
 export const downCommand = defineCommand({
@@ -52,6 +52,6 @@ function findStateDir({ cwd, env }: CommandContext, purge: boolean): string {
   // A project's clean-up script must not delete the clusters of a Kobe that runs in the home directory.
   throw usageError(
     `the state of the running Kobe is in a parent folder: ${dirname(lockFile)}`,
-    `to delete it, run \`kobe down --purge --state-dir ${quoted(dirname(lockFile))}\``,
+    `to delete it, run \`kobe down --purge --state-dir ${shellQuoted(dirname(lockFile))}\``,
   )
 }
