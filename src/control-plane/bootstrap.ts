@@ -1,14 +1,16 @@
 /** The initial objects of a new control plane. */
 
 import { randomUUID } from 'node:crypto'
-import { API_SERVER_ADDRESS } from './builtin/service-addresses.ts'
+import { SYSTEM_PRIORITIES } from './builtin/priority-classes.ts'
+import { apiServerAddress, DEFAULT_RANGE } from './builtin/service-addresses.ts'
 import { namespaceStrategy } from './builtin/strategies/configuration.ts'
 import { type Core, formatTime } from './registry/core.ts'
 import { createObject } from './registry/create-object.ts'
 import { FieldFindings } from './registry/field-findings.ts'
-import { ROOT_CA } from './registry/names.ts'
-import type { StoredObject } from './registry/resource-definition.ts'
-import { serviceAddresses } from './registry/store-lookups.ts'
+import { storageName } from './registry/kind-traits.ts'
+import { AUTHORITIES, ROOT_CA } from './registry/names.ts'
+import type { ResourceDefinition, StoredObject } from './registry/resource-definition.ts'
+import { PRIORITY_CLASSES, serviceAddresses } from './registry/store-lookups.ts'
 import { keyOf } from './store/entry.ts'
 import { atOnce } from './turns.ts'
 
@@ -21,29 +23,51 @@ export function bootstrap(core: Core): void {
   }
 }
 
+interface SystemObject {
+  readonly metadata: { readonly name: string; readonly namespace?: string }
+  readonly [field: string]: unknown
+}
+
+const SYSTEM_OBJECTS = new Map<string, (core: Core, clientCa: string) => SystemObject[]>([
+  ['services', apiService],
+  ['configmaps', (_core, clientCa) => [{ metadata: AUTHORITIES, data: { 'client-ca-file': clientCa } }]],
+  [PRIORITY_CLASSES, () => Object.entries(SYSTEM_PRIORITIES).map(([name, value]) => ({ metadata: { name }, value }))],
+  [
+    'servicecidrs.networking.k8s.io',
+    ({ serviceRange = DEFAULT_RANGE }) => [{ metadata: { name: 'kubernetes' }, spec: { cidrs: [serviceRange.cidr] } }],
+  ],
+])
+
 /**
- * The Service `default/kubernetes`, from which charts and operators learn the Service range. It is created before a request
- * about Services instead of at the start, which it would make 5% slower. A failure, as on a full disk, must not fail reads.
+ * Creates the objects of this resource that kube-apiserver maintains. That happens before a request about them instead of at the start,
+ * which it would make slower. A failure, as on a full disk, must not fail reads.
  */
-export function ensureApiService(core: Core): void {
+export function ensureSystemObjects(core: Core, definition: ResourceDefinition, clientCa: string): void {
+  const resource = storageName(definition)
+  for (const body of SYSTEM_OBJECTS.get(resource)?.(core, clientCa) ?? []) {
+    const { namespace, name } = body.metadata
+    if (core.store.get(resource, keyOf(namespace, name)) !== undefined) continue
+    try {
+      const request = { definition, namespace, findings: new FieldFindings('Ignore'), dryRun: false }
+      atOnce(createObject(core, request, structuredClone(body)))
+    } catch (error) {
+      core.onError(error, `creation of the ${definition.kind} ${keyOf(namespace, name)}`)
+    }
+  }
+}
+
+/** Charts and operators learn the Service range from `default/kubernetes`. */
+function apiService({ store, serviceRange }: Core): SystemObject[] {
   const metadata = {
     namespace: 'default',
     name: 'kubernetes',
     labels: { component: 'apiserver', provider: 'kubernetes' },
   }
-  if (core.store.get('services', keyOf(metadata.namespace, metadata.name)) !== undefined) return
+  if (store.get('services', keyOf(metadata.namespace, metadata.name)) !== undefined) return []
+  const address = apiServerAddress(serviceRange)
   // In a store of an earlier release, a user's Service may have the address.
-  const clusterIP = serviceAddresses(core.store)(metadata).isClusterIpTaken(API_SERVER_ADDRESS)
-    ? ''
-    : API_SERVER_ADDRESS
-  try {
-    create(core, 'services', metadata.namespace, {
-      metadata,
-      spec: { clusterIP, ports: [{ name: 'https', port: 443, targetPort: 6443 }] },
-    })
-  } catch (error) {
-    core.onError(error, 'creation of the Service default/kubernetes')
-  }
+  const clusterIP = serviceAddresses(store)(metadata).isClusterIpTaken(address) ? '' : address
+  return [{ metadata, spec: { clusterIP, ports: [{ name: 'https', port: 443, targetPort: 6443 }] } }]
 }
 
 /** Maintains the root CA ConfigMap and the default ServiceAccount in every namespace. Pods and their clients expect both. */
@@ -105,10 +129,4 @@ function putNamespace(core: Core, name: string): void {
   namespaceStrategy.defaults?.(object)
   namespaceStrategy.prepareForCreate?.(object)
   core.store.put('namespaces', name, object, undefined)
-}
-
-function create(core: Core, plural: string, namespace: string | undefined, body: object): void {
-  const definition = core.registry.find('', 'v1', plural)
-  if (definition === undefined) return
-  atOnce(createObject(core, { definition, namespace, findings: new FieldFindings('Ignore'), dryRun: false }, body))
 }

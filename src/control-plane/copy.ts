@@ -10,7 +10,7 @@ import { MASTERS_GROUP, type UserInfo } from './auth/user.ts'
 import { badRequest, internalError, methodNotAllowed, NoSuchPage } from './errors.ts'
 import type { Answer } from './handlers/api-request.ts'
 import { readBody } from './handlers/read-body.ts'
-import { ROOT_CA } from './registry/names.ts'
+import { AUTHORITIES, ROOT_CA } from './registry/names.ts'
 import { formatCopy, parseCopy } from './store/copy-format.ts'
 import type { Entry } from './store/entry.ts'
 import { objectText } from './store/object-text.ts'
@@ -38,7 +38,8 @@ export async function answerCopy(store: Store, http: IncomingMessage, user: User
 function contentOf(store: Store, secrets: ReadonlySet<unknown> | undefined): StoreContent {
   const isLeftOut = (resource: string, key: string): boolean =>
     resource === SIGNING_KEYS ||
-    (resource === 'configmaps' && key.endsWith(`/${ROOT_CA}`)) ||
+    (resource === 'configmaps' &&
+      (key.endsWith(`/${ROOT_CA}`) || key === `${AUTHORITIES.namespace}/${AUTHORITIES.name}`)) ||
     (resource === 'secrets' && secrets?.has(key) === false)
   const rows = [...store.resources()]
     .sort()

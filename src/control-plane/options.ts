@@ -28,6 +28,15 @@ export interface ControlPlaneOptions {
   readonly serviceAccountKey?: string
   /** Give every namespace the ConfigMap `kube-root-ca.crt` and the ServiceAccount `default`, as a controller manager would. Default true. */
   readonly furnishNamespaces?: boolean
+  /** Delete the dependents of deleted owners and the content of deleted namespaces. Without it, a namespace stays Terminating. Default true. */
+  readonly garbageCollection?: boolean
+  /** Fill aggregated ClusterRoles, token Secrets and the status of quotas and admission policies, as a controller manager would. Default true. */
+  readonly controllers?: boolean
+  readonly admissionPlugins?: AdmissionSwitches
+  /** The IPv4 range of cluster IPs, from /12 to /29. By default they come from `10.96.0.0/12`, and a Service may ask for any other. */
+  readonly serviceRange?: string
+  /** The issuer and default audience of ServiceAccount tokens. Default `https://kubernetes.default.svc.cluster.local`. */
+  readonly serviceAccountIssuer?: string
   /** Objects for a new store. They are stored once and as given, without defaults or validation. A store that exists gains nothing. */
   readonly initialObjects?: () => readonly InitialObject[]
   /**
@@ -44,6 +53,31 @@ export interface ControlPlaneOptions {
   /** Called for failures that no request can report (a broken background step). Default: nothing. */
   readonly onError?: (error: unknown, context: string) => void
 }
+
+/** The admission plugins that can be switched, by their names in kube-apiserver. */
+export const ADMISSION_PLUGINS = [
+  'LimitRanger',
+  'ServiceAccount',
+  'TaintNodesByCondition',
+  'PodSecurity',
+  'DefaultStorageClass',
+  'StorageObjectInUseProtection',
+  'PersistentVolumeClaimResize',
+  'RuntimeClass',
+  'DefaultIngressClass',
+  'MutatingAdmissionPolicy',
+  'MutatingAdmissionWebhook',
+  'ValidatingAdmissionPolicy',
+  'ValidatingAdmissionWebhook',
+  'ResourceQuota',
+] as const
+
+/**
+ * All are on by default, except three that need controllers: TaintNodesByCondition and, without `containers`, ServiceAccount and
+ * StorageObjectInUseProtection. With `containers`, RuntimeClass is off.
+ * Unless ServiceAccount is set to false, a pod without an account still gets the name `default`.
+ */
+export type AdmissionSwitches = { readonly [Name in (typeof ADMISSION_PLUGINS)[number]]?: boolean }
 
 /** PEM. */
 interface ClientCredentials {

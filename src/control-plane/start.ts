@@ -6,6 +6,7 @@ import { quotaStatusOnDemand } from './admission/quota/status-on-demand.ts'
 import { createAuthenticator } from './auth/authenticate.ts'
 import { bootstrap, NamespaceFurniture } from './bootstrap.ts'
 import { builtinResources, withPriorityClasses, withServiceAddresses } from './builtin/index.ts'
+import { parseServiceRange } from './builtin/service-addresses.ts'
 import { EventExpiry } from './gc/event-expiry.ts'
 import { GarbageCollector } from './gc/garbage-collector.ts'
 import { NamespaceCleaner } from './gc/namespace-cleaner.ts'
@@ -75,13 +76,14 @@ async function run(
     authenticator: createAuthenticator(options.tokens ?? [], tokens),
     rbac,
     tokens,
+    clientCa: options.clientCa,
     version: options.version ?? DEFAULT_VERSION,
   })
   const { cert, key } = options.tls
   const address = { host, port: options.port ?? 0, cert, key, clientCa: options.clientCa, onError }
   const server = await listenHttps(address, dispatch)
-  const stopBackground = startBackground(core, admission)
-  tokens.start()
+  const stopBackground = startBackground(core, admission, options)
+  if (options.controllers !== false) tokens.start()
   return {
     host,
     port: server.port,
@@ -112,12 +114,15 @@ function createCore(
   crds: CrdLifecycle,
   onError: (error: unknown, context: string) => void,
 ): Core {
-  const { watchHistory = DEFAULT_WATCH_HISTORY, storageLimitBytes } = options
+  const { watchHistory = DEFAULT_WATCH_HISTORY, storageLimitBytes, admissionPlugins } = options
+  const serviceRange = options.serviceRange === undefined ? undefined : parseServiceRange(options.serviceRange)
+  const podsRun = options.containers !== undefined
   const store = new Store({ persistence, watchHistory, limitBytes: storageLimitBytes, onError })
   const informed: Readonly<Record<string, (definition: ResourceDefinition) => ResourceDefinition>> = {
     [CRD_RESOURCE]: (definition) => withCrdStrategy(definition, () => crds.modules()),
-    pods: (definition) => withPriorityClasses(definition, priorityClasses(store)),
-    services: (definition) => withServiceAddresses(definition, serviceAddresses(store)),
+    pods: (definition) =>
+      withPriorityClasses(definition, priorityClasses(store), admissionPlugins?.ServiceAccount !== false),
+    services: (definition) => withServiceAddresses(definition, serviceAddresses(store, serviceRange)),
   }
   const definitions = builtinResources().map(
     (definition) => informed[storageName(definition)]?.(definition) ?? definition,
@@ -127,19 +132,32 @@ function createCore(
     registry: new Registry(definitions),
     watches: new WatchHub(),
     containers: options.containers,
+    controllers: options.controllers,
+    issuer: options.serviceAccountIssuer,
+    serviceRange,
+    admissionPlugins: {
+      TaintNodesByCondition: false,
+      ServiceAccount: podsRun,
+      // The RuntimeClass of a pod that really runs is one of its host.
+      RuntimeClass: !podsRun,
+      StorageObjectInUseProtection: podsRun,
+      ...admissionPlugins,
+    },
     now: () => Date.now(),
     onError,
   }
 }
 
 /** Returns a function that stops it. */
-function startBackground(core: Core, admission: AdmissionChain): () => void {
+function startBackground(
+  core: Core,
+  admission: AdmissionChain,
+  { garbageCollection = true, controllers = true }: ControlPlaneOptions,
+): () => void {
   const parts = [
-    new GarbageCollector(core, admission),
-    new NamespaceCleaner(core, admission),
+    ...(garbageCollection ? [new GarbageCollector(core, admission), new NamespaceCleaner(core, admission)] : []),
     new EventExpiry(core),
-    new PolicyStatus(core),
-    quotaStatusOnDemand(core),
+    ...(controllers ? [new PolicyStatus(core), quotaStatusOnDemand(core)] : []),
   ]
   for (const part of parts) part.start()
   return () => {

@@ -67,7 +67,8 @@ export class AdmissionChain {
 
   #isConcerned(entry: PluginEntry, change: Change, phase: 'mutate' | 'validate' | undefined): boolean {
     const { core } = this.#host
-    return (phase === undefined || entry.phases.includes(phase)) && entry.concerns(core.store, change, core)
+    if (phase !== undefined && !entry.phases.includes(phase)) return false
+    return entry.concerns(core.store, change) && !(entry.name && core.admissionPlugins?.[entry.name] === false)
   }
 
   *#load(change: Change, phase: 'mutate' | 'validate'): Steps<{ runner: Runner; plugins: Plugin[] }> {

@@ -3,6 +3,8 @@
  *
  * IMPORTANT: every member loads this file, and every write runs `concerns`. Import nothing here but types and small checks.
  */
+import { at } from '../builtin/fields.ts'
+import type { AdmissionSwitches } from '../options.ts'
 import type { Store } from '../store/store.ts'
 import { isExempt } from './match.ts'
 import type { AdmissionHost, Change, Plugin } from './plugin.ts'
@@ -10,9 +12,11 @@ import { concernsPodSecurity } from './pod-security/concerns.ts'
 import { MUTATING, VALIDATING } from './policy/kinds.ts'
 
 export interface PluginEntry {
+  /** A plugin without a name cannot be switched off. */
+  readonly name?: keyof AdmissionSwitches
   readonly phases: ReadonlyArray<'mutate' | 'validate'>
   /** A quick check of whether the plugin may have anything to say. Until it is true, the plugin is not loaded. It may be asked without objects. */
-  concerns(store: Store, change: Change, core: AdmissionHost['core']): boolean
+  concerns(store: Store, change: Change): boolean
   /** Called once for each server. */
   load(host: AdmissionHost): Promise<Plugin>
 }
@@ -22,32 +26,70 @@ const VALIDATING_WEBHOOKS = 'validatingwebhookconfigurations.admissionregistrati
 
 export const PLUGINS: readonly PluginEntry[] = [
   {
+    name: 'LimitRanger',
     phases: ['mutate', 'validate'],
     concerns: (store, { definition: { kind }, namespace }) =>
       (kind === 'Pod' || kind === 'PersistentVolumeClaim') && holds(store, 'limitranges', namespace),
     load: async (host) => (await import('./limit-range/plugin.ts')).createLimitRanger(host),
   },
   {
+    name: 'ServiceAccount',
     phases: ['mutate'],
-    concerns: (_store, { operation, subresource, definition }, { containers }) =>
-      containers !== undefined &&
-      operation === 'CREATE' &&
-      subresource === '' &&
-      definition.group === '' &&
-      /^(pods|persistentvolume(claim)?s)$/.test(definition.plural),
-    load: async (host) => (await import('../containers/admission.ts')).createContainersPlugin(host),
+    concerns: (_store, change) => is(change, 'CREATE', 'Pod'),
+    load: async (host) => (await import('./service-account.ts')).serviceAccount(host),
   },
   {
+    name: 'TaintNodesByCondition',
+    phases: ['mutate'],
+    concerns: (_store, change) => is(change, 'CREATE', 'Node'),
+    load: async () => (await import('./new-objects.ts')).nodeTaint,
+  },
+  {
+    name: 'PodSecurity',
     phases: ['validate'],
     concerns: concernsPodSecurity,
     load: async (host) => (await import('./pod-security/plugin.ts')).podSecurity(host),
   },
   {
+    name: 'DefaultStorageClass',
+    phases: ['mutate'],
+    concerns: (_store, change) => is(change, 'CREATE', 'PersistentVolumeClaim'),
+    load: async (host) => (await import('./classes.ts')).defaultStorageClass(host),
+  },
+  {
+    name: 'StorageObjectInUseProtection',
+    phases: ['mutate'],
+    concerns: (_store, change) =>
+      is(change, 'CREATE', 'PersistentVolumeClaim') || is(change, 'CREATE', 'PersistentVolume'),
+    load: async () => (await import('./new-objects.ts')).storageProtection,
+  },
+  {
+    name: 'PersistentVolumeClaimResize',
+    phases: ['validate'],
+    concerns: (_store, change) => is(change, 'UPDATE', 'PersistentVolumeClaim'),
+    load: async (host) => (await import('./classes.ts')).claimResize(host),
+  },
+  {
+    name: 'RuntimeClass',
+    phases: ['mutate'],
+    concerns: (_store, change) =>
+      is(change, 'CREATE', 'Pod') && at(change.object, 'spec.runtimeClassName') !== undefined,
+    load: async (host) => (await import('./classes.ts')).runtimeClass(host),
+  },
+  {
+    name: 'DefaultIngressClass',
+    phases: ['mutate'],
+    concerns: (_store, change) => is(change, 'CREATE', 'Ingress'),
+    load: async (host) => (await import('./classes.ts')).defaultIngressClass(host),
+  },
+  {
+    name: 'MutatingAdmissionPolicy',
     phases: ['mutate'],
     concerns: (store, change) => store.collection(MUTATING.bindings).size > 0 && !isExempt(change),
     load: async (host) => (await import('./policy/mutating.ts')).mutatingPolicies(host),
   },
   {
+    name: 'MutatingAdmissionWebhook',
     phases: ['mutate'],
     concerns: (store) => store.collection(MUTATING_WEBHOOKS).size > 0,
     load: async (host) => (await import('./webhook/webhooks.ts')).mutatingWebhooks(host, MUTATING_WEBHOOKS),
@@ -58,21 +100,28 @@ export const PLUGINS: readonly PluginEntry[] = [
     load: async (host) => (await import('./policy/params-access.ts')).paramsAccess(host),
   },
   {
+    name: 'ValidatingAdmissionPolicy',
     phases: ['validate'],
     concerns: (store, change) => store.collection(VALIDATING.bindings).size > 0 && !isExempt(change),
     load: async (host) => (await import('./policy/validating.ts')).validatingPolicies(host),
   },
   {
+    name: 'ValidatingAdmissionWebhook',
     phases: ['validate'],
     concerns: (store) => store.collection(VALIDATING_WEBHOOKS).size > 0,
     load: async (host) => (await import('./webhook/webhooks.ts')).validatingWebhooks(host, VALIDATING_WEBHOOKS),
   },
   {
+    name: 'ResourceQuota',
     phases: ['validate'],
     concerns: (store, { operation, namespace }) => operation !== 'DELETE' && holds(store, 'resourcequotas', namespace),
     load: async (host) => (await import('./quota/plugin.ts')).createQuotaPlugin(host),
   },
 ]
+
+function is({ operation, subresource, definition }: Change, wanted: Change['operation'], kind: string): boolean {
+  return operation === wanted && definition.kind === kind && subresource === '' && definition.origin === 'builtin'
+}
 
 function holds(store: Store, resource: string, namespace: string): boolean {
   const collection = store.collection(resource)

@@ -1,5 +1,5 @@
-/** What pods that really run need from admission: the plugins ServiceAccount, DefaultStorageClass and StorageObjectInUseProtection. */
-import type { AdmissionHost, Mutation, Plugin } from '../admission/plugin.ts'
+/** The admission plugin ServiceAccount: a pod's account must exist, and its token is mounted. */
+
 import { at, ensureFields, type Fields, isFields, listAt, textAt } from '../builtin/fields.ts'
 import { forbidden } from '../errors.ts'
 import { generateName, ROOT_CA } from '../registry/names.ts'
@@ -8,6 +8,8 @@ import { cloneJson } from '../schema/json.ts'
 import { keyOf } from '../store/entry.ts'
 import type { Store } from '../store/store.ts'
 import { EXTENDED_IF_SECONDS } from '../tokens/claims.ts'
+import { editing } from './new-objects.ts'
+import type { AdmissionHost, Mutation, Plugin } from './plugin.ts'
 
 const VOLUME_PREFIX = 'kube-api-access-'
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount'
@@ -17,20 +19,8 @@ const TOKEN_SOURCES = [
   { downwardAPI: { items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }] } },
 ]
 
-/** For the creation of pods, claims and volumes. */
-export function createContainersPlugin({ core: { store } }: AdmissionHost): Plugin {
-  return {
-    mutate(request) {
-      if (request.object === undefined) return
-      const object = cloneJson(request.object)
-      const { plural } = request.definition
-      if (plural === 'pods') applyAccount(ensureFields(object, 'spec'), accountOf(store, request))
-      else protect(object, plural === 'persistentvolumes' ? 'pv' : 'pvc')
-      if (plural === 'persistentvolumeclaims') defaultClass(store, ensureFields(object, 'spec'))
-      request.replace(object)
-    },
-  }
-}
+export const serviceAccount = ({ core: { store } }: AdmissionHost): Plugin =>
+  editing((pod, request) => applyAccount(ensureFields(pod, 'spec'), accountOf(store, request)))
 
 /** @throws ApiError 403 */
 function accountOf(store: Store, { definition, namespace, name, object }: Mutation): StoredObject {
@@ -60,17 +50,4 @@ function mountToken(spec: Fields): void {
     container['volumeMounts'] = [...listAt(container, 'volumeMounts'), { name, readOnly: true, mountPath: MOUNT_PATH }]
   if (known === undefined && lacking.length > 0)
     spec['volumes'] = [...volumes, { name, projected: { defaultMode: 0o644, sources: cloneJson(TOKEN_SOURCES) } }]
-}
-
-function protect({ metadata }: StoredObject, kind: 'pv' | 'pvc'): void {
-  metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), `kubernetes.io/${kind}-protection`])]
-}
-
-/** Of several default classes, the newest counts. */
-function defaultClass(store: Store, spec: Fields): void {
-  const [newest] = [...store.collection('storageclasses.storage.k8s.io').entries()]
-    .map(({ object }) => object.metadata)
-    .filter(({ annotations }) => annotations?.['storageclass.kubernetes.io/is-default-class'] === 'true')
-    .sort((left, right) => right.creationTimestamp.localeCompare(left.creationTimestamp))
-  if (newest !== undefined) spec['storageClassName'] ??= newest.name
 }

@@ -6,7 +6,7 @@ import { TLSSocket } from 'node:tls'
 import type { TokenRecord } from '../options.ts'
 import { webSocketToken } from '../server/websocket.ts'
 import type { TokenService } from '../tokens/token-service.ts'
-import { ISSUER, NOT_A_TOKEN, type TokenVerdict } from '../tokens/verdict.ts'
+import { NOT_A_TOKEN, type TokenVerdict } from '../tokens/verdict.ts'
 import { ANONYMOUS, AUTHENTICATED_GROUP, type UserInfo } from './user.ts'
 
 export interface Authenticator {
@@ -19,9 +19,6 @@ export interface Authenticator {
   ofToken(token: string, audiences: readonly string[]): TokenVerdict | Promise<TokenVerdict>
 }
 
-/** The audiences that identify this API server. */
-export const OWN_AUDIENCES: readonly string[] = [ISSUER]
-
 export function createAuthenticator(tokens: readonly TokenRecord[], accounts: TokenService): Authenticator {
   const known = tokens.map(({ token, user, groups }) => ({
     digest: digestOf(token),
@@ -29,7 +26,7 @@ export function createAuthenticator(tokens: readonly TokenRecord[], accounts: To
   }))
   const ofToken: Authenticator['ofToken'] = (token, audiences) => {
     const user = findToken(known, token)
-    if (user !== undefined) return forAudiences(user, audiences)
+    if (user !== undefined) return forAudiences(user, audiences, accounts.issuer)
     return isJwt(token) ? accounts.verify(token, audiences) : NOT_A_TOKEN
   }
   return {
@@ -38,7 +35,7 @@ export function createAuthenticator(tokens: readonly TokenRecord[], accounts: To
       const certified = userOfCertificate(request)
       const token = bearerToken(request) ?? webSocketToken(request)
       if (token === undefined || (certified !== undefined && certified !== ANONYMOUS)) return certified
-      const verdict = ofToken(token, OWN_AUDIENCES)
+      const verdict = ofToken(token, [accounts.issuer])
       return verdict instanceof Promise ? verdict.then(({ user }) => user) : verdict.user
     },
   }
@@ -51,8 +48,8 @@ function bearerToken({ headers }: IncomingMessage): string | undefined {
 }
 
 /** A static token is valid only for this server's own audiences. */
-function forAudiences(user: UserInfo, wanted: readonly string[]): TokenVerdict {
-  const audiences = wanted.filter((audience) => OWN_AUDIENCES.includes(audience))
+function forAudiences(user: UserInfo, wanted: readonly string[], issuer: string): TokenVerdict {
+  const audiences = wanted.filter((audience) => audience === issuer)
   return audiences.length === 0 ? NOT_A_TOKEN : { user, audiences }
 }
 

@@ -94,8 +94,15 @@ function toSubresources({ subresources = [] }: ResourceRow): Subresources {
 }
 
 /** The definition of pods, with priorities from the classes that exist. */
-export function withPriorityClasses(definition: ResourceDefinition, classes: PriorityClasses): ResourceDefinition {
-  return { ...definition, strategy: completeStrategy('io.k8s.api.core.v1.Pod', createPodStrategy(classes)) }
+export function withPriorityClasses(
+  definition: ResourceDefinition,
+  classes: PriorityClasses,
+  namesAccount: boolean,
+): ResourceDefinition {
+  return {
+    ...definition,
+    strategy: completeStrategy('io.k8s.api.core.v1.Pod', createPodStrategy(classes, namesAccount)),
+  }
 }
 
 /** Returns the Service definition with an allocator that keeps cluster IPs and node ports unique. */

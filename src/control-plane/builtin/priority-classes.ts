@@ -17,7 +17,7 @@ export interface PriorityClasses {
 
 export const NO_CLASSES: PriorityClasses = { find: () => undefined, globalDefault: () => undefined }
 
-const SYSTEM: Readonly<Record<string, number>> = {
+export const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
   'system-cluster-critical': 2_000_000_000,
   'system-node-critical': 2_000_001_000,
 }
@@ -38,6 +38,6 @@ export function admitPriority(pod: StoredObject, classes: PriorityClasses): void
 }
 
 function systemClass(name: string): PriorityOfClass | undefined {
-  const value = SYSTEM[name]
+  const value = SYSTEM_PRIORITIES[name]
   return value === undefined ? undefined : { ...PLAIN, name, value }
 }

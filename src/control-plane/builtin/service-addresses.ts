@@ -1,8 +1,12 @@
 /** Allocates the cluster IP and node ports of a new Service. The search for a free one starts at an offset derived from its UID. */
+
 import { hash } from 'node:crypto'
+import { isIPv4 } from 'node:net'
 
 /** The addresses in use. Without a lookup of other Services all count as free, so two Services may occasionally collide. */
 export interface ServiceAddresses {
+  /** If unset, addresses come from the default range, and any other may be asked for. */
+  readonly range?: ServiceRange | undefined
   readonly isClusterIpTaken: (address: string) => boolean
   readonly isNodePortTaken: (port: number) => boolean
 }
@@ -10,19 +14,43 @@ export interface ServiceAddresses {
 /** Returns the addresses used by all Services except the given one. */
 export type AddressLookup = (service: { readonly namespace?: string; readonly name: string }) => ServiceAddresses
 
-export const API_SERVER_ADDRESS = '10.96.0.1'
+export interface ServiceRange {
+  readonly cidr: string
+  readonly first: number
+  readonly size: number
+}
+
+export const DEFAULT_RANGE: ServiceRange = { cidr: '10.96.0.0/12', first: numberOf('10.96.0.0'), size: 2 ** 20 }
+
+/** @throws RangeError */
+export function parseServiceRange(cidr: string): ServiceRange {
+  const [, address = '', prefix] = /^(.*)\/(1[2-9]|2\d)$/.exec(cidr) ?? []
+  if (!isIPv4(address))
+    throw new RangeError(`the Service range ${cidr} is not supported; use one IPv4 range from /12 to /29`)
+  const size = 2 ** (32 - Number(prefix))
+  return { cidr, first: Math.floor(numberOf(address) / size) * size, size }
+}
+
+export const apiServerAddress = ({ first } = DEFAULT_RANGE): string => dotted(first + 1)
+
+export const isInRange = (address: string, { first, size }: ServiceRange): boolean =>
+  numberOf(address) > first && numberOf(address) < first + size - 1
 
 export const NOTHING_TAKEN: ServiceAddresses = { isClusterIpTaken: () => false, isNodePortTaken: () => false }
 
-/** 10.96.0.0/12 without its first 256 addresses, which are reserved for Services that request a specific IP. */
-const FIRST_ADDRESS = (10 << 24) + (96 << 16) + 256
-const ADDRESSES = 2 ** 20 - 512
 export const FIRST_NODE_PORT = 30_000
 export const LAST_NODE_PORT = 32_767
 
 /** Throws when all addresses are taken. */
-export function pickClusterIp(seed: string, { isClusterIpTaken }: ServiceAddresses): string {
-  return firstFree(seed, ADDRESSES, (offset) => dotted(FIRST_ADDRESS + offset), isClusterIpTaken)
+export function pickClusterIp(seed: string, { isClusterIpTaken, range = DEFAULT_RANGE }: ServiceAddresses): string {
+  // The lowest addresses are left to Services that ask for a specific one.
+  const reserved = Math.min(256, Math.max(2, range.size / 16))
+  return firstFree(
+    seed,
+    range.size - reserved - 1,
+    (offset) => dotted(range.first + reserved + offset),
+    isClusterIpTaken,
+  )
 }
 
 /** Throws when all ports are taken. */
@@ -41,4 +69,8 @@ function firstFree<T>(seed: string, size: number, at: (offset: number) => T, isT
 
 function dotted(address: number): string {
   return [24, 16, 8, 0].map((shift) => (address >> shift) & 255).join('.')
+}
+
+function numberOf(address: string): number {
+  return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
 }

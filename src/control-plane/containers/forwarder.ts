@@ -1,10 +1,12 @@
 /** The requests that a server with real pods leaves to them: those for a proxy, and those for an aggregated API. */
+
 import type { UserInfo } from '../auth/user.ts'
 import { newObject } from '../bootstrap.ts'
 import { admitConnect } from '../handlers/admit-request.ts'
 import type { Handler } from '../handlers/api-request.ts'
 import type { ContainerOptions } from '../options.ts'
 import type { Core } from '../registry/core.ts'
+import { AUTHORITIES } from '../registry/names.ts'
 import type { ResourcePath } from '../server/request-path.ts'
 import { sendAnswer } from '../server/respond.ts'
 import { keyOf } from '../store/entry.ts'
@@ -52,10 +54,8 @@ export function startForwarder(core: Core, { frontProxy }: ContainerOptions, cli
   }
 }
 
-/** Aggregated API servers read from this ConfigMap whom to trust. */
 function publishAuthorities(core: Core, frontProxy: ContainerOptions['frontProxy'], clientCa: string): void {
-  const names = { namespace: 'kube-system', name: 'extension-apiserver-authentication' }
-  const key = keyOf(names.namespace, names.name)
+  const key = keyOf(AUTHORITIES.namespace, AUTHORITIES.name)
   const data = {
     'client-ca-file': clientCa,
     'requestheader-client-ca-file': frontProxy.ca,
@@ -65,5 +65,5 @@ function publishAuthorities(core: Core, frontProxy: ContainerOptions['frontProxy
     'requestheader-extra-headers-prefix': '["X-Remote-Extra-"]',
   }
   if (core.store.get('configmaps', key) === undefined)
-    core.store.put('configmaps', key, { ...newObject(core, 'ConfigMap', names), data }, undefined)
+    core.store.put('configmaps', key, { ...newObject(core, 'ConfigMap', AUTHORITIES), data }, undefined)
 }

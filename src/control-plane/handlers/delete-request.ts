@@ -14,15 +14,20 @@ import { Entry, keyOf } from '../store/entry.ts'
 import { StaleEntryError } from '../store/store.ts'
 import { inTurns, type Steps } from '../turns.ts'
 import { type Answer, type ApiRequest, currentEntry, jsonAnswer } from './api-request.ts'
-import { callerOf } from './caller.ts'
+import { callerOf, warn } from './caller.ts'
 import { readDeleteOptions } from './delete-options.ts'
 import { answerList, answerObject } from './encode.ts'
 import { entryFilter, selectionOf, selectPage } from './selection.ts'
 import { requireClient, writeInTurns } from './write-in-turns.ts'
 
+const PODS_STAY =
+  'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning'
+
 export const handleDelete = writeInTurns(async (request, run) => {
   const { definition } = request
   const options = await readDeleteOptions(request)
+  if (storageName(definition) === 'jobs.batch' && options.propagationPolicy === undefined)
+    warn(request.response, PODS_STAY)
   if (isGivenUp(request, options)) return deleted(definition, { name: request.name ?? '' })
   const current = currentEntry(request)
   const { outcome, object } = await run(deleteNamed(request, current, options))

@@ -1,5 +1,3 @@
-/** Identity and access reviews, which are evaluated by this server's authenticator and authorizer. */
-import { OWN_AUDIENCES } from '../auth/authenticate.ts'
 import { describeUser, type UserInfo } from '../auth/user.ts'
 import { badRequest } from '../errors.ts'
 import { joinErrors } from '../rbac/evaluator.ts'
@@ -42,12 +40,15 @@ async function review(request: ApiRequest, body: JsonObject): Promise<JsonObject
   }
 }
 
-async function reviewToken({ authenticator }: ApiRequest, { token, audiences }: JsonObject): Promise<JsonObject> {
+async function reviewToken(
+  { authenticator, tokens }: ApiRequest,
+  { token, audiences }: JsonObject,
+): Promise<JsonObject> {
   if (typeof token !== 'string' || token === '') {
     throw badRequest('token is required for TokenReview in authentication')
   }
   const asked = Array.isArray(audiences) ? audiences.filter((audience) => typeof audience === 'string') : []
-  const verdict = await authenticator.ofToken(token, asked.length === 0 ? OWN_AUDIENCES : asked)
+  const verdict = await authenticator.ofToken(token, asked.length === 0 ? [tokens.issuer] : asked)
   if (verdict.user === undefined) return { user: {}, error: verdict.error }
   return { authenticated: true, user: describeUser(verdict.user), audiences: verdict.audiences }
 }

@@ -19,7 +19,7 @@ export class Evaluator {
   constructor(core: WriteCore) {
     this.#store = core.store
     createDefaults(core)
-    new AggregatedRoles(core.store).start()
+    if (core.controllers !== false) new AggregatedRoles(core.store).start()
     this.#index = new BindingIndex(core.store)
   }
 

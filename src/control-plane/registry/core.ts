@@ -1,6 +1,8 @@
 /** Shared dependencies of a control plane: those needed to write objects, and the full set. */
+
 import type { WebhookAccess } from '../admission/webhook/access.ts'
-import type { ContainerOptions } from '../options.ts'
+import type { ServiceRange } from '../builtin/service-addresses.ts'
+import type { AdmissionSwitches, ContainerOptions } from '../options.ts'
 import type { Store } from '../store/store.ts'
 import type { Registry } from './registry.ts'
 import type { WatchHub } from './watch-hub.ts'
@@ -10,6 +12,10 @@ export interface WriteCore {
   readonly registry: Registry
   /** Epoch milliseconds. */
   readonly now: () => number
+  /** False if the work of a controller manager is left undone. */
+  readonly controllers?: boolean | undefined
+  /** Replaces the default issuer of ServiceAccount tokens. */
+  readonly issuer?: string | undefined
   /** If unset, no webhook can be reached. */
   readonly webhooks?: WebhookAccess
   /** Sends a warning to the client. Set for the requests that may need a conversion webhook. */
@@ -18,6 +24,8 @@ export interface WriteCore {
 
 export interface Core extends WriteCore {
   readonly watches: WatchHub
+  readonly admissionPlugins?: AdmissionSwitches
+  readonly serviceRange?: ServiceRange | undefined
   /** Set if pods really run. */
   readonly containers?: ContainerOptions | undefined
   /** For failures that no request can report. */

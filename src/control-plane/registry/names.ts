@@ -85,3 +85,6 @@ export function generateName(prefix: string): string {
 
 /** The ConfigMap in which each namespace finds the cluster's CA. */
 export const ROOT_CA = 'kube-root-ca.crt'
+
+/** The ConfigMap from which aggregated API servers read whom to trust. */
+export const AUTHORITIES = { namespace: 'kube-system', name: 'extension-apiserver-authentication' }

@@ -1,13 +1,13 @@
 /** Lookups of other objects for built-in strategies. */
 import { at, listAt } from '../builtin/fields.ts'
 import type { PriorityClasses, PriorityOfClass } from '../builtin/priority-classes.ts'
-import type { AddressLookup } from '../builtin/service-addresses.ts'
+import type { AddressLookup, ServiceRange } from '../builtin/service-addresses.ts'
 import { keyOf } from '../store/entry.ts'
 import type { Store } from '../store/store.ts'
 import type { StoredObject } from './resource-definition.ts'
 
 /** Addresses that the stored Services use. */
-export function serviceAddresses(store: Store): AddressLookup {
+export function serviceAddresses(store: Store, range?: ServiceRange): AddressLookup {
   return ({ namespace, name }) => {
     const self = keyOf(namespace, name)
     const taken = new Set<unknown>()
@@ -16,20 +16,20 @@ export function serviceAddresses(store: Store): AddressLookup {
       taken.add(at(object, 'spec.clusterIP')).add(at(object, 'spec.healthCheckNodePort'))
       for (const port of listAt(object, 'spec.ports')) taken.add(at(port, 'nodePort'))
     }
-    return { isClusterIpTaken: (address) => taken.has(address), isNodePortTaken: (port) => taken.has(port) }
+    return { range, isClusterIpTaken: (address) => taken.has(address), isNodePortTaken: (port) => taken.has(port) }
   }
 }
 
-const CLASSES = 'priorityclasses.scheduling.k8s.io'
+export const PRIORITY_CLASSES = 'priorityclasses.scheduling.k8s.io'
 
 export function priorityClasses(store: Store): PriorityClasses {
   return {
     find: (name) => {
-      const entry = store.get(CLASSES, name)
+      const entry = store.get(PRIORITY_CLASSES, name)
       return entry === undefined ? undefined : priorityOf(entry.object)
     },
     globalDefault: () => {
-      const classes = [...store.collection(CLASSES).entries('')].map(({ object }) => object)
+      const classes = [...store.collection(PRIORITY_CLASSES).entries('')].map(({ object }) => object)
       // If several classes are the global default, the lowest priority wins `[k8s]`.
       return classes
         .filter((one) => one['globalDefault'] === true)

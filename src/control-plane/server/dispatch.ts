@@ -5,7 +5,7 @@ import type { AdmissionChain } from '../admission/chain.ts'
 import type { Authenticator } from '../auth/authenticate.ts'
 import { type Attributes, requireAllowed } from '../auth/authorize.ts'
 import { MASTERS_GROUP } from '../auth/user.ts'
-import { ensureApiService } from '../bootstrap.ts'
+import { ensureSystemObjects } from '../bootstrap.ts'
 import type { Forwarder } from '../containers/forwarder.ts'
 import { methodNotAllowed, NoSuchPage, noSuchPath, unauthorized } from '../errors.ts'
 import type { Answer, ApiRequest, Handler } from '../handlers/api-request.ts'
@@ -37,6 +37,7 @@ interface DispatchDeps {
   readonly tokens: TokenService
   /** Set if pods really run. */
   readonly forwarder?: Forwarder | undefined
+  readonly clientCa: string
   /** Reported by `/version`. */
   readonly version: string
 }
@@ -183,7 +184,7 @@ async function answerResource(deps: DispatchDeps, call: ResourceCall): Promise<A
   if (http.method === 'HEAD') throw methodNotAllowed()
   checkScope(definition, address, verb)
   const handler = handlerFor(definition, { ...address, verb })
-  await prepareResource(deps, storageName(definition))
+  await prepareResource(deps, definition, address)
   return await handle(deps, call, { definition, handler, accept: http.headers.accept })
 }
 
@@ -219,9 +220,14 @@ async function handle(deps: DispatchDeps, call: ResourceCall, route: Route): Pro
 }
 
 /** Startup work deferred until the resource is first requested. */
-async function prepareResource({ core, crds }: DispatchDeps, resource: string): Promise<void> {
+async function prepareResource(
+  { core, crds, clientCa }: DispatchDeps,
+  definition: ResourceDefinition,
+  { namespace }: ResourcePath,
+): Promise<void> {
+  const resource = storageName(definition)
   if (resource === CRD_RESOURCE) await crds.load()
-  if (resource === 'services') ensureApiService(core)
+  if (resource !== 'configmaps' || namespace === 'kube-system') ensureSystemObjects(core, definition, clientCa)
   if (resource === API_SERVICES && hasInitialObjects(core.store)) maintainApiServices(core)
 }
 

@@ -67,7 +67,7 @@ export function isServedRoot(path: string): boolean {
 async function openid({ path, tokens, url }: PathRequest): Promise<Answer> {
   const { KEY_SET, keySet, OPENID_CONFIGURATION, openidConfiguration } = await import('../tokens/openid.ts')
   const { signingKey } = await tokens.load()
-  if (path === OPENID_CONFIGURATION) return openidConfiguration(signingKey(), url)
+  if (path === OPENID_CONFIGURATION) return openidConfiguration(signingKey(), url, tokens.issuer)
   if (path === KEY_SET) return keySet(signingKey())
   throw noSuchPath()
 }

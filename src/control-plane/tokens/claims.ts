@@ -39,13 +39,18 @@ export type Claims = BoundClaims | SecretClaims
 export const EXTENDED_SECONDS = 365 * 86_400
 export const EXTENDED_IF_SECONDS = 3607
 
-export function renderBound(claims: BoundClaims, issuedAt: number, warnAfter: number | undefined): object {
+export function renderBound(
+  claims: BoundClaims,
+  issuedAt: number,
+  warnAfter: number | undefined,
+  issuer = ISSUER,
+): object {
   const { audiences, expiresAt, notBefore, id, namespace, serviceAccount, pod, secret, node } = claims
   return {
     aud: audiences,
     exp: expiresAt,
     iat: issuedAt,
-    iss: ISSUER,
+    iss: issuer,
     jti: id,
     'kubernetes.io': {
       namespace,
@@ -77,9 +82,9 @@ function subject({ namespace, serviceAccount }: Claims): string {
 }
 
 /** Returns undefined if the payload is not a set of ServiceAccount claims. The caller verifies the signature. */
-export function readClaims(payload: unknown): Claims | undefined {
+export function readClaims(payload: unknown, issuer = ISSUER): Claims | undefined {
   if (!isObject(payload)) return undefined
-  const claims = payload['iss'] === ISSUER ? readBound(payload) : readSecret(payload)
+  const claims = payload['iss'] === issuer ? readBound(payload) : readSecret(payload)
   return claims !== undefined && payload['sub'] === subject(claims) ? claims : undefined
 }
 

@@ -1,15 +1,14 @@
 /** OpenID Connect discovery and the public keys, which let other services verify ServiceAccount tokens. */
 import type { Answer } from '../handlers/api-request.ts'
 import type { SigningKey } from './signing-key.ts'
-import { ISSUER } from './verdict.ts'
 
 export const OPENID_CONFIGURATION = '/.well-known/openid-configuration'
 export const KEY_SET = '/openid/v1/jwks'
 
 /** `url`: where this server is reached. */
-export function openidConfiguration({ algorithm }: SigningKey, url: string): Answer {
+export function openidConfiguration({ algorithm }: SigningKey, url: string, issuer: string): Answer {
   return answer('application/json', {
-    issuer: ISSUER,
+    issuer,
     jwks_uri: `${url}${KEY_SET}`,
     response_types_supported: ['id_token'],
     subject_types_supported: ['public'],

@@ -59,7 +59,7 @@ export class ServiceAccountTokens {
     const { algorithm, publicKey } = this.signingKey()
     try {
       const { payload } = await compactVerify(token, publicKey, { algorithms: [algorithm] })
-      return readClaims(JSON.parse(new TextDecoder().decode(payload)))
+      return readClaims(JSON.parse(new TextDecoder().decode(payload)), this.#core.issuer)
     } catch (error) {
       if (error instanceof errors.JOSEError || error instanceof SyntaxError) return undefined
       throw error

@@ -10,7 +10,6 @@ import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { keyOf } from '../store/entry.ts'
 import { EXTENDED_IF_SECONDS, EXTENDED_SECONDS, type ObjectRef, renderBound } from './claims.ts'
-import { ISSUER } from './verdict.ts'
 
 const KIND = { group: 'authentication.k8s.io', kind: 'TokenRequest' }
 const API_VERSION = 'authentication.k8s.io/v1'
@@ -37,11 +36,13 @@ export async function handleTokenRequest(request: ApiRequest): Promise<Answer> {
   isDryRun(query, 'CreateOptions')
   const body = readRequest(await readObject(http))
   const account = checkAccount(request, body.metadata)
-  const spec = readSpec(body.spec)
+  const { issuer } = request.tokens
+  const spec = readSpec(body.spec, issuer)
   const bound = findBound(request, spec.boundObjectRef)
   const nowMs = core.now()
   const issuedAt = Math.floor(nowMs / 1000)
-  const extended = bound.pod !== undefined && spec.expirationSeconds === EXTENDED_IF_SECONDS && isOwnAudience(spec)
+  const extended =
+    bound.pod !== undefined && spec.expirationSeconds === EXTENDED_IF_SECONDS && isOwnAudience(spec, issuer)
   const claims = {
     kind: 'bound',
     audiences: spec.audiences,
@@ -53,7 +54,7 @@ export async function handleTokenRequest(request: ApiRequest): Promise<Answer> {
     ...bound,
   } as const
   const token = await (await request.tokens.load()).sign(
-    renderBound(claims, issuedAt, extended ? issuedAt + spec.expirationSeconds : undefined),
+    renderBound(claims, issuedAt, extended ? issuedAt + spec.expirationSeconds : undefined, issuer),
   )
   const { name, uid } = account.metadata
   return jsonAnswer(201, {
@@ -68,8 +69,8 @@ export async function handleTokenRequest(request: ApiRequest): Promise<Answer> {
   })
 }
 
-function isOwnAudience({ audiences }: TokenSpec): boolean {
-  return audiences.every((audience) => audience === ISSUER)
+function isOwnAudience({ audiences }: TokenSpec, issuer: string): boolean {
+  return audiences.every((audience) => audience === issuer)
 }
 
 /** @throws ApiError 400 */
@@ -107,7 +108,7 @@ function isStated(value: unknown): value is string {
 }
 
 /** @throws ApiError 400, 422 */
-function readSpec({ audiences, expirationSeconds, boundObjectRef }: JsonObject): TokenSpec {
+function readSpec({ audiences, expirationSeconds, boundObjectRef }: JsonObject, issuer: string): TokenSpec {
   const listed = audiences ?? []
   if (!Array.isArray(listed) || !listed.every((audience) => typeof audience === 'string')) {
     throw badRequest(`${CANNOT_BE_HANDLED}spec.audiences is not a list of strings`)
@@ -119,7 +120,7 @@ function readSpec({ audiences, expirationSeconds, boundObjectRef }: JsonObject):
   const errors = checkSeconds(seconds)
   if (errors.length > 0) throw invalid(KIND, '', errors)
   return {
-    audiences: listed.length === 0 ? [ISSUER] : listed,
+    audiences: listed.length === 0 ? [issuer] : listed,
     expirationSeconds: seconds,
     boundObjectRef: isObject(boundObjectRef) ? readRef(boundObjectRef) : null,
   }

@@ -3,7 +3,7 @@ import type { Core } from '../registry/core.ts'
 import type { SecretTokens } from './secret-tokens.ts'
 import type { ServiceAccountTokens } from './service-account-tokens.ts'
 import { isTokenSecret } from './token-secret.ts'
-import type { TokenVerdict } from './verdict.ts'
+import { ISSUER, type TokenVerdict } from './verdict.ts'
 
 interface TokenServiceOptions {
   /** The PEM private key. By default, one is generated and kept in the store. */
@@ -13,6 +13,8 @@ interface TokenServiceOptions {
 }
 
 export class TokenService {
+  /** It is also the audience that identifies this server. */
+  readonly issuer: string
   readonly #core: Core
   readonly #options: TokenServiceOptions
   #tokens: ServiceAccountTokens | undefined
@@ -22,6 +24,7 @@ export class TokenService {
   #stopped = false
 
   constructor(core: Core, options: TokenServiceOptions) {
+    this.issuer = core.issuer ?? ISSUER
     this.#core = core
     this.#options = options
   }

@@ -3,7 +3,9 @@
  *
  * IMPORTANT: it decides in `commit`. No other write comes between that and the store, so concurrent writes cannot exceed a quota together.
  */
+
 import { isDeepStrictEqual } from 'node:util'
+import { at } from '../../builtin/fields.ts'
 import { quantityText } from '../../builtin/quantity.ts'
 import { forbidden } from '../../errors.ts'
 import type { WriteCore } from '../../registry/core.ts'
@@ -34,7 +36,9 @@ function whyRefused(
 ): string | undefined {
   const resource = storageName(definition)
   const entries = [...core.store.collection(QUOTAS).entries(`${namespace}/`)]
-  const limiting = entries.map(quotaOf).filter(({ limits }) => limits.has(resource))
+  // kube-apiserver enforces a quota once it has a status. Without controllers, only a client can give it one.
+  const enforced = entries.filter((entry) => core.controllers !== false || at(entry.object, 'status.hard'))
+  const limiting = enforced.map(quotaOf).filter(({ limits }) => limits.has(resource))
   if (limiting.length === 0) return undefined
   const [next, old] = [chargeOf(resource, object), oldObject && chargeOf(resource, oldObject)]
   // An object that is older than its quota can still be labelled and finalized.

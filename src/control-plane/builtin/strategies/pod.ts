@@ -12,23 +12,25 @@ import { POD_PARTS } from './pod-parts.ts'
 import { containersOf, defaultPodSpec } from './pod-spec-defaults.ts'
 import { qosClass } from './qos-class.ts'
 
-export function createPodStrategy(classes: PriorityClasses): Strategy {
+export function createPodStrategy(classes: PriorityClasses, namesAccount = true): Strategy {
+  const admit = (pod: StoredObject): void => {
+    const spec = ensureFields(pod, 'spec')
+    if (namesAccount) setDefault(spec, 'serviceAccountName', textAt(spec, 'serviceAccount', 'default'))
+    admitTolerations(spec)
+  }
   return {
     ...podStrategy,
+    prepareForAdmission: admit,
     prepareForCreate(pod) {
       admitPriority(pod, classes)
-      podStrategy.prepareForCreate?.(pod)
+      admit(pod)
+      completeRequests(fieldsAt(pod, 'spec'))
+      pod['status'] = { phase: 'Pending', qosClass: qosClass(pod) }
     },
   }
 }
 
 const podStrategy: Strategy = {
-  prepareForAdmission: (pod) => admit(ensureFields(pod, 'spec')),
-  prepareForCreate(pod) {
-    admit(ensureFields(pod, 'spec'))
-    completeRequests(fieldsAt(pod, 'spec'))
-    pod['status'] = { phase: 'Pending', qosClass: qosClass(pod) }
-  },
   prepareForUpdate: (pod) => admitTolerations(ensureFields(pod, 'spec')),
   defaults(pod) {
     const spec = ensureFields(pod, 'spec')
@@ -52,12 +54,6 @@ function completeRequests(spec: Fields): void {
     const requests = ensureFields(fieldsAt(container, 'resources'), 'requests')
     for (const [name, limit] of Object.entries(limits)) setDefault(requests, name, limit)
   }
-}
-
-/** Applies the default admission plugins ServiceAccount and DefaultTolerationSeconds. */
-function admit(spec: Fields): void {
-  setDefault(spec, 'serviceAccountName', textAt(spec, 'serviceAccount', 'default'))
-  admitTolerations(spec)
 }
 
 const NODE_TROUBLE = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']

@@ -1,6 +1,6 @@
 /** Services. */
 
-import { FIRST_NODE_PORT, LAST_NODE_PORT, type ServiceAddresses } from '../service-addresses.ts'
+import { FIRST_NODE_PORT, isInRange, LAST_NODE_PORT, type ServiceAddresses } from '../service-addresses.ts'
 import { labels } from '../strategies/checks.ts'
 import { type Field, unique, uniqueBy } from './field.ts'
 import { validateServedPorts } from './networking.ts'
@@ -83,6 +83,11 @@ export function validateAllocations(service: Field, others: ServiceAddresses): v
   const address = service.get('spec.clusterIP').text
   if (address !== 'None' && others.isClusterIpTaken(address))
     service.get('spec.clusterIPs').invalid(`failed to allocate IP ${address}: provided IP is already allocated`)
+  const { range } = others
+  if (range !== undefined && ipAddress(address).length === 0 && !isInRange(address, range))
+    service
+      .get('spec.clusterIPs')
+      .invalid(`failed to allocate IP ${address}: the provided network does not match the current range`)
   const ports = [
     ...service.items('spec.ports').flatMap((port) => port.present('nodePort')),
     ...service.present('spec.healthCheckNodePort'),

@@ -1,0 +1,30 @@
+/** Small admission plugins that complete new objects. */
+import { ensureFields, listAt, textAt } from '../builtin/fields.ts'
+import type { StoredObject } from '../registry/resource-definition.ts'
+import { cloneJson } from '../schema/json.ts'
+import type { Mutation, Plugin } from './plugin.ts'
+
+/** Returns a plugin that lets `edit` change a copy of the object. */
+export function editing(edit: (object: StoredObject, request: Mutation) => void): Plugin {
+  return {
+    mutate(request) {
+      if (request.object === undefined) return
+      const object = cloneJson(request.object)
+      edit(object, request)
+      request.replace(object)
+    },
+  }
+}
+
+const SHORT_NAMES: Readonly<Record<string, string>> = { PersistentVolume: 'pv', PersistentVolumeClaim: 'pvc' }
+
+export const storageProtection = editing(({ kind, metadata }) => {
+  metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), `kubernetes.io/${SHORT_NAMES[kind]}-protection`])]
+})
+
+export const nodeTaint = editing((node) => {
+  const notReady = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }
+  const taints = listAt(node, 'spec.taints')
+  if (!taints.some((taint) => textAt(taint, 'key') === notReady.key && textAt(taint, 'effect') === notReady.effect))
+    ensureFields(node, 'spec')['taints'] = [...taints, notReady]
+})
