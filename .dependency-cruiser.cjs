@@ -80,6 +80,12 @@ module.exports = {
         '^src/backends/embedded/programs/signer\\.ts$',
       ],
     ),
+    only(
+      'envtest',
+      "envtest/ only starts the control plane, and a member's simulation, from envtest's flags.",
+      '^src/envtest/',
+      ['^src/(control-plane|simulated-world|net|backends/embedded/programs)/', '^src/config\\.ts$'],
+    ),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',
       '^src/api/',
@@ -137,6 +143,7 @@ module.exports = {
         '^src/api/v1alpha1/(labels|resources)\\.ts$',
         '^src/client/',
         '^src/up/',
+        '^src/envtest/(setup|stand-ins)\\.ts$',
         '^src/(syncer|guest-server)/main\\.ts$',
         '^src/operator/(operator\\.ts$|start/|tls/)',
         '^src/config\\.ts$',

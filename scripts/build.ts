@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { bundleGuestServer, bundleLocal } from './bundle/bundle-local.ts'
+import { bundleLocal, bundleServer } from './bundle/bundle-local.ts'
 import { bundlePage } from './bundle/bundle-page.ts'
 import { vendorPackages } from './bundle/vendor-packages.ts'
 
@@ -16,5 +16,5 @@ execFileSync(process.execPath, [TSC, '-p', 'tsconfig.build.json', '--outDir', DI
 cpSync(join(ROOT, 'src', 'control-plane', 'generated'), join(DIST, 'control-plane', 'generated'), { recursive: true })
 await vendorPackages(ROOT, DIST)
 await bundleLocal(ROOT, DIST)
-await bundleGuestServer(ROOT, DIST)
+for (const entry of ['guest-server/main.js', 'envtest/main.js']) await bundleServer(ROOT, DIST, entry)
 await bundlePage(ROOT, DIST)

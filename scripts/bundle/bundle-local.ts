@@ -8,9 +8,9 @@ import { writeLicenses } from './vendor-packages.ts'
 export const bundleLocal = (root: string, dist: string): Promise<void> =>
   bundle({ root, dist, entry: 'main.js', output: 'local.js', codeSplitting: false })
 
-/** It takes the place of its entry. What a member may never need goes into further files beside it. */
-export const bundleGuestServer = (root: string, dist: string): Promise<void> =>
-  bundle({ root, dist, entry: 'guest-server/main.js', output: 'guest-server/main.js', codeSplitting: true })
+/** The bundle takes the place of its entry. What the server may never need goes into further files beside it. */
+export const bundleServer = (root: string, dist: string, entry: string): Promise<void> =>
+  bundle({ root, dist, entry, output: entry, codeSplitting: true })
 
 interface Bundle {
   readonly root: string

@@ -10,7 +10,7 @@ export type Invoke = (command: Command, definition: CommandDefinition, input: Co
 export async function fillCommand(command: Command, definition: CommandDefinition, invoke: Invoke): Promise<void> {
   const { args = [], options = [], offline = false, subcommands = [] } = definition
   for (const argument of args) command.addArgument(toArgument(argument))
-  if (args.some(({ rest }) => rest === true)) wrapProgram(command.usage(`[options] ${args.map(usageOf).join(' ')}`))
+  if (args.some(({ rest }) => rest === true)) wrapProgram(command, args)
   for (const option of options) command.addOption(toOption(option))
   for (const option of [...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS]) {
     command.addOption(toOption(option).helpGroup('Global options:'))
@@ -34,8 +34,10 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
  * Parses `[options] [argument] [options] [--] program...`, and leaves everything from the program's name on alone. If `--`
  * comes before the argument, the argument is empty.
  */
-function wrapProgram(command: Command): void {
-  const parseUpToOperand = command.passThroughOptions().parseOptions.bind(command)
+function wrapProgram(command: Command, args: readonly ArgumentDefinition[]): void {
+  command.usage(`[options] ${args.map(usageOf).join(' ')}`).passThroughOptions()
+  if (args.length === 1) return
+  const parseUpToOperand = command.parseOptions.bind(command)
   command.parseOptions = (words) => {
     const { operands, unknown } = parseUpToOperand(words)
     const [argument, ...others] = operands

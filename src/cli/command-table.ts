@@ -43,6 +43,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/with-lease.ts')).withLeaseCommand,
   },
   {
+    name: 'envtest',
+    summary: "Run an operator's envtest suite on Kobe's API server",
+    load: async () => (await import('./commands/envtest.ts')).envtestCommand,
+  },
+  {
     name: 'list',
     summary: 'List your leases',
     load: async () => (await import('./commands/list.ts')).listCommand,

@@ -10,6 +10,8 @@ import type { Output } from './output.ts'
 import { trackProcessTree } from './process-tree.ts'
 import { UserError } from './user-error.ts'
 
+export const DEFAULT_GRACE_PERIOD_MS = 10_000
+
 const CANNOT_BE_RUN = 126
 const NOT_FOUND = 127
 const POLL_MS = 100
@@ -20,7 +22,7 @@ interface ChildOptions {
   readonly variables: Readonly<Record<string, string>>
   readonly gracePeriodMs: number
   /** Stops the command as SIGTERM does. */
-  readonly stop: AbortSignal
+  readonly stop?: AbortSignal
 }
 
 export async function runChild(
@@ -32,11 +34,11 @@ export async function runChild(
   if (child.pid === undefined) return await exitCodeOf(child, output)
   const shutdown = createShutdown(child, child.pid, gracePeriodMs, output)
   const unsubscribe = onSignal(shutdown.onSignal)
-  stop.addEventListener('abort', shutdown.stop)
+  stop?.addEventListener('abort', shutdown.stop)
   try {
     return await exitCodeOf(child, output)
   } finally {
-    stop.removeEventListener('abort', shutdown.stop)
+    stop?.removeEventListener('abort', shutdown.stop)
     await shutdown.stopDescendants()
     unsubscribe()
   }

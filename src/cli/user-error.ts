@@ -18,7 +18,7 @@ export const EXIT = {
   unproven: 12,
   faulty: 13,
   doubtful: 14,
-  /** Only for `kobe with-lease`, where lower codes belong to the wrapped command. */
+  /** Only for `kobe with-lease` and `kobe envtest`, where lower codes belong to the wrapped command. */
   withLease: 125,
   hangup: 129,
   interrupted: 130,
@@ -44,7 +44,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   12: 'the cluster is not proven to be gone',
   13: '`kobe doctor` found an error',
   14: '`kobe doctor` has warnings, or could not make a check',
-  125: '`kobe with-lease` got no cluster, lost it, or failed otherwise; other codes come from its command (126: not executable, 127: not found, 128 + n: killed by signal n)',
+  125: '`kobe with-lease` got no cluster, lost it, or failed otherwise, or a server of `kobe envtest` refused a flag; other codes come from their command (126: not executable, 127: not found, 128 + n: killed by signal n)',
   129: 'ended by a hangup (SIGHUP)',
   130: 'interrupted (SIGINT, Ctrl-C)',
   143: 'terminated (SIGTERM)',

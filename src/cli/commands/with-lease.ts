@@ -21,11 +21,9 @@ import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
 import { requireServerRuntime } from '../listener-options.ts'
-import { runChild } from '../run-child.ts'
+import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
-
-const DEFAULT_GRACE_PERIOD_MS = 10_000
 
 export const withLeaseCommand = defineCommand({
   details: [

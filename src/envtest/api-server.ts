@@ -1,0 +1,54 @@
+/** Stands in for kube-apiserver. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { errorMessage } from '../base/error-message.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
+import { processEnv, readWebhookAllow } from '../config.ts'
+import { ADMISSION_PLUGINS, type ControlPlaneOptions, startControlPlane } from '../control-plane/index.ts'
+import { askForDataDir } from './etcd.ts'
+import { type Flags, lastOf, listOf, required } from './flags.ts'
+import { unsupportedFlags } from './server-flags.ts'
+import { type Report, type Setup, Unsupported } from './setup.ts'
+
+export async function serveApi(flags: Flags, setup: Setup, report: Report): Promise<void> {
+  const refused = unsupportedFlags(new Map([...flags].filter(([name]) => !setup.ignoredFlags.includes(name))))
+  if (refused.length > 0) throw new Unsupported(`Kobe's API server does not support ${refused.join(', ')}`)
+  const options = {
+    ...optionsOf(flags, setup, await askForDataDir(flags)),
+    onError: (error: unknown, context: string) => report('failed', `${context}: ${errorMessage(error)}`),
+  }
+  const start = setup.workloads ? (await import('./workloads.ts')).startWithWorkloads : startControlPlane
+  report('started', (await start(options)).url)
+}
+
+function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup, dataDir: string): ControlPlaneOptions {
+  const read = (path: string) => readFileSync(path, 'utf8')
+  const serving = (flag: string, file: string) => read(lastOf(flags, flag) ?? join(required(flags, 'cert-dir'), file))
+  const signingKey = lastOf(flags, 'service-account-signing-key-file')
+  const disabled = [
+    ...listOf(flags, 'disable-admission-plugins'),
+    // Nothing would remove these finalizers, so a namespace with a claim could never go.
+    ...(garbageCollection && !workloads ? ['StorageObjectInUseProtection'] : []),
+    // Simulated nodes do not lose the taint that this plugin adds.
+    ...(workloads ? ['TaintNodesByCondition'] : []),
+  ]
+  return omitUndefined<ControlPlaneOptions>({
+    host: lastOf(flags, 'bind-address') || undefined,
+    port: Number(required(flags, 'secure-port')),
+    storage: { type: 'sqlite', path: join(dataDir, 'kobe.db') },
+    tls: { cert: serving('tls-cert-file', 'apiserver.crt'), key: serving('tls-private-key-file', 'apiserver.key') },
+    clientCa: read(required(flags, 'client-ca-file')),
+    serviceAccountKey: signingKey && read(signingKey),
+    serviceAccountIssuer: flags.get('service-account-issuer')?.[0],
+    serviceRange: listOf(flags, 'service-cluster-ip-range').findLast((range) => !range.includes(':')),
+    admissionPlugins: Object.fromEntries(ADMISSION_PLUGINS.map((name) => [name, !disabled.includes(name)])),
+    garbageCollection: garbageCollection || workloads,
+    controllers: workloads,
+    furnishNamespaces: workloads,
+    webhooks: {
+      allow: readWebhookAllow(processEnv(), true),
+      advice: 'add its address to KOBE_WEBHOOK_ALLOW',
+      unserved: 'fail',
+    },
+  })
+}

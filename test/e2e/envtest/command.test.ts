@@ -1,0 +1,164 @@
+/** `kobe envtest` of the built package, with the commands of its guide. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:http2'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { parseEnv } from 'node:util'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { configuration, rule, startWebhookServer, VALIDATING, webhookAt } from '../../support/admission-server.ts'
+import { installPackage } from '../../support/built-package.ts'
+import { blocksOf, commandsIn } from '../../support/manual.ts'
+import { eventually, NODE, ok, run, start } from '../../support/run.ts'
+import { startEnvironment } from './environment.ts'
+
+const PACKAGE = `"${NODE}" "${join(import.meta.dirname, 'package.fixture.ts')}"`
+const DEFAULT = '/api/v1/namespaces/default'
+const POD = { metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'web' }] } }
+const PATIENTLY = { timeout: 60_000 }
+
+const project = mkdtempSync(join(tmpdir(), 'kobe-operator-'))
+const temporary = join(project, "user's tmp")
+const options = {
+  cwd: project,
+  env: { TMPDIR: temporary, PATH: `${project}${delimiter}${process.env['PATH']}` },
+  timeoutMs: 150_000,
+}
+const shell = (script: string) => run('sh', ['-c', script], options)
+const guide = (heading: string) =>
+  commandsIn(blocksOf('docs/guides/envtest.md').find((block) => block.heading === heading)!).join('\n')
+const install = async (flags = '') => parseEnv(await ok('sh', ['-c', `${guide('In an IDE')} ${flags}`], options))
+
+beforeAll(async () => {
+  mkdirSync(temporary)
+  writeFileSync(join(project, 'kobe'), `#!/bin/sh\nexec "${NODE}" "${await installPackage(project)}" "$@"\n`, {
+    mode: 0o755,
+  })
+  const recipe = `KUBEBUILDER_ASSETS="$(shell echo bin/k8s)" sh -c 'for each in 1 2 3 4; do ${PACKAGE} & done; wait'`
+  writeFileSync(join(project, 'Makefile'), `test:\n\t@${recipe}\n`)
+})
+afterEach(async () => {
+  await expect.poll(() => ok('ps', ['-eww', '-o', 'args=']), PATIENTLY).not.toContain(project)
+  expect(readdirSync(temporary).filter((name) => name.startsWith('kobe'))).toEqual([])
+})
+afterAll(() => rmSync(project, { recursive: true, force: true }))
+
+test('four packages get a server each, although the Makefile names other binaries', async () => {
+  const { code, stdout, stderr } = await shell(guide(''))
+  expect([code, stdout.match(/^ok/gm)?.length, stderr]).toEqual([0, 4, 'kobe: the tests used 4 API servers\n'])
+  expect(readdirSync(temporary)).toEqual([])
+})
+
+test("returns the command's exit code, and says that it started no server", async () => {
+  const result = await shell(`USE_EXISTING_CLUSTER=true kobe envtest sh -c 'echo $USE_EXISTING_CLUSTER; exit 7'`)
+  expect(result).toEqual({
+    code: 7,
+    stdout: 'false\n',
+    stderr: expect.stringContaining('no test started an API server'),
+  })
+  expect((await shell('kobe envtest')).code).toBe(2)
+})
+
+test('names an unsupported flag, and fails even if the suite passes', async () => {
+  const suite = `sh -c '${PACKAGE} --v 2 --feature-gates=Shiny=true; true'`
+  expect(await shell(`kobe envtest -- ${suite}`)).toEqual({
+    code: 125,
+    stdout: '',
+    stderr: expect.stringContaining('does not support --feature-gates=Shiny=true\n'),
+  })
+  expect(await shell(`kobe envtest --ignore-flag feature-gates -- ${suite}`)).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^ok/),
+  })
+})
+
+async function hanging(script: string) {
+  const kobe = start('sh', ['-c', `HANG=1 exec kobe envtest -- ${script}`], options)
+  return {
+    kobe,
+    pid: Number(await eventually('the package runs', 60_000, async () => /ok (\d+)/.exec(kobe.output())?.[1])),
+  }
+}
+
+test('leaves nothing after Ctrl-C', async () => {
+  const { kobe } = await hanging(PACKAGE)
+  kobe.child.kill('SIGINT')
+  expect(await kobe.exited).toBe(130)
+})
+
+test('servers end with a package that is killed, while the command goes on', async () => {
+  const { kobe, pid } = await hanging(`sh -c '${PACKAGE}; exec tail -f /dev/null'`)
+  const processes = () => ok('ps', ['-eww', '-o', 'args='])
+  expect(await processes()).toContain(temporary)
+  process.kill(pid, 'SIGKILL')
+  await expect.poll(processes, PATIENTLY).not.toContain(temporary)
+  kobe.child.kill('SIGTERM')
+  await kobe.exited
+})
+
+test('does not install over real binaries', async () => {
+  const { code } = await shell('mkdir real && echo real > real/etcd && kobe envtest --install real')
+  expect([code, readdirSync(join(project, 'real')), readFileSync(join(project, 'real/etcd'), 'utf8')]).toEqual([
+    1,
+    ['etcd'],
+    'real\n',
+  ])
+})
+
+test('has users and webhooks, and keeps its objects across a restart', async () => {
+  await using environment = await startEnvironment(await install())
+  const { admin } = environment
+  const ada = await environment.addUser('ada')
+  expect((await ada('GET', `${DEFAULT}/pods`)).json.message).toContain('User "ada" cannot list')
+  await using hooks = await startWebhookServer()
+  await admin(
+    'POST',
+    VALIDATING,
+    configuration('Validating', 'deny', [webhookAt(hooks, 'deny', { rules: [rule('pods', 'CREATE')] })]),
+  )
+  await environment.restart()
+  expect((await admin('POST', `${DEFAULT}/pods`, POD)).json.message).toContain('denied the request')
+})
+
+test("runs no controllers, and follows envtest's flags", async () => {
+  await using environment = await startEnvironment(await install())
+  const json = async (...call: Parameters<typeof environment.admin>) => (await environment.admin(...call)).json
+  await json('POST', '/api/v1/namespaces', { metadata: { name: 'test' } })
+  await json('DELETE', '/api/v1/namespaces/test')
+  await json('POST', `${DEFAULT}/resourcequotas`, { metadata: { name: 'none' }, spec: { hard: { pods: '0' } } })
+  expect((await json('POST', `${DEFAULT}/pods`, POD)).spec.serviceAccountName).toBeUndefined()
+  expect((await json('GET', `${DEFAULT}/services/kubernetes`)).spec.clusterIP).toBe('10.0.0.1')
+  expect((await json('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles/view')).rules).toBeFalsy()
+  expect((await json('POST', `${DEFAULT}/serviceaccounts`, { metadata: { name: 'default' } })).kind).toBe(
+    'ServiceAccount',
+  )
+  const { token } = (await json('POST', `${DEFAULT}/serviceaccounts/default/token`, {})).status
+  const review = await json('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })
+  expect(review.status.audiences).toEqual([expect.stringContaining('https://127.0.0.1:')])
+  expect((await json('GET', '/api/v1/namespaces/test')).status.phase).toBe('Terminating')
+})
+
+test('reports a client of etcd', async () => {
+  const variables = await install()
+  await using environment = await startEnvironment(variables)
+  connect(environment.etcdUrl).on('error', () => undefined)
+  const log = join(variables['KUBEBUILDER_ASSETS']!, 'kobe-envtest.log')
+  await expect.poll(() => readFileSync(log, 'utf8'), PATIENTLY).toContain('refused: a program connected to etcd')
+})
+
+test.each([
+  ['--gc', 'Pending'],
+  ['--workloads', 'Running'],
+])('with %s, a pod is %s, and its namespace can be deleted', async (flag, phase) => {
+  await using environment = await startEnvironment(await install(flag))
+  const { admin } = environment
+  const space = '/api/v1/namespaces/test'
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  await admin('POST', '/api/v1/namespaces', { metadata: { name: 'test' } })
+  expect((await admin('POST', `${space}/persistentvolumeclaims`, { metadata: { name: 'data' }, spec })).status).toBe(
+    201,
+  )
+  await admin('POST', `${space}/pods`, POD)
+  await expect.poll(async () => (await admin('GET', `${space}/pods/web`)).json.status.phase, PATIENTLY).toBe(phase)
+  await admin('DELETE', space)
+  await expect.poll(async () => (await admin('GET', space)).status, PATIENTLY).toBe(404)
+})
