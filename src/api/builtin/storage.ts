@@ -10,7 +10,7 @@ interface StorageSpec {
 
 export interface PersistentVolumeClaim extends KubeObject {
   spec: StorageSpec & { readonly volumeName?: string; readonly resources?: { readonly requests?: object } }
-  status?: { readonly phase?: string }
+  status?: { readonly phase?: string; readonly capacity?: object }
 }
 
 export interface PersistentVolume extends KubeObject {

@@ -2,7 +2,7 @@
 import { ensureFields, listAt, textAt } from '../builtin/fields.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { cloneJson } from '../schema/json.ts'
-import type { Mutation, Plugin } from './plugin.ts'
+import type { AdmissionHost, Mutation, Plugin } from './plugin.ts'
 
 /** Returns a plugin that lets `edit` change a copy of the object. */
 export function editing(edit: (object: StoredObject, request: Mutation) => void): Plugin {
@@ -16,11 +16,20 @@ export function editing(edit: (object: StoredObject, request: Mutation) => void)
   }
 }
 
-const SHORT_NAMES: Readonly<Record<string, string>> = { PersistentVolume: 'pv', PersistentVolumeClaim: 'pvc' }
+const SHORT_NAMES: Readonly<Record<string, string>> = {
+  PersistentVolume: 'pv',
+  PersistentVolumeClaim: 'pvc',
+  VolumeAttributesClass: 'vac',
+}
 
-export const storageProtection = editing(({ kind, metadata }) => {
-  metadata.finalizers = [...new Set([...(metadata.finalizers ?? []), `kubernetes.io/${SHORT_NAMES[kind]}-protection`])]
-})
+export const storageProtection = ({ core }: AdmissionHost): Plugin =>
+  editing(({ kind, metadata }) => {
+    // Whoever expects controllers would wait in vain: none removes this kind's finalizer.
+    if (kind === 'VolumeAttributesClass' && core.controllers !== false) return
+    metadata.finalizers = [
+      ...new Set([...(metadata.finalizers ?? []), `kubernetes.io/${SHORT_NAMES[kind]}-protection`]),
+    ]
+  })
 
 export const nodeTaint = editing((node) => {
   const notReady = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }

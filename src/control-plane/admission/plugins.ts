@@ -24,6 +24,8 @@ export interface PluginEntry {
 const MUTATING_WEBHOOKS = 'mutatingwebhookconfigurations.admissionregistration.k8s.io'
 const VALIDATING_WEBHOOKS = 'validatingwebhookconfigurations.admissionregistration.k8s.io'
 
+const PROTECTED = ['PersistentVolumeClaim', 'PersistentVolume', 'VolumeAttributesClass']
+
 export const PLUGINS: readonly PluginEntry[] = [
   {
     name: 'LimitRanger',
@@ -59,9 +61,8 @@ export const PLUGINS: readonly PluginEntry[] = [
   {
     name: 'StorageObjectInUseProtection',
     phases: ['mutate'],
-    concerns: (_store, change) =>
-      is(change, 'CREATE', 'PersistentVolumeClaim') || is(change, 'CREATE', 'PersistentVolume'),
-    load: async () => (await import('./new-objects.ts')).storageProtection,
+    concerns: (_store, change) => PROTECTED.some((kind) => is(change, 'CREATE', kind)),
+    load: async (host) => (await import('./new-objects.ts')).storageProtection(host),
   },
   {
     name: 'PersistentVolumeClaimResize',
@@ -81,6 +82,11 @@ export const PLUGINS: readonly PluginEntry[] = [
     phases: ['mutate'],
     concerns: (_store, change) => is(change, 'CREATE', 'Ingress'),
     load: async (host) => (await import('./classes.ts')).defaultIngressClass(host),
+  },
+  {
+    phases: ['validate'],
+    concerns: (_store, { subresource }) => subresource === 'resize',
+    load: async (host) => (await import('./pod-resize.ts')).podResize(host),
   },
   {
     name: 'MutatingAdmissionPolicy',

@@ -1,5 +1,5 @@
 /** Fields that an endpoint neither writes nor assigns ownership of `[k8s GetResetFields]`. */
-import { storageName } from '../registry/kind-traits.ts'
+import { statusWriteKeepsMetadata, storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { type FieldSet, fieldSetOf } from './field-set.ts'
 
@@ -10,16 +10,6 @@ const METADATA = ['f:metadata']
 const MAIN = fieldSetOf([STATUS])
 const STATUS_OF_BUILTIN = fieldSetOf([SPEC])
 const STATUS_AND_METADATA = fieldSetOf([SPEC, METADATA])
-
-/** The status subresource of these kinds ignores metadata. Other built-in kinds accept labels and annotations there. */
-const STATUS_ALONE: ReadonlySet<string> = new Set([
-  'servicecidrs.networking.k8s.io',
-  'resourceclaims.resource.k8s.io',
-  'volumeattachments.storage.k8s.io',
-  'flowschemas.flowcontrol.apiserver.k8s.io',
-  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io',
-  'validatingadmissionpolicies.admissionregistration.k8s.io',
-])
 
 const OTHERS: Readonly<Record<string, FieldSet>> = {
   'deployments.apps/status': fieldSetOf([SPEC, ['f:metadata', 'f:labels']]),
@@ -37,7 +27,7 @@ export function ignoredFields(definition: ResourceDefinition, subresource: strin
   const special = OTHERS[`${name}/${subresource}`]
   if (special !== undefined) return special
   if (subresource === 'status') {
-    return definition.origin === 'custom' || STATUS_ALONE.has(name) ? STATUS_AND_METADATA : STATUS_OF_BUILTIN
+    return statusWriteKeepsMetadata(definition) ? STATUS_AND_METADATA : STATUS_OF_BUILTIN
   }
   if (subresource !== '' && subresource !== 'finalize') return undefined
   return definition.subresources.status === true ? MAIN : undefined

@@ -42,6 +42,7 @@ const NULL_WHEN_EMPTY: Readonly<Record<string, readonly string[]>> = {
   'io.k8s.api.discovery.v1.EndpointSlice': ['endpoints', 'ports'],
   'io.k8s.api.rbac.v1.ClusterRole': ['rules'],
   'io.k8s.api.rbac.v1.Role': ['rules'],
+  'io.k8s.api.storage.v1.CSINode': ['spec.drivers'],
 }
 
 function fillNulls(name: string, object: StoredObject): void {

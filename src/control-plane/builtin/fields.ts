@@ -61,3 +61,7 @@ export function ensureFields(fields: Fields, name: string): Fields {
   const found = fields[name]
   return isFields(found) ? found : {}
 }
+
+export function except(fields: unknown, ...names: readonly string[]): Fields {
+  return Object.fromEntries(Object.entries(isFields(fields) ? fields : {}).filter(([name]) => !names.includes(name)))
+}

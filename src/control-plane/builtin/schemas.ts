@@ -13,14 +13,21 @@ import { generated, resourceTable, splitName } from './tables.ts'
 
 export const REF_PREFIX = '#/components/schemas/'
 
-/** Fields that OpenAPI marks as required, but kube-apiserver does not require. */
+/** Fields that OpenAPI marks as required, but that kube-apiserver does not require, or reports under another path. */
 const NOT_REALLY_REQUIRED: Readonly<Record<string, readonly string[]>> = {
   'io.k8s.api.authentication.v1.TokenRequestSpec': ['audiences'],
   'io.k8s.api.batch.v1.PodFailurePolicy': ['rules'],
-  'io.k8s.api.core.v1.HTTPHeader': ['value'],
+  'io.k8s.api.core.v1.ContainerResizePolicy': ['resourceName', 'restartPolicy'],
+  'io.k8s.api.core.v1.DownwardAPIVolumeFile': ['path'],
+  'io.k8s.api.core.v1.HTTPHeader': ['name', 'value'],
+  'io.k8s.api.core.v1.ObjectFieldSelector': ['fieldPath'],
+  'io.k8s.api.core.v1.ResourceFieldSelector': ['resource'],
+  'io.k8s.api.core.v1.ServiceAccountTokenProjection': ['path'],
+  'io.k8s.api.core.v1.Taint': ['key', 'effect'],
   'io.k8s.api.core.v1.Sysctl': ['value'],
   'io.k8s.api.core.v1.LimitRangeSpec': ['limits'],
   'io.k8s.api.rbac.v1.RoleRef': ['apiGroup'],
+  'io.k8s.api.storage.v1.CSINodeSpec': ['drivers'],
 }
 
 const INT_OR_STRING: Schema = { 'x-kubernetes-int-or-string': true }

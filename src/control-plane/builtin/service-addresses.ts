@@ -43,25 +43,36 @@ export const LAST_NODE_PORT = 32_767
 
 /** Throws when all addresses are taken. */
 export function pickClusterIp(seed: string, { isClusterIpTaken, range = DEFAULT_RANGE }: ServiceAddresses): string {
-  // The lowest addresses are left to Services that ask for a specific one.
-  const reserved = Math.min(256, Math.max(2, range.size / 16))
+  const reserved = Math.min(256, Math.floor(range.size / 16))
   return firstFree(
     seed,
-    range.size - reserved - 1,
-    (offset) => dotted(range.first + reserved + offset),
+    { size: range.size - 3, reserved },
+    (offset) => dotted(range.first + 2 + offset),
     isClusterIpTaken,
   )
 }
 
 /** Throws when all ports are taken. */
 export function pickNodePort(seed: string, isTaken: (port: number) => boolean): number {
-  return firstFree(seed, LAST_NODE_PORT - FIRST_NODE_PORT + 1, (offset) => FIRST_NODE_PORT + offset, isTaken)
+  return firstFree(
+    seed,
+    { size: LAST_NODE_PORT - FIRST_NODE_PORT + 1, reserved: 86 },
+    (offset) => FIRST_NODE_PORT + offset,
+    isTaken,
+  )
 }
 
-function firstFree<T>(seed: string, size: number, at: (offset: number) => T, isTaken: (candidate: T) => boolean): T {
-  const start = hash('sha256', seed, 'buffer').readUInt32BE() % size
+/** The lowest `reserved` offsets are taken last, so that they stay free for Services that ask for a specific one. */
+function firstFree<T>(
+  seed: string,
+  { size, reserved }: { size: number; reserved: number },
+  at: (offset: number) => T,
+  isTaken: (candidate: T) => boolean,
+): T {
+  const start = hash('sha256', seed, 'buffer').readUInt32BE()
+  const upper = size - reserved
   for (let step = 0; step < size; step++) {
-    const candidate = at((start + step) % size)
+    const candidate = at(step < upper ? reserved + ((start + step) % upper) : step - upper)
     if (!isTaken(candidate)) return candidate
   }
   throw new Error(`all ${size} addresses or ports of Services are in use; delete Services that are no longer needed`)

@@ -1,4 +1,5 @@
 /** Write-time behaviour of a CustomResourceDefinition beyond its schema. */
+import { ensureFields, fieldsAt } from '../builtin/fields.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { ResourceDefinition, StoredObject, Strategy } from './resource-definition.ts'
@@ -14,6 +15,11 @@ export function withCrdStrategy(definition: ResourceDefinition, modules: () => C
       }
     },
     prepareForUpdate: (crd) => keepStoredVersions(crd),
+    prepareForStatus: (crd) => {
+      const status = ensureFields(crd, 'status')
+      status['acceptedNames'] = { plural: '', kind: '', ...fieldsAt(status, 'acceptedNames') }
+      status['storedVersions'] ??= storageVersions(crd)
+    },
     defaults: (crd) => {
       definition.strategy?.defaults?.(crd)
       fillDefaults(crd)

@@ -5,7 +5,7 @@
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 
 /** Name in `v1` -> name in `events.k8s.io/v1`. */
-const RENAMED: ReadonlyArray<readonly [string, string]> = [
+export const RENAMED: ReadonlyArray<readonly [string, string]> = [
   ['involvedObject', 'regarding'],
   ['message', 'note'],
   ['source', 'deprecatedSource'],

@@ -38,6 +38,7 @@ const WITH_GENERATION: ReadonlySet<string> = new Set([
   'mutatingadmissionpolicybindings.admissionregistration.k8s.io',
   'endpointslices.discovery.k8s.io',
   'deviceclasses.resource.k8s.io',
+  'resourceslices.resource.k8s.io',
 ])
 
 export function countsGenerations(definition: ResourceDefinition): boolean {
@@ -110,9 +111,19 @@ export function keepsStatusOnCreate(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'nodes'
 }
 
-/** For custom resources and CRDs, `/status` writes only the status. For other kinds it also writes labels and annotations. */
+/** The status subresource of these kinds ignores metadata. Other built-in kinds accept labels and annotations there. */
+const STATUS_ALONE: ReadonlySet<string> = new Set([
+  'apiservices.apiregistration.k8s.io',
+  'servicecidrs.networking.k8s.io',
+  'resourceclaims.resource.k8s.io',
+  'volumeattachments.storage.k8s.io',
+  'flowschemas.flowcontrol.apiserver.k8s.io',
+  'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io',
+  'validatingadmissionpolicies.admissionregistration.k8s.io',
+])
+
 export function statusWriteKeepsMetadata(definition: ResourceDefinition): boolean {
-  return definition.origin === 'custom' || definition.group === 'apiextensions.k8s.io'
+  return definition.origin === 'custom' || STATUS_ALONE.has(storageName(definition))
 }
 
 /** A write is checked against the other objects of its kind: no two Services share an address or a node port. */

@@ -87,10 +87,17 @@ export interface Strategy {
   validate?(object: StoredObject): FieldError[]
   validateUpdate?(object: StoredObject, old: StoredObject): FieldError[]
   validateCreate?(object: StoredObject): FieldError[]
-  /** For writes through `/status`. */
+  /** These three are for writes of the status. */
+  prepareForStatus?(object: StoredObject, old: StoredObject, write: StatusWrite): void
   validateStatus?(object: StoredObject): FieldError[]
+  validateStatusUpdate?(object: StoredObject, old: StoredObject, subresource: string): FieldError[]
   /** The separately writable parts of the spec, by subresource name. */
   readonly parts?: Readonly<Record<string, SpecPart>>
+}
+
+interface StatusWrite {
+  readonly subresource: string
+  readonly time: string
 }
 
 /** A part of the spec with a subresource of its own, which ignores the rest of what it is sent. */

@@ -6,7 +6,7 @@ import { asObject, canonicalJson, cloneJson, equalJson } from '../schema/json.ts
 import type { Entry } from '../store/entry.ts'
 import { prepareText } from '../store/object-text.ts'
 import { type Steps, step } from '../turns.ts'
-import type { WriteCore } from './core.ts'
+import { formatTime, type WriteCore } from './core.ts'
 import type { Prepared } from './create-object.ts'
 import { cannotBeHandled, type Draft, decodeObject, fillDefaults } from './decode-object.ts'
 import { isReadyToGo } from './delete-object.ts'
@@ -41,10 +41,13 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   yield
   if (owners !== undefined) setOwners(first, yield* owners({ live: old, next: first, sent: sentOwners(body) }))
   const { draft, object } = yield* mutate(request, { draft: sent, object: first }, old)
+  const subresource = request.caller?.subresource ?? ''
+  if (request.target === 'status')
+    definition.strategy?.prepareForStatus?.(object, old, { subresource, time: formatTime(core.now()) })
   addServerFields(request, object, old)
   keepTimes(object, old)
   yield
-  const errors = yield* validateChange(definition, { target: request.target, draft, object, old })
+  const errors = yield* validateChange(definition, { target: request.target, subresource, draft, object, old })
   yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
   return yield* storeChanged(core, request, object, old)
@@ -188,8 +191,8 @@ function nextMeta(request: UpdateRequest, draft: Draft, old: StoredMeta): Stored
   if (typeof request.target === 'object') return { ...old }
   if (request.target === 'status' && statusWriteKeepsMetadata(request.definition)) return { ...old }
   const { meta } = draft
-  const labels = request.target === 'status' && keepsLabels(request.definition)
-  const ownedByServer = labels ? ([...SERVER_OWNED, 'labels'] as const) : SERVER_OWNED
+  const kept = request.target === 'status' ? KEPT_BY_STATUS[storageName(request.definition)] : undefined
+  const ownedByServer = kept === undefined ? SERVER_OWNED : [...SERVER_OWNED, kept]
   return orderMeta({
     ...without(meta, ownedByServer),
     ...pick(old, ownedByServer),
@@ -212,9 +215,10 @@ const SERVER_OWNED = [
 
 type ServerOwned = (typeof SERVER_OWNED)[number]
 
-/** The status endpoint of these takes annotations but no labels `[k8s deployment strategy]`. */
-function keepsLabels(definition: ResourceDefinition): boolean {
-  return storageName(definition) === 'deployments.apps'
+/** The metadata that the status endpoint of a kind ignores `[k8s]`. */
+const KEPT_BY_STATUS: Readonly<Record<string, keyof StoredMeta>> = {
+  'deployments.apps': 'labels',
+  pods: 'ownerReferences',
 }
 
 function without<T extends object>(value: T, names: readonly string[]): Omit<T, ServerOwned> {
@@ -233,6 +237,8 @@ function countedFields(definition: ResourceDefinition, object: StoredObject): Re
   // A Deployment's annotations count, because they may be copied to its ReplicaSets `[k8s deployment strategy]`.
   if (storageName(definition) === 'deployments.apps')
     return { spec: fields['spec'], annotations: metadata.annotations ?? {} }
+  if (storageName(definition) === 'endpointslices.discovery.k8s.io') return { ...fields, labels: metadata.labels }
+  if (storageName(definition) === 'priorityclasses.scheduling.k8s.io') return {}
   const uncounted = definition.origin === 'builtin' || definition.subresources.status === true
   return uncounted ? withField(fields, 'status', undefined) : fields
 }

@@ -5,13 +5,14 @@ import type { FieldError } from '../schema/schema.ts'
 import type { Steps } from '../turns.ts'
 import { validateObject, withDecodingErrors } from './create-object.ts'
 import type { Draft } from './decode-object.ts'
-import type { ResourceDefinition, SpecPart, StoredObject } from './resource-definition.ts'
+import type { ResourceDefinition, SpecPart, StoredObject, Strategy } from './resource-definition.ts'
 import { validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
 
 export type UpdateTarget = 'object' | 'status' | 'finalize' | SpecPart
 
 interface Change {
   readonly target: UpdateTarget
+  readonly subresource?: string
   readonly draft: Draft
   readonly object: StoredObject
   readonly old: StoredObject
@@ -39,9 +40,21 @@ function* validateFields(definition: ResourceDefinition, change: Change): Steps<
   yield
   if (definition.origin === 'custom') return yield* validateObject(definition, object, old)
   // A status or finalize write is not rejected for errors in the rest of the object.
-  if (target === 'status' || target === 'finalize') return newErrors(change, strategy.validateStatus)
-  const errors = withDecodingErrors(draft, newErrors(change, strategy.validate))
+  if (target === 'status' || target === 'finalize') return validateStatus(strategy, change)
+  // Nor does it matter what is wrong with a spec that was ignored.
+  const relevant = draft.errors.filter(
+    ({ field }) => !field.startsWith('spec.') || !equalJson(object['spec'], old['spec']),
+  )
+  const errors = withDecodingErrors({ ...draft, errors: relevant }, newErrors(change, strategy.validate))
   return [...errors, ...((target === 'object' ? strategy : target).validateUpdate?.(object, old) ?? [])]
+}
+
+function validateStatus(strategy: Strategy, change: Change): FieldError[] {
+  const { object, old, subresource = '' } = change
+  return [
+    ...newErrors(change, strategy.validateStatus),
+    ...(strategy.validateStatusUpdate?.(object, old, subresource) ?? []),
+  ]
 }
 
 /** Earlier releases checked less. What they stored can still be changed and finalized, as long as no error is added. */

@@ -8,6 +8,7 @@ import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController, wakeAll } from '../engine/planned-controller.ts'
 import {
+  isExpanding,
   type ObservedClaim,
   type ObservedVolume,
   planClaim,
@@ -30,14 +31,14 @@ export function createClaimController(deps: WorldDeps): WorldController {
       component,
       subjects: claims,
       observe(claim) {
-        if (claim.status?.phase === 'Bound' && !isDeleting(claim)) return undefined
+        if (claim.status?.phase === 'Bound' && !isDeleting(claim) && !isExpanding(claim)) return undefined
         const near = pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? '')
         return { claim, volumes: volumes.list(), classes: storageClasses.list(), pods: near }
       },
       plan: planClaim,
       dependents: [volumes],
       sources: [
-        wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound'),
+        wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound' || isExpanding(claim)),
         onChange(pods, claimKeysOf),
       ],
     },

@@ -10,6 +10,7 @@ import {
   type PersistentVolumeClaim,
   VOLUME_CLAIMS,
 } from '../../api/builtin/storage.ts'
+import { quantityOf } from '../../api/quantity.ts'
 import { type Draft, isDeleting, type KubeObject, type ResourceType } from '../../api/resource.ts'
 import { isSet } from '../annotations.ts'
 import { type Action, NOTHING, type Plan } from '../engine/plan.ts'
@@ -36,14 +37,8 @@ const only = (action: Action): Plan => ({ actions: [action], notes: [] })
 export function planClaim({ claim, volumes, classes, pods }: ObservedClaim): Plan {
   if (isDeleting(claim)) return planDeletedClaim({ claim, pods })
   const reserved = volumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
-  if (reserved !== undefined) {
-    const { capacity, accessModes, volumeAttributesClassName } = reserved.spec
-    const spec = { ...claim.spec, volumeName: reserved.metadata.name }
-    return {
-      ...only({ kind: 'Patch', type: VOLUME_CLAIMS, object: claim, spec }),
-      status: { phase: 'Bound', capacity, accessModes, currentVolumeAttributesClassName: volumeAttributesClassName },
-    }
-  }
+  if (reserved !== undefined) return follow(claim, reserved, classes)
+  if (claim.status?.phase === 'Bound') return NOTHING
   const free = volumes.find((volume) => fits(volume, claim))
   if (free !== undefined)
     return only({
@@ -55,6 +50,34 @@ export function planClaim({ claim, volumes, classes, pods }: ObservedClaim): Pla
   if (!claim.spec?.volumeName && claim.spec?.storageClassName !== '') return provision(claim, classes)
   const message = 'the claim asks for an existing PersistentVolume, and none that matches is free'
   return { actions: [], notes: [{ type: 'Normal', reason: 'FailedBinding', message }] }
+}
+
+const sizeOf = (amounts: { readonly storage?: string } = {}): number => quantityOf(amounts.storage)
+
+export const isExpanding = ({ spec, status }: PersistentVolumeClaim): boolean =>
+  status?.phase === 'Bound' && sizeOf(spec.resources?.requests) > sizeOf(status.capacity)
+
+/** Binds the claim to its volume. In an expansion, the volume grows first. */
+function follow(claim: PersistentVolumeClaim, volume: PersistentVolume, classes: readonly KubeObject[]): Plan {
+  const { capacity, accessModes, volumeAttributesClassName, storageClassName } = volume.spec
+  const requests = claim.spec.resources?.requests
+  const mayGrow = classes.some(
+    (one) => one.metadata.name === storageClassName && 'allowVolumeExpansion' in one && one.allowVolumeExpansion,
+  )
+  if (mayGrow && isExpanding(claim) && sizeOf(requests) > sizeOf(capacity))
+    return only({
+      kind: 'Patch',
+      type: PERSISTENT_VOLUMES,
+      object: volume,
+      spec: { ...volume.spec, capacity: requests },
+    })
+  const spec = { ...claim.spec, volumeName: volume.metadata.name }
+  return {
+    ...(claim.spec.volumeName === spec.volumeName
+      ? NOTHING
+      : only({ kind: 'Patch', type: VOLUME_CLAIMS, object: claim, spec })),
+    status: { phase: 'Bound', capacity, accessModes, currentVolumeAttributesClassName: volumeAttributesClassName },
+  }
 }
 
 /** A claim without a class first gets the default one. Of several defaults, the newest counts. */

@@ -162,3 +162,30 @@ test.each([
   await admin('DELETE', space)
   await expect.poll(async () => (await admin('GET', space)).status, PATIENTLY).toBe(404)
 })
+
+test('with --workloads, a bound claim and its volume grow', async () => {
+  await using environment = await startEnvironment(await install('--workloads'))
+  const { admin } = environment
+  const claims = `${DEFAULT}/persistentvolumeclaims`
+  const read = async () => (await admin('GET', `${claims}/data`)).json
+  await admin('POST', '/apis/storage.k8s.io/v1/storageclasses', {
+    metadata: { name: 'growing' },
+    provisioner: 'disk',
+    allowVolumeExpansion: true,
+  })
+  const claim = (storage: string, volumeName?: string) => ({
+    metadata: { name: 'data' },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: 'growing',
+      volumeName,
+      resources: { requests: { storage } },
+    },
+  })
+  await admin('POST', claims, claim('1Gi'))
+  await expect.poll(read, PATIENTLY).toMatchObject({ status: { phase: 'Bound' } })
+  const { volumeName } = (await read()).spec
+  await admin('PUT', `${claims}/data`, claim('2Gi', volumeName))
+  await expect.poll(read, PATIENTLY).toMatchObject({ status: { capacity: { storage: '2Gi' } } })
+  expect((await admin('GET', `/api/v1/persistentvolumes/${volumeName}`)).json.spec.capacity.storage).toBe('2Gi')
+})

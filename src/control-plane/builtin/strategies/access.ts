@@ -29,7 +29,16 @@ function validateRule(rule: unknown, field: string, namespaced: boolean): FieldE
     Array.isArray(at(rule, 'verbs')) && listAt(rule, 'verbs').length === 0
       ? [requiredError(`${field}.verbs`, 'verbs must contain at least one value')]
       : []
-  if (urls.length > 0) return [...verbs, ...validateUrls(urls, groups.length + resources.length > 0, field, namespaced)]
+  if (urls.length > 0)
+    return [
+      ...verbs,
+      ...validateUrls(
+        urls,
+        groups.length + resources.length + listAt(rule, 'resourceNames').length > 0,
+        field,
+        namespaced,
+      ),
+    ]
   return [
     ...verbs,
     ...(groups.length === 0
@@ -114,14 +123,4 @@ function validateRoleRefUpdate(binding: StoredObject, old: StoredObject): FieldE
   const ref = fieldsAt(binding, 'roleRef')
   const shown = { APIGroup: ref['apiGroup'], Kind: ref['kind'], Name: ref['name'] }
   return [invalidError('roleRef', shown, 'cannot change roleRef')]
-}
-
-/** Certificate signing requests [k8s certificates/v1]. */
-export const signingRequestStrategy: Strategy = {
-  validate(object) {
-    const request = Buffer.from(textAt(object, 'spec.request'), 'base64').toString('latin1')
-    if (request.includes('-----BEGIN CERTIFICATE REQUEST-----')) return []
-    const shown = at(object, 'spec.request') ?? null
-    return [invalidError('spec.request', shown, 'PEM block type must be CERTIFICATE REQUEST')]
-  },
 }

@@ -1,12 +1,15 @@
 /** Admission policies and their bindings [k8s admissionregistration/v1]. */
+
 import { policyValidation } from '../../admission/policy/load.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { at, ensureFields, type Fields, isFields, listAt, setDefault } from '../fields.ts'
-import { errorsOf } from '../validation/field.ts'
+import { checking, errorsOf } from '../validation/field.ts'
+import { validateConditions } from '../validation/status.ts'
 import { defaultRules } from './admission.ts'
 
 export const validatingPolicyStrategy: Strategy = {
   defaults: defaultPolicy,
+  validateStatus: checking(validateConditions),
   validate: (policy) => errorsOf(policyValidation().validateValidatingPolicy, policy),
 }
 

@@ -6,6 +6,7 @@ import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
 import { validateScaling } from '../validation/autoscaler.ts'
 import { errorsOf } from '../validation/field.ts'
+import { notNegative } from './checks.ts'
 
 export const autoscalerStrategy: Strategy = {
   defaults(autoscaler) {
@@ -19,6 +20,7 @@ export const autoscalerStrategy: Strategy = {
       ]
     }
   },
+  validateStatus: (autoscaler) => notNegative(autoscaler, ['status.currentReplicas', 'status.desiredReplicas']),
   validate: (autoscaler) => [...validateReplicas(autoscaler), ...errorsOf(validateScaling, autoscaler)],
 }
 

@@ -6,9 +6,7 @@ import type { FieldError } from '../../schema/schema.ts'
 import { labelKeyProblems, labelValueProblems } from '../../selectors/label-syntax.ts'
 import { labelSelectorMatches, type ObjectLabelSelector } from '../../selectors/match-label-selector.ts'
 import { at, fieldsAt, isFields, listAt, textAt } from '../fields.ts'
-import type { Field } from '../validation/field.ts'
-
-export const IMMUTABLE = 'field is immutable'
+import { IMMUTABLE } from '../validation/field.ts'
 
 /** Checks that the value, if set, is one of `supported`. */
 export function oneOf(object: unknown, path: string, supported: readonly string[], prefix = ''): FieldError[] {
@@ -110,15 +108,4 @@ export function isEmptySelector(selector: unknown): boolean {
 export function selectorMatches(selector: unknown, podLabels: unknown): boolean {
   const wanted = isFields(selector) ? (selector as ObjectLabelSelector) : undefined
   return labelSelectorMatches(wanted, isFields(podLabels) ? (podLabels as Record<string, string>) : undefined)
-}
-
-/** Status counts that are omitted when zero. */
-const REPLICA_COUNTS = ['updatedReplicas', 'readyReplicas', 'availableReplicas']
-
-export function validateCounters(object: Field): void {
-  const status = object.get('status')
-  for (const field of status.present(...status.keys())) if (typeof field.value === 'number') field.atLeast(0)
-  const parts = REPLICA_COUNTS.map((name) => status.get(name))
-  for (const part of parts)
-    part.with(part.value ?? 0).atMost(status.get('replicas').number || 0, 'cannot be greater than status.replicas')
 }

@@ -5,6 +5,8 @@ import { forbiddenError, invalidError, requiredError, tooLongError } from '../..
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
+import { checking } from '../validation/field.ts'
+import { cidr, matching, prefixedPath } from '../validation/syntax.ts'
 import { dataKey, labels, oneOf, unchanged } from './checks.ts'
 
 export const namespaceStrategy: Strategy = {
@@ -16,6 +18,13 @@ export const namespaceStrategy: Strategy = {
     // Network policies select namespaces by this label.
     metadata.labels = { ...metadata.labels, 'kubernetes.io/metadata.name': metadata.name }
   },
+  prepareForStatus: (namespace) => setDefault(ensureFields(namespace, 'status'), 'phase', 'Active'),
+  validateStatus: checking((namespace) => {
+    const expected = namespace.get('metadata.deletionTimestamp').isSet ? 'Terminating' : 'Active'
+    namespace.get('status.Phase').with(namespace.get('status.phase').text).oneOf(expected)
+    for (const finalizer of namespace.items('spec.finalizers'))
+      if (!['kubernetes', 'orphan', 'foregroundDeletion'].includes(finalizer.text)) finalizer.is(prefixedPath)
+  }),
 }
 
 /** One mebibyte. */
@@ -120,7 +129,7 @@ function defaultPodRanges(node: StoredObject): void {
   const spec = ensureFields(node, 'spec')
   const [first] = listAt(spec, 'podCIDRs')
   const one = textAt(spec, 'podCIDR')
-  if (one !== '' && first === undefined) spec['podCIDRs'] = [one]
+  if (one !== '' && first !== one) spec['podCIDRs'] = [one]
   if (one === '' && first !== undefined) spec['podCIDR'] = first
 }
 
@@ -131,18 +140,28 @@ export const nodeStrategy: Strategy = {
     if (isFields(capacity)) setDefault(status, 'allocatable', { ...capacity })
     defaultPodRanges(node)
   },
-  validate: (node) =>
-    listAt(node, 'spec.taints').flatMap((taint, index) => validateTaint(taint, `metadata.taints[${index}]`)),
+  validate: checking((node) => {
+    for (const [index, taint] of node.items('spec.taints').entries())
+      taint.check((value) => validateTaint(value, `metadata.taints[${index}]`))
+    for (const range of node.items('spec.podCIDRs')) range.is(cidr)
+  }),
+  validateStatus: checking((node) => {
+    for (const feature of node.items('status.declaredFeatures'))
+      feature.is(matching([/^[A-Z]/, 'must start with a capital letter']))
+  }),
   validateUpdate(node, old) {
     const fixed = ['podCIDR', 'providerID'].filter(
       (name) => textAt(old, `spec.${name}`) !== '' && at(old, `spec.${name}`) !== at(node, `spec.${name}`),
     )
-    return fixed.map((name) =>
-      forbiddenError(
-        name === 'podCIDR' ? 'spec.podCIDRs' : `spec.${name}`,
-        `node updates may not change ${name} except from "" to valid`,
+    return [
+      ...unchanged(node, old, ['spec.externalID']),
+      ...fixed.map((name) =>
+        forbiddenError(
+          name === 'podCIDR' ? 'spec.podCIDRs' : `spec.${name}`,
+          `node updates may not change ${name} except from "" to valid`,
+        ),
       ),
-    )
+    ]
   },
 }
 
@@ -150,6 +169,11 @@ function validateTaint(taint: unknown, field: string): FieldError[] {
   const key = textAt(taint, 'key')
   return [
     ...labels({ [key]: textAt(taint, 'value') }, `${field}.key`),
-    ...oneOf(taint, 'effect', ['NoSchedule', 'PreferNoSchedule', 'NoExecute'], `${field}.`),
+    ...oneOf(
+      { effect: textAt(taint, 'effect') },
+      'effect',
+      ['NoSchedule', 'PreferNoSchedule', 'NoExecute'],
+      `${field}.`,
+    ),
   ]
 }

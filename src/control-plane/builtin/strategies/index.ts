@@ -1,14 +1,9 @@
 /** Behaviour of built-in kinds beyond their schemas, by group and kind. */
+
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { NO_CLASSES } from '../priority-classes.ts'
 import { NOTHING_TAKEN } from '../service-addresses.ts'
-import {
-  clusterRoleBindingStrategy,
-  clusterRoleStrategy,
-  roleBindingStrategy,
-  roleStrategy,
-  signingRequestStrategy,
-} from './access.ts'
+import { clusterRoleBindingStrategy, clusterRoleStrategy, roleBindingStrategy, roleStrategy } from './access.ts'
 import { mutatingWebhookStrategy, validatingWebhookStrategy } from './admission.ts'
 import {
   mutatingBindingStrategy,
@@ -18,18 +13,21 @@ import {
 } from './admission-policies.ts'
 import { autoscalerStrategy } from './autoscaling.ts'
 import { configMapStrategy, namespaceStrategy, nodeStrategy, secretStrategy } from './configuration.ts'
+import * as devices from './devices.ts'
 import { flowSchemaStrategy, priorityLevelStrategy } from './flow-control.ts'
 import { cronJobStrategy, jobStrategy } from './jobs.ts'
 import * as others from './others.ts'
 import { createPodStrategy } from './pod.ts'
 import { resourceQuotaStrategy } from './quota.ts'
 import { createServiceStrategy } from './service.ts'
+import { signingRequestStrategy } from './signing-request.ts'
+import { statefulSetStrategy } from './stateful-set.ts'
+import * as storage from './storage.ts'
 import {
   daemonSetStrategy,
   deploymentStrategy,
   replicaSetStrategy,
   replicationControllerStrategy,
-  statefulSetStrategy,
 } from './workloads.ts'
 
 const ADMISSION = 'admissionregistration.k8s.io'
@@ -46,8 +44,8 @@ const STRATEGIES: Readonly<Record<string, Strategy>> = {
   '/PodTemplate': others.podTemplateStrategy,
   '/Endpoints': others.endpointsStrategy,
   '/LimitRange': others.limitRangeStrategy,
-  '/PersistentVolume': others.persistentVolumeStrategy,
-  '/PersistentVolumeClaim': others.persistentVolumeClaimStrategy,
+  '/PersistentVolume': storage.persistentVolumeStrategy,
+  '/PersistentVolumeClaim': storage.persistentVolumeClaimStrategy,
   '/ResourceQuota': resourceQuotaStrategy,
   '/ReplicationController': replicationControllerStrategy,
   'apps/ControllerRevision': others.revisionStrategy,
@@ -68,14 +66,21 @@ const STRATEGIES: Readonly<Record<string, Strategy>> = {
   'networking.k8s.io/Ingress': others.ingressStrategy,
   'networking.k8s.io/IngressClass': others.ingressClassStrategy,
   'networking.k8s.io/NetworkPolicy': others.networkPolicyStrategy,
+  'networking.k8s.io/IPAddress': others.ipAddressStrategy,
+  'networking.k8s.io/ServiceCIDR': others.serviceCidrStrategy,
   'node.k8s.io/RuntimeClass': others.runtimeClassStrategy,
   'policy/PodDisruptionBudget': others.podDisruptionBudgetStrategy,
-  'resource.k8s.io/ResourceClaim': others.resourceClaimStrategy,
-  'resource.k8s.io/ResourceClaimTemplate': others.resourceClaimTemplateStrategy,
+  'resource.k8s.io/ResourceClaim': devices.resourceClaimStrategy,
+  'resource.k8s.io/ResourceClaimTemplate': devices.resourceClaimTemplateStrategy,
+  'resource.k8s.io/DeviceClass': devices.deviceClassStrategy,
+  'resource.k8s.io/ResourceSlice': devices.resourceSliceStrategy,
   'scheduling.k8s.io/PriorityClass': others.priorityClassStrategy,
-  'storage.k8s.io/CSIDriver': others.csiDriverStrategy,
-  'storage.k8s.io/StorageClass': others.storageClassStrategy,
-  'storage.k8s.io/VolumeAttributesClass': others.volumeAttributesClassStrategy,
+  'storage.k8s.io/CSIDriver': storage.csiDriverStrategy,
+  'storage.k8s.io/CSINode': storage.csiNodeStrategy,
+  'storage.k8s.io/CSIStorageCapacity': storage.storageCapacityStrategy,
+  'storage.k8s.io/VolumeAttachment': storage.volumeAttachmentStrategy,
+  'storage.k8s.io/StorageClass': storage.storageClassStrategy,
+  'storage.k8s.io/VolumeAttributesClass': storage.volumeAttributesClassStrategy,
   [`${ADMISSION}/MutatingWebhookConfiguration`]: mutatingWebhookStrategy,
   [`${ADMISSION}/ValidatingWebhookConfiguration`]: validatingWebhookStrategy,
   [`${ADMISSION}/MutatingAdmissionPolicy`]: mutatingPolicyStrategy,

@@ -5,11 +5,23 @@ import { invalidError, notSupportedError, requiredError } from '../../schema/fie
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { isCronSchedule } from '../cron-schedule.ts'
-import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
-import { errorsOf } from '../validation/field.ts'
+import {
+  at,
+  ensureFields,
+  except,
+  type Fields,
+  fieldsAt,
+  isFields,
+  listAt,
+  numberAt,
+  setDefault,
+  textAt,
+} from '../fields.ts'
+import { checking, comparing, errorsOf, type Field, IMMUTABLE } from '../validation/field.ts'
 import { validateJobPolicies } from '../validation/job-policies.ts'
+import { hasCondition, validateJobProgress, validateJobStatus } from '../validation/job-status.ts'
 import { validatePodTemplate } from '../validation/pod-spec.ts'
-import { IMMUTABLE, labelSelector, notNegative, oneOf, selectorMatches, unchanged, validateCounters } from './checks.ts'
+import { labelSelector, notNegative, oneOf, selectorMatches, unchanged } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
 
 /** The labels that select a Job's pods. Older clients use the unprefixed ones. */
@@ -18,7 +30,12 @@ const UID_LABELS = ['controller-uid', `${PREFIX}controller-uid`]
 const NAME_LABELS = ['job-name', `${PREFIX}job-name`]
 
 export const jobStrategy: Strategy = {
-  prepareForCreate: generateSelector,
+  prepareForCreate(job) {
+    generateSelector(job)
+    inheritLabels(job)
+  },
+  prepareForUpdate: inheritLabels,
+  prepareForStatus: inheritLabels,
   defaults(job) {
     const spec = ensureFields(job, 'spec')
     defaultJobSpec(spec)
@@ -30,7 +47,8 @@ export const jobStrategy: Strategy = {
     ...validateSelector(job),
   ],
   validateUpdate: validateJobUpdate,
-  validateStatus: (job) => errorsOf(validateCounters, job),
+  validateStatus: checking(validateJobStatus),
+  validateStatusUpdate: comparing(validateJobProgress),
 }
 
 function defaultJobSpec(spec: Fields): void {
@@ -60,8 +78,12 @@ function generateSelector(job: StoredObject): void {
   for (const name of UID_LABELS) setDefault(labels, name, job.metadata.uid)
   const selector = ensureFields(ensureFields(spec, 'selector'), 'matchLabels')
   setDefault(selector, `${PREFIX}controller-uid`, job.metadata.uid)
-  // A Job without labels takes those of its pods.
-  job.metadata.labels ??= { ...(labels as Record<string, string>) }
+}
+
+/** A Job without labels takes those of its pods. */
+function inheritLabels(job: StoredObject): void {
+  const labels = at(job, 'spec.template.metadata.labels')
+  if (isFields(labels)) job.metadata.labels ??= { ...(labels as Record<string, string>) }
 }
 
 const COUNTS = [
@@ -101,12 +123,15 @@ function restartPolicyError(policy: string, field: string): FieldError {
 function validateSelector(job: StoredObject): FieldError[] {
   const selector = at(job, 'spec.selector')
   const podLabels = fieldsAt(job, 'spec.template.metadata.labels')
-  if (!isFields(selector)) return [requiredError('spec.selector')]
+  const mismatch = invalidError(
+    'spec.template.metadata.labels',
+    podLabels,
+    '`selector` does not match template `labels`',
+  )
+  if (!isFields(selector)) return [requiredError('spec.selector'), mismatch]
   return [
     ...(at(job, 'spec.manualSelector') === true ? [] : validateGenerated(job, selector, podLabels)),
-    ...(selectorMatches(selector, podLabels)
-      ? []
-      : [invalidError('spec.template.metadata.labels', podLabels, '`selector` does not match template `labels`')]),
+    ...(selectorMatches(selector, podLabels) ? [] : [mismatch]),
   ]
 }
 
@@ -136,7 +161,7 @@ function validateJobUpdate(job: StoredObject, old: StoredObject): FieldError[] {
       old,
       FIXED.slice(0, 1).map((name) => `spec.${name}`),
     ),
-    ...validateTemplateUpdate(job, old),
+    ...comparing(validateTemplateUpdate)(job, old),
     ...unchanged(
       job,
       old,
@@ -154,20 +179,22 @@ function validateCompletions(job: StoredObject, old: StoredObject): FieldError[]
   return [invalidError('spec.completions', completions, 'can only be modified in tandem with spec.parallelism')]
 }
 
-/** The scheduling directives, which queueing systems may change on a suspended Job that has never started. */
-const DIRECTIVES = ['affinity', 'nodeSelector', 'tolerations', 'schedulingGates']
-
-function validateTemplateUpdate(job: StoredObject, old: StoredObject): FieldError[] {
-  const [next, previous] = [fieldsAt(job, 'spec.template'), fieldsAt(old, 'spec.template')]
-  if (equalJson(next, previous)) return []
-  const isFree = at(old, 'spec.suspend') === true && at(old, 'status.startTime') === undefined
-  const fixed = (template: Fields): unknown =>
-    Object.entries(fieldsAt(template, 'spec'))
-      .filter(([name]) => !DIRECTIVES.includes(name))
-      .sort()
-  if (isFree && equalJson(fixed(next), fixed(previous))) return []
-  return [invalidError('spec.template', next, IMMUTABLE)]
+/** Queueing systems may change where the pods of a suspended Job will run, and their resources. */
+function validateTemplateUpdate(job: Field, old: Field): void {
+  const isAtRest = !old.get('status.startTime').isSet || hasCondition(old, 'Suspended')
+  const spec = job.get('spec.template.spec')
+  if (old.get('spec.suspend').value !== true || !isAtRest || old.get('status.active').isSet)
+    job.keeps(old, 'spec.template')
+  else if (!equalJson(fixedWhileSuspended(spec.value), fixedWhileSuspended(old.get(spec.path).value)))
+    spec.invalid(IMMUTABLE)
 }
+
+const fixedWhileSuspended = (spec: unknown): Fields => ({
+  ...except(spec, 'nodeSelector', 'tolerations', 'schedulingGates'),
+  affinity: except(at(spec, 'affinity'), 'nodeAffinity'),
+  containers: listAt(spec, 'containers').map((container) => except(container, 'resources')),
+  initContainers: listAt(spec, 'initContainers').map((container) => except(container, 'resources')),
+})
 
 export const cronJobStrategy: Strategy = {
   defaults(cronJob) {
@@ -188,11 +215,17 @@ export const cronJobStrategy: Strategy = {
       'spec.failedJobsHistoryLimit',
     ]),
     ...validateJobSpec(at(cronJob, 'spec.jobTemplate.spec'), 'spec.jobTemplate.spec'),
+    ...errorsOf(validateGeneratedSelector, at(cronJob, 'spec.jobTemplate.spec'), 'spec.jobTemplate.spec'),
     // Its Jobs are named with a suffix of 11 characters.
     ...(cronJob.metadata.name.length > 52
       ? [invalidError('metadata.name', cronJob.metadata.name, 'must be no more than 52 characters')]
       : []),
   ],
+}
+
+function validateGeneratedSelector(spec: Field): void {
+  spec.get('selector').ifSet((selector) => selector.invalid('`selector` will be auto-generated'))
+  if (spec.get('manualSelector').value === true) spec.get('manualSelector').oneOf('nil', 'false')
 }
 
 function validateSchedule(schedule: string): FieldError[] {

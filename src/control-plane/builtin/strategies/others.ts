@@ -1,12 +1,10 @@
 /** Strategies of kinds that need only a few defaults and checks. */
 
-import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
+import type { Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError, invalidError } from '../../schema/field-error.ts'
-import { equalJson } from '../../schema/json.ts'
-import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
-import { validateNewEvent } from '../validation/event.ts'
-import { errorsOf } from '../validation/field.ts'
+import { validateEventUpdate, validateNewEvent, validateReporter } from '../validation/event.ts'
+import { checking, comparing, errorsOf, type Field, IMMUTABLE } from '../validation/field.ts'
 import {
   validateEndpointSlice,
   validateEndpoints,
@@ -16,18 +14,16 @@ import {
 } from '../validation/networking.ts'
 import { validatePodTemplate } from '../validation/pod-spec.ts'
 import { validateLimitRange } from '../validation/resources.ts'
-import {
-  validateClaimSpec,
-  validateCsiDriver,
-  validatePersistentVolume,
-  validateStorageClass,
-} from '../validation/storage.ts'
-import { dnsLabel } from '../validation/syntax.ts'
-import { intOrPercent, labelSelector, notNegative, oneOf, unchanged, validateCounters } from './checks.ts'
+import { CONDITION_STATES, validateConditions, validateCounters, validateLoadBalancer } from '../validation/status.ts'
+import { cidr, dnsLabel } from '../validation/syntax.ts'
+import { intOrPercent, labelSelector, notNegative, oneOf, unchanged } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
 
 export const podDisruptionBudgetStrategy: Strategy = {
-  validateStatus: (budget) => errorsOf(validateCounters, budget),
+  validateStatus: checking((budget) => {
+    validateConditions(budget)
+    validateCounters(budget, 'observedGeneration')
+  }),
   validate: (budget) => [
     ...(at(budget, 'spec.minAvailable') !== undefined && at(budget, 'spec.maxUnavailable') !== undefined
       ? [invalidError('spec', budget['spec'], 'minAvailable and maxUnavailable cannot be both set')]
@@ -46,16 +42,18 @@ export const eventStrategy: Strategy = {
     for (const name of ['firstTimestamp', 'lastTimestamp', 'eventTime']) setDefault(event, name, null)
   },
   validate(event) {
+    const missing = errorsOf(validateReporter, event)
     // Events about cluster-scoped objects belong in the `default` namespace.
     const { namespace = '' } = event.metadata
     const about = textAt(event, 'involvedObject.namespace')
-    if (namespace === (about === '' ? 'default' : about)) return []
-    return [invalidError('involvedObject.namespace', about, 'does not match event.namespace')]
+    if (namespace === (about === '' ? 'default' : about)) return missing
+    return [...missing, invalidError('involvedObject.namespace', about, 'does not match event.namespace')]
   },
 }
 
 export const newEventStrategy: Strategy = {
   validate: (event) => errorsOf(validateNewEvent, event),
+  validateUpdate: comparing(validateEventUpdate),
 }
 
 export const leaseStrategy: Strategy = {
@@ -67,82 +65,6 @@ export const leaseStrategy: Strategy = {
       ...notNegative(lease, ['spec.leaseTransitions']),
     ]
   },
-}
-
-export const persistentVolumeClaimStrategy: Strategy = {
-  prepareForCreate(claim) {
-    claim['status'] = { phase: 'Pending' }
-  },
-  defaults(claim) {
-    setDefault(ensureFields(claim, 'spec'), 'volumeMode', 'Filesystem')
-    mirrorDataSource(fieldsAt(claim, 'spec'))
-  },
-  validate: (claim) => errorsOf(validateClaimSpec, claim['spec'], 'spec'),
-  validateUpdate: validateClaimUpdate,
-}
-
-/** Keeps `dataSource` and `dataSourceRef` in sync. A cross-namespace reference appears only in `dataSourceRef`. */
-function mirrorDataSource(spec: Fields): void {
-  if (isFields(spec['dataSource'])) setDefault(spec, 'dataSourceRef', { ...spec['dataSource'] })
-  const reference = spec['dataSourceRef']
-  if (isFields(reference) && reference['namespace'] === undefined) setDefault(spec, 'dataSource', { ...reference })
-}
-
-const CLAIM_UPDATE =
-  'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n'
-
-function validateClaimUpdate(claim: StoredObject, old: StoredObject): FieldError[] {
-  // The volume and the class of an unbound claim are filled in later.
-  const free = ['volumeName', 'resources', 'volumeAttributesClassName', 'storageClassName']
-  const fixed = (object: StoredObject): Fields =>
-    Object.fromEntries(
-      Object.entries(fieldsAt(object, 'spec')).filter(
-        ([name]) => !free.includes(name) || (name === 'volumeName' && textAt(old, 'spec.volumeName') !== ''),
-      ),
-    )
-  return equalJson(fixed(claim), fixed(old)) ? [] : [forbiddenError('spec', CLAIM_UPDATE)]
-}
-
-export const persistentVolumeStrategy: Strategy = {
-  prepareForCreate(volume) {
-    volume['status'] = { phase: 'Pending', lastPhaseTransitionTime: volume.metadata.creationTimestamp }
-  },
-  defaults(volume) {
-    const spec = ensureFields(volume, 'spec')
-    setDefault(spec, 'persistentVolumeReclaimPolicy', 'Retain')
-    setDefault(spec, 'volumeMode', 'Filesystem')
-    const hostPath = spec['hostPath']
-    if (isFields(hostPath)) setDefault(hostPath, 'type', '')
-  },
-  validate: (volume) => errorsOf(validatePersistentVolume, volume),
-}
-
-export const storageClassStrategy: Strategy = {
-  defaults(storageClass) {
-    setDefault(storageClass, 'reclaimPolicy', 'Delete')
-    setDefault(storageClass, 'volumeBindingMode', 'Immediate')
-  },
-  validate: (storageClass) => errorsOf(validateStorageClass, storageClass),
-  validateUpdate: (next, old) => [
-    ...unchanged(next, old, ['provisioner', 'reclaimPolicy', 'volumeBindingMode']),
-    ...(equalJson(next['parameters'], old['parameters'])
-      ? []
-      : [forbiddenError('parameters', 'updates to parameters are forbidden.')]),
-  ],
-}
-
-export const csiDriverStrategy: Strategy = {
-  defaults(driver) {
-    const spec = ensureFields(driver, 'spec')
-    setDefault(spec, 'attachRequired', true)
-    setDefault(spec, 'podInfoOnMount', false)
-    setDefault(spec, 'storageCapacity', false)
-    setDefault(spec, 'fsGroupPolicy', 'ReadWriteOnceWithFSType')
-    setDefault(spec, 'volumeLifecycleModes', ['Persistent'])
-    setDefault(spec, 'requiresRepublish', false)
-    setDefault(spec, 'seLinuxMount', false)
-  },
-  validate: (driver) => errorsOf(validateCsiDriver, driver),
 }
 
 export const priorityClassStrategy: Strategy = {
@@ -174,6 +96,7 @@ export const networkPolicyStrategy: Strategy = {
 
 export const ingressStrategy: Strategy = {
   validate: (ingress) => errorsOf(validateIngress, ingress),
+  validateStatus: checking(validateLoadBalancer),
 }
 
 export const ingressClassStrategy: Strategy = {
@@ -208,6 +131,7 @@ export const endpointsStrategy: Strategy = {
 export const limitRangeStrategy: Strategy = {
   validate: (range) => errorsOf(validateLimitRange, range),
   defaults(range) {
+    setDefault(ensureFields(range, 'spec'), 'limits', null)
     for (const item of listAt(range, 'spec.limits').filter(isFields)) {
       if (item['type'] === 'Container') defaultContainerLimits(item)
     }
@@ -223,6 +147,7 @@ function defaultContainerLimits(item: Fields): void {
 }
 
 export const revisionStrategy: Strategy = {
+  validate: (revision) => notNegative(revision, ['revision']),
   validateUpdate: (next, old) => unchanged(next, old, ['data']),
 }
 
@@ -241,28 +166,38 @@ export const apiServiceStrategy: Strategy = {
     const service = at(apiService, 'spec.service')
     if (isFields(service)) setDefault(service, 'port', 443)
   },
+  validate: checking(validateApiService),
+  validateStatus: checking((apiService) => {
+    for (const condition of apiService.items('status.conditions')) condition.get('status').oneOf(...CONDITION_STATES)
+  }),
 }
 
-export const volumeAttributesClassStrategy: Strategy = {
-  validateUpdate: (next, old) =>
-    ['driverName', 'parameters']
-      .filter((name) => !equalJson(next[name], old[name]))
-      .map((name) => forbiddenError(name, `updates to ${name} are forbidden.`)),
+function validateApiService(apiService: Field): void {
+  const [name, spec] = [apiService.get('metadata.name'), apiService.get('spec')]
+  const [group, version] = [spec.get('group'), spec.get('version')]
+  if (name.text !== `${version.text}.${group.text}`)
+    name.invalid(`must be \`spec.version+"."+spec.group\`: "${version.text}.${group.text}"`)
+  if (version.text !== 'v1') group.required('only v1 may have an empty group')
+  version.required()?.is(dnsLabel)
+  spec.get('groupPriorityMinimum').between(1, 20_000)
+  spec.get('versionPriority').between(1, 1000)
+  if (spec.get('service').isSet) return
+  for (const field of spec.present('caBundle', 'insecureSkipTLSVerify')) field.invalid('may not be set for a local API')
 }
 
-export const resourceClaimStrategy: Strategy = {
-  defaults: (claim) => defaultDeviceRequests(at(claim, 'spec')),
+export const ipAddressStrategy: Strategy = {
+  validateUpdate: (next, old) => unchanged(next, old, ['spec.parentRef']),
 }
 
-export const resourceClaimTemplateStrategy: Strategy = {
-  defaults: (template) => defaultDeviceRequests(at(template, 'spec.spec')),
-}
-
-function defaultDeviceRequests(spec: unknown): void {
-  for (const request of listAt(spec, 'devices.requests')) {
-    for (const part of [at(request, 'exactly'), ...listAt(request, 'firstAvailable')].filter(isFields)) {
-      setDefault(part, 'allocationMode', 'ExactCount')
-      if (part['allocationMode'] === 'ExactCount') setDefault(part, 'count', 1)
-    }
-  }
+export const serviceCidrStrategy: Strategy = {
+  validate: checking((range) => {
+    range.get('spec.cidrs').required('at least one CIDR required')
+    for (const item of range.items('spec.cidrs')) item.is(cidr)
+  }),
+  // A range of the other family may be added.
+  validateUpdate: comparing((range, old) => {
+    const [after, before] = [range.items('spec.cidrs'), old.items('spec.cidrs')]
+    if (after.length < before.length) range.keeps(old, 'spec.cidrs')
+    for (const [index, { text }] of before.entries()) if (after[index]?.text !== text) after[index]?.invalid(IMMUTABLE)
+  }),
 }

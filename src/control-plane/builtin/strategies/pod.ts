@@ -4,13 +4,13 @@ import type { StoredObject, Strategy } from '../../registry/resource-definition.
 import { forbiddenError, invalidError } from '../../schema/field-error.ts'
 import { cloneJson, equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
-import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
+import { at, ensureFields, except, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
 import { admitPriority, type PriorityClasses } from '../priority-classes.ts'
-import { errorsOf } from '../validation/field.ts'
+import { comparing, errorsOf, type Field } from '../validation/field.ts'
 import { validatePodSpec } from '../validation/pod-spec.ts'
 import { POD_PARTS } from './pod-parts.ts'
 import { containersOf, defaultPodSpec } from './pod-spec-defaults.ts'
-import { qosClass } from './qos-class.ts'
+import { initialStatus, podStatusStrategy } from './pod-status.ts'
 
 export function createPodStrategy(classes: PriorityClasses, namesAccount = true): Strategy {
   const admit = (pod: StoredObject): void => {
@@ -25,13 +25,23 @@ export function createPodStrategy(classes: PriorityClasses, namesAccount = true)
       admitPriority(pod, classes)
       admit(pod)
       completeRequests(fieldsAt(pod, 'spec'))
-      pod['status'] = { phase: 'Pending', qosClass: qosClass(pod) }
+      mergeLabelKeys(pod)
+      pod['status'] = initialStatus(pod)
     },
   }
 }
 
 const podStrategy: Strategy = {
-  prepareForUpdate: (pod) => admitTolerations(ensureFields(pod, 'spec')),
+  ...podStatusStrategy,
+  prepareForUpdate(pod, old) {
+    const spec = ensureFields(pod, 'spec')
+    admitTolerations(spec)
+    restore(
+      spec,
+      old['spec'],
+      ['priority', 'preemptionPolicy'].filter((name) => spec[name] === undefined),
+    )
+  },
   defaults(pod) {
     const spec = ensureFields(pod, 'spec')
     completeRequests(spec)
@@ -53,6 +63,24 @@ function completeRequests(spec: Fields): void {
     if (!isFields(limits)) continue
     const requests = ensureFields(fieldsAt(container, 'resources'), 'requests')
     for (const [name, limit] of Object.entries(limits)) setDefault(requests, name, limit)
+  }
+}
+
+/** Turns `matchLabelKeys` and `mismatchLabelKeys` into requirements of their selector, with the values of the pod's own labels. */
+function mergeLabelKeys({ spec, metadata: { labels = {} } }: StoredObject): void {
+  const terms = [at(spec, 'affinity.podAffinity'), at(spec, 'affinity.podAntiAffinity')].flatMap((affinity) => [
+    ...listAt(affinity, 'requiredDuringSchedulingIgnoredDuringExecution'),
+    ...listAt(affinity, 'preferredDuringSchedulingIgnoredDuringExecution').map((one) => at(one, 'podAffinityTerm')),
+  ])
+  for (const term of [...terms, ...listAt(spec, 'topologySpreadConstraints')]) {
+    const added = Object.entries({ matchLabelKeys: 'In', mismatchLabelKeys: 'NotIn' }).flatMap(([list, operator]) =>
+      listAt(term, list)
+        .map(String)
+        .filter((key) => Object.hasOwn(labels, key))
+        .map((key) => ({ key, operator, values: [labels[key]] })),
+    )
+    const selector = fieldsAt(term, 'labelSelector')
+    if (added.length > 0) selector['matchExpressions'] = [...listAt(selector, 'matchExpressions'), ...added]
   }
 }
 
@@ -89,7 +117,11 @@ function validatePodUpdate(pod: StoredObject, old: StoredObject): FieldError[] {
       return [forbiddenError(`spec.${list}`, 'pod updates may not add or remove containers')]
     }
   }
-  const errors = [...checkDeadline(next, previous), ...checkTolerations(next, previous), ...checkGates(next, previous)]
+  const errors = [
+    ...checkDeadline(next, previous),
+    ...checkTolerations(next, previous),
+    ...comparing(validateGated)(pod, old),
+  ]
   if (equalJson(withOldUpdatables(next, previous), previous)) return errors
   return [...errors, forbiddenError('spec', `pod updates may not change fields other than ${UPDATABLE.join(',')}\n`)]
 }
@@ -103,13 +135,15 @@ function withOldUpdatables(next: Fields, previous: Fields): Fields {
       if (isFields(container)) restore(container, before[index], ['image'])
     }
   }
-  restore(spec, previous, ['activeDeadlineSeconds', 'tolerations', 'schedulingGates', ...whileGated(previous)])
+  restore(spec, previous, ['activeDeadlineSeconds', 'tolerations', 'schedulingGates', ...whileGated(next, previous)])
   return spec
 }
 
-/** A pod with scheduling gates may still change its node selector and affinity. */
-function whileGated(previous: Fields): string[] {
-  return listAt(previous, 'schedulingGates').length > 0 ? ['nodeSelector', 'affinity'] : []
+/** A pod with scheduling gates may still change its node selector and node affinity. */
+function whileGated(next: Fields, previous: Fields): string[] {
+  if (listAt(previous, 'schedulingGates').length === 0) return []
+  const [after, before] = [next, previous].map((spec) => except(spec['affinity'], 'nodeAffinity'))
+  return equalJson(after, before) ? ['nodeSelector', 'affinity'] : ['nodeSelector']
 }
 
 function restore(target: Fields, source: unknown, names: readonly string[]): void {
@@ -144,10 +178,28 @@ function sameToleration(left: unknown, right: unknown): boolean {
   return equalJson(strip(left), strip(right))
 }
 
-function checkGates(next: Fields, previous: Fields): FieldError[] {
-  const before = new Set(listAt(previous, 'schedulingGates').map((gate) => textAt(gate, 'name')))
-  const added = listAt(next, 'schedulingGates').filter((gate) => !before.has(textAt(gate, 'name')))
-  if (added.length === 0) return []
-  const names = added.map((gate) => textAt(gate, 'name')).join(',')
-  return [forbiddenError('spec.schedulingGates', `only deletion is allowed, but found new scheduling gates '${names}'`)]
+const NODE_TERMS = 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms'
+
+/** Gates can only be removed, and the choice of nodes only be narrowed. */
+function validateGated(pod: Field, old: Field): void {
+  const gatesOf = (owner: Field) => owner.items('spec.schedulingGates').map((gate) => gate.get('name'))
+  const known = new Set(gatesOf(old).map(({ text }) => text))
+  for (const gate of gatesOf(pod))
+    if (!known.has(gate.text)) gate.refuse(`only deletion is allowed, but found new scheduling gate '${gate.text}'`)
+  if (known.size === 0) return
+  const [selector, before] = [pod.get('spec.nodeSelector'), old.get('spec.nodeSelector')]
+  if (before.keys().some((key) => selector.entry(key).value !== before.entry(key).value))
+    selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)')
+  const [terms, oldTerms] = [pod.items(NODE_TERMS), old.items(NODE_TERMS)]
+  if (oldTerms.length > 0 && terms.length !== oldTerms.length)
+    pod.get(NODE_TERMS).invalid('no additions/deletions to non-empty NodeSelectorTerms list are allowed')
+  else
+    terms
+      .find((term, index) => !extendsTerm(term.value, oldTerms[index]?.value))
+      ?.invalid('only additions are allowed (no mutations or deletions)')
 }
+
+const extendsTerm = (term: unknown, old: unknown): boolean =>
+  ['matchExpressions', 'matchFields'].every((list) =>
+    listAt(old, list).every((requirement, index) => equalJson(requirement, listAt(term, list)[index])),
+  )

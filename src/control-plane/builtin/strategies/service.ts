@@ -4,10 +4,11 @@ import type { StoredObject, Strategy } from '../../registry/resource-definition.
 import { invalidError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
-import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
 import { type AddressLookup, pickClusterIp, pickNodePort, type ServiceAddresses } from '../service-addresses.ts'
-import { errorsOf } from '../validation/field.ts'
+import { checking, comparing, errorsOf, type Field } from '../validation/field.ts'
 import { validateAllocations, validateService } from '../validation/service.ts'
+import { validateLoadBalancer } from '../validation/status.ts'
 
 const EXTERNAL = ['NodePort', 'LoadBalancer']
 
@@ -21,6 +22,8 @@ export function createServiceStrategy(takenByOthers: AddressLookup): Strategy {
       defaultService(service)
       keepAllocated(service, old)
       dropUnused(fieldsAt(service, 'spec'), fieldsAt(old, 'spec'))
+      if (textAt(service, 'spec.type') !== 'LoadBalancer')
+        service['status'] = { ...fieldsAt(old, 'status'), loadBalancer: {} }
       allocate(service, takenByOthers(service.metadata))
     },
     defaults: defaultService,
@@ -28,7 +31,14 @@ export function createServiceStrategy(takenByOthers: AddressLookup): Strategy {
       ...errorsOf(validateService, service),
       ...errorsOf((field) => validateAllocations(field, takenByOthers(service.metadata)), service),
     ],
-    validateUpdate: validateServiceUpdate,
+    validateUpdate: (service, old) => [
+      ...validateServiceUpdate(service, old),
+      ...comparing(validateBalancerUpdate)(service, old),
+    ],
+    validateStatus: checking((service) => {
+      if (service.get('spec.type').text === 'LoadBalancer') validateLoadBalancer(service)
+      else service.get('status.loadBalancer.ingress').forbidden("may only be used when `spec.type` is 'LoadBalancer'")
+    }),
   }
 }
 
@@ -109,16 +119,13 @@ function keepAllocated(service: StoredObject, old: StoredObject): void {
   const [spec, before] = [ensureFields(service, 'spec'), fieldsAt(old, 'spec')]
   if (spec['type'] === 'ExternalName') {
     dropClusterFields(spec, before)
+    dropNodePorts(spec, before)
     return
   }
   if (before['type'] === 'ExternalName') return
-  if (textAt(spec, 'clusterIP') === '' && listAt(spec, 'clusterIPs').length === 0) {
-    setDefault(spec, 'clusterIP', before['clusterIP'])
-    spec['clusterIPs'] = before['clusterIPs']
-  }
-  followClusterIp(spec, before)
-  for (const name of ['ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'])
+  for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'])
     if (before[name] !== undefined) setDefault(spec, name, before[name])
+  followClusterIp(spec, before)
   if (isClusterIp(spec)) dropNodePorts(spec, before)
   else keepNodePorts(spec, before)
 }
@@ -131,7 +138,7 @@ function followClusterIp(spec: Fields, before: Fields): void {
 
 /** Drops the cluster IP fields of the old Service type, unless the client changed them. */
 function dropClusterFields(spec: Fields, before: Fields): void {
-  for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy']) {
+  for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy']) {
     if (equalJson(spec[name], before[name])) delete spec[name]
   }
 }
@@ -143,11 +150,12 @@ function dropNodePorts(spec: Fields, before: Fields): void {
 }
 
 function keepNodePorts(spec: Fields, before: Fields): void {
-  const key = (port: unknown): string => `${textAt(port, 'protocol')}/${numberAt(port, 'port')}`
-  const old = new Map(listAt(before, 'ports').map((port) => [key(port), numberAt(port, 'nodePort')]))
-  for (const port of listAt(spec, 'ports').filter(isFields)) {
-    const known = old.get(key(port)) ?? 0
-    if (numberAt(port, 'nodePort') === 0 && known !== 0) port['nodePort'] = known
+  const old = new Map(listAt(before, 'ports').map((port) => [textAt(port, 'name'), at(port, 'nodePort')]))
+  const ports = listAt(spec, 'ports').filter(isFields)
+  const asked = new Set(ports.map((port) => port['nodePort']))
+  for (const port of ports) {
+    const known = old.get(textAt(port, 'name'))
+    if (known !== undefined && !asked.has(known)) port['nodePort'] ||= known
   }
 }
 
@@ -169,7 +177,15 @@ function validateServiceUpdate(service: StoredObject, old: StoredObject): FieldE
   const [after, before] = [at(service, 'spec'), at(old, 'spec')]
   if ([after, before].some((spec) => textAt(spec, 'type') === 'ExternalName')) return []
   const [next, previous] = [listAt(after, 'clusterIPs'), listAt(before, 'clusterIPs')]
-  if (previous.length === 0 || next[0] === previous[0]) return []
+  if (previous.length === 0 || textAt(after, 'clusterIP') === previous[0]) return []
   const detail = next.length === 0 ? 'primary clusterIP can not be unset' : 'may not change once set'
   return [invalidError('spec.clusterIPs[0]', next, detail)]
+}
+
+function validateBalancerUpdate(service: Field, old: Field): void {
+  const specs = [service, old].map(({ value }) => fieldsAt(value, 'spec'))
+  const port = 'spec.healthCheckNodePort'
+  if (specs.every(needsHealthCheck) && old.get(port).isSet) service.keeps(old, port)
+  if (specs.every(({ type }) => type === 'LoadBalancer') && service.differs(old, 'spec.loadBalancerClass'))
+    service.get('spec.loadBalancerClass').invalid('may not change once set')
 }

@@ -35,6 +35,10 @@ const SOURCES: ReadonlyMap<string, Source> = new Map<string, Source>([
 
 export function validateScaling(autoscaler: Field): void {
   validateReference(autoscaler.get('spec.scaleTargetRef'))
+  autoscaler
+    .get('spec.metrics[0].resource.target.averageUtilization')
+    .with(autoscaler.get('spec.targetCPUUtilizationPercentage').value)
+    .atLeast(1, 'must be greater than 0')
   autoscaler.items('spec.metrics').forEach(validateMetric)
   autoscaler.present('spec.behavior.scaleUp', 'spec.behavior.scaleDown').forEach(validateRules)
 }
@@ -63,7 +67,7 @@ function validateMetric(metric: Field): void {
   validateTarget(source.get('target'), kind)
 }
 
-function validateTarget(target: Field, { targets, noTarget }: Source): void {
+function validateTarget(target: Field, { field, targets, noTarget }: Source): void {
   target
     .get('type')
     .required('must specify a metric target type')
@@ -71,6 +75,7 @@ function validateTarget(target: Field, { targets, noTarget }: Source): void {
   for (const value of target.present('value', 'averageValue')) if (value.amount <= 0) value.invalid('must be positive')
   target.get('averageUtilization').atLeast(1, 'must be greater than 0')
   if (target.present(...targets).length === 0) target.get(targets[0]).missing(noTarget)
+  if (field !== 'object') target.present(...targets)[1]?.forbidden(`may not be set together with ${targets[0]}`)
 }
 
 function validateRules(rules: Field): void {

@@ -34,7 +34,7 @@ function validateContainer(container: Field, spec: Field, volumes: Volumes): voi
   container.get('imagePullPolicy').oneOf('Always', 'IfNotPresent', 'Never')
   container.get('restartPolicy').oneOf('Always', 'Never', 'OnFailure')
   validateResources(container.get('resources'))
-  validateResizePolicy(container)
+  validateResizePolicy(container, spec)
   container.get('securityContext').ifSet(validateContainerSecurity)
   const grace = spec.get('terminationGracePeriodSeconds').number
   for (const hook of container.present('lifecycle.postStart', 'lifecycle.preStop')) {
@@ -88,12 +88,14 @@ function validateHostPorts(containers: readonly Field[], onHostNetwork: boolean)
   }
 }
 
-function validateResizePolicy(container: Field): void {
+function validateResizePolicy(container: Field, spec: Field): void {
   const [list, policies] = [container.get('resizePolicy'), container.items('resizePolicy')]
   unique(policies.map((policy) => policy.with(policy.get('resourceName').value)))
   for (const policy of policies) {
     list.with(policy.get('resourceName').value).required()?.oneOf('cpu', 'memory')
     list.with(policy.get('restartPolicy').value).required()?.oneOf('NotRequired', 'RestartContainer')
+    if (spec.get('restartPolicy').text === 'Never' && policy.get('restartPolicy').text === 'RestartContainer')
+      list.with('RestartContainer').invalid("must be 'NotRequired' when `restartPolicy` is 'Never'")
   }
 }
 
@@ -123,5 +125,5 @@ function validateHandler(handler: Field): void {
   handler.present('httpGet.port', 'tcpSocket.port', 'grpc.port').forEach(validatePort)
   handler.get('httpGet.scheme').oneOf('HTTP', 'HTTPS')
   for (const header of handler.items('httpGet.httpHeaders'))
-    handler.get('httpGet.httpHeaders').with(header.get('name').value).is(headerName)
+    handler.get('httpGet.httpHeaders').with(header.get('name').text).is(headerName)
 }

@@ -1,4 +1,5 @@
 /** A cursor into an object that is being validated. It tracks its path and collects errors. */
+
 import { MAX_CAUSES } from '../../errors.ts'
 import {
   childPath,
@@ -11,6 +12,7 @@ import {
   quoteGo,
   requiredError,
 } from '../../schema/field-error.ts'
+import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, isFields } from '../fields.ts'
 import { quantityInBillionths } from '../quantity.ts'
@@ -24,6 +26,20 @@ export function errorsOf(rule: Rule, value: unknown, path = ''): FieldError[] {
   rule(new Field(value, path, errors))
   return errors
 }
+
+/** Turns a rule into a validation hook of a strategy. */
+export const checking =
+  (rule: Rule) =>
+  (object: unknown): FieldError[] =>
+    errorsOf(rule, object)
+
+/** The same for a rule that also reads the old object. */
+export const comparing =
+  (rule: (next: Field, old: Field) => void) =>
+  (object: unknown, old: unknown): FieldError[] =>
+    errorsOf((next) => rule(next, next.with(old)), object)
+
+export const IMMUTABLE = 'field is immutable'
 
 /** A check passes an absent value unless it says otherwise. Types have been checked against the schema before. */
 export class Field {
@@ -94,6 +110,13 @@ export class Field {
     if (this.isSet) rule(this)
   }
 
+  /** Applies the rule, and reports whether it found nothing. */
+  passes(rule: Rule): boolean {
+    const before = this.#errors.length
+    rule(this)
+    return this.#errors.length === before
+  }
+
   add(error: FieldError): void {
     if (this.#errors.length <= MAX_CAUSES) this.#errors.push(error)
   }
@@ -115,7 +138,21 @@ export class Field {
   }
 
   forbidden(detail: string): void {
-    if (this.isSet) this.add(forbiddenError(this.path, detail))
+    if (this.isSet) this.refuse(detail)
+  }
+
+  /** Like `forbidden`, but also if the field is absent. */
+  refuse(detail: string): void {
+    this.add(forbiddenError(this.path, detail))
+  }
+
+  differs(old: Field, path: string): boolean {
+    return !equalJson(this.get(path).value, old.get(path).value)
+  }
+
+  /** The value at `path` must be as in `old`. kube-apiserver reports some changes under another name. */
+  keeps(old: Field, path: string, reportedAs = path): void {
+    if (this.differs(old, path)) this.get(reportedAs).with(this.get(path).value).invalid(IMMUTABLE)
   }
 
   /** Reports an empty field and returns undefined, which skips further checks: `field.required()?.is(subdomain)`. */

@@ -1,11 +1,12 @@
 /** A Job's indexes and its pod failure policy. */
 
 import { type Field, unique } from './field.ts'
-import { qualifiedName } from './syntax.ts'
+import { prefixedPath, qualifiedName } from './syntax.ts'
 
 const MAX_INDEXES = 100_000
 
 export function validateJobPolicies(spec: Field): void {
+  spec.get('managedBy').is(prefixedPath)
   const maxFailed = spec.get('maxFailedIndexes')
   if (maxFailed.isSet) spec.get('backoffLimitPerIndex').required('when maxFailedIndexes is specified')
   if (spec.get('completionMode').text === 'Indexed') {

@@ -36,6 +36,10 @@ export function validatePodSpec(spec: Field): void {
     name.is(subdomain)
   spec.get('activeDeadlineSeconds').between(1, 2_147_483_647)
   for (const name of spec.present('hostname', 'subdomain')) name.is(dnsLabel)
+  spec.get('hostnameOverride').is(subdomain)
+  for (const name of ['hostNetwork', 'setHostnameAsFQDN'])
+    if (spec.get(name).value === true)
+      spec.get('hostnameOverride').forbidden(`may not be specified when ${name} is true`)
   validateScheduling(spec)
   spec.get('os').ifSet((os) => os.with(os.get('name').required()?.value).oneOf('linux', 'windows'))
 }

@@ -8,7 +8,7 @@ const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
 
 export function validateScheduling(spec: Field): void {
   spec.get('affinity').ifSet(validateAffinity)
-  const gates = spec.items('schedulingGates').map((gate) => gate.with(gate.get('name').value))
+  const gates = spec.items('schedulingGates').map((gate) => gate.with(gate.get('name').text))
   for (const gate of gates) gate.is(qualifiedName)
   unique(gates)
   spec.items('tolerations').forEach(validateToleration)

@@ -13,8 +13,12 @@ export function validatePodSecurity(spec: Field): void {
   const context = spec.get('securityContext')
   validateShared(context)
   for (const sysctl of context.items('sysctls')) sysctl.get('name').required()?.is(sysctlName)
+  for (const name of context.items('sysctls').map((sysctl) => sysctl.get('name')))
+    if (spec.get('hostNetwork').value === true && /^net[./]/.test(name.text))
+      name.invalid("may not be specified when 'hostNetwork' is true")
   uniqueBy(context.items('sysctls'), 'name')
   context.get('fsGroupChangePolicy').oneOf('Always', 'OnRootMismatch')
+  context.get('seLinuxChangePolicy').oneOf('MountOption', 'Recursive')
   context.get('supplementalGroupsPolicy').oneOf('Merge', 'Strict')
   if (spec.get('shareProcessNamespace').value === true && spec.get('hostPID').value === true) {
     context.get('shareProcessNamespace').with(true).invalid('ShareProcessNamespace and HostPID cannot both be enabled')

@@ -21,6 +21,7 @@ export function validateService(service: Field): void {
   for (const policy of spec.present('externalTrafficPolicy', 'internalTrafficPolicy')) policy.oneOf('Cluster', 'Local')
   spec.get('trafficDistribution').oneOf('PreferClose', 'PreferSameZone', 'PreferSameNode')
   validateAddresses(spec)
+  validateFamilies(service)
   validateExposure(spec)
 }
 
@@ -55,9 +56,6 @@ function validatePorts(spec: Field): void {
 }
 
 function validateAddresses(spec: Field): void {
-  spec.get('ipFamilyPolicy').oneOf('PreferDualStack', 'RequireDualStack', 'SingleStack')
-  for (const family of spec.items('ipFamilies')) family.oneOf('IPv4', 'IPv6')
-  unique(spec.items('ipFamilies'))
   const addresses = spec.items('clusterIPs')
   if (addresses.length > 0 && addresses[0]?.text !== spec.get('clusterIP').text)
     spec.get('clusterIPs').invalid('first value must match `clusterIP`')
@@ -65,12 +63,46 @@ function validateAddresses(spec: Field): void {
   for (const address of spec.items('externalIPs')) address.is(routableAddress)
 }
 
+function validateFamilies(service: Field): void {
+  const spec = service.get('spec')
+  const [policy, families] = [spec.get('ipFamilyPolicy'), spec.items('ipFamilies')]
+  if (spec.get('type').text === 'ExternalName') {
+    for (const field of spec.present('ipFamilies', 'ipFamilyPolicy'))
+      field.forbidden('may not be set for ExternalName services')
+    return
+  }
+  policy.oneOf('PreferDualStack', 'RequireDualStack', 'SingleStack')
+  for (const family of families) family.oneOf('IPv4', 'IPv6')
+  unique(families)
+  if (spec.get('clusterIP').text !== 'None' || spec.get('selector').isSet)
+    validateSingleStack(spec, service.get('metadata.resourceVersion').isEmpty)
+}
+
+function validateSingleStack(spec: Field, isNew: boolean): void {
+  const [policy, families, [address]] = [spec.get('ipFamilyPolicy'), spec.items('ipFamilies'), spec.items('clusterIPs')]
+  if (policy.text === 'RequireDualStack') policy.invalid('this cluster is not configured for dual-stack services')
+  if (!isNew && families[0]?.text === 'IPv6' && address?.text !== 'None')
+    address?.invalid('expected an IPv6 value as indicated by `ipFamilies[0]`')
+  else families.find(({ text }) => text === 'IPv6')?.invalid('not configured on this cluster')
+}
+
 function validateExposure(spec: Field): void {
   const type = spec.get('type').text
-  for (const range of spec.items('loadBalancerSourceRanges')) range.is((text) => cidr(text.trim()))
+  if (type !== 'LoadBalancer' || spec.get('externalTrafficPolicy').text !== 'Local')
+    spec
+      .get('healthCheckNodePort')
+      .ifSet((port) =>
+        port.invalid("may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"),
+      )
+  // kube-apiserver reports this field with a capital letter.
+  const renamed = spec.with({ LoadBalancerSourceRanges: spec.get('loadBalancerSourceRanges').value })
+  for (const range of renamed.items('LoadBalancerSourceRanges')) range.is((text) => cidr(text.trim()))
   spec.get('loadBalancerClass').is(qualifiedName)
   if (type === 'LoadBalancer') return
-  for (const field of spec.present('loadBalancerSourceRanges', 'allocateLoadBalancerNodePorts', 'loadBalancerClass'))
+  for (const field of [
+    renamed.get('LoadBalancerSourceRanges'),
+    ...spec.present('allocateLoadBalancerNodePorts', 'loadBalancerClass'),
+  ])
     field.forbidden("may only be used when `type` is 'LoadBalancer'")
   if (type === 'NodePort' || spec.get('externalIPs').isSet) return
   spec

@@ -17,7 +17,7 @@ const HOST_PATH_TYPES = [
   'Socket',
 ]
 /** Every other field of a persistent volume's spec is a source. */
-const VOLUME_SETTINGS = [
+export const VOLUME_SETTINGS = [
   'accessModes',
   'capacity',
   'claimRef',
@@ -75,6 +75,8 @@ export function validatePersistentVolume(volume: Field): void {
   )
   validateDiskSource(spec)
   if (spec.get('csi').isSet) spec.get('csi.volumeHandle').required()
+  if (spec.get('volumeAttributesClassName').isSet)
+    spec.get('csi').required('has to be specified when using volumeAttributesClassName')
   if (spec.get('local').isSet) affinity.required('Local volume requires node affinity')
 }
 
@@ -104,6 +106,11 @@ export function validateStorageClass(storageClass: Field): void {
 
 export function validateCsiDriver(driver: Field): void {
   driver.get('spec.fsGroupPolicy').oneOf('File', 'None', 'ReadWriteOnceWithFSType')
+  driver.get('spec.nodeAllocatableUpdatePeriodSeconds').atLeast(10)
+  if (!driver.get('spec.tokenRequests').isSet)
+    driver
+      .get('spec.serviceAccountTokenInSecrets')
+      .ifSet((field) => field.invalid('may only be set with tokenRequests'))
   const modes = 'spec.volumeLifecycleModes'
   for (const { value } of driver.items(modes)) driver.get(modes).with(value).oneOf('Persistent', 'Ephemeral')
 }

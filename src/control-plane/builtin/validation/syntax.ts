@@ -67,3 +67,9 @@ export function strictSubnetOf(network: string): Syntax {
     return isInside && inner.prefix > outer.prefix ? [] : ['must be a strict subset of `cidr`']
   }
 }
+
+/** Such as `example.com/name`. */
+export const prefixedPath: Syntax = (text) =>
+  /^[^/]+\/./.test(text)
+    ? subdomain(text.slice(0, text.indexOf('/')))
+    : ['must be a domain-prefixed path (such as "acme.io/foo")']

@@ -8,9 +8,10 @@ export type Volumes = ReadonlyMap<string, Field>
 
 export function validateVolumes(spec: Field): Volumes {
   const volumes = spec.items('volumes')
-  volumes.forEach(validateVolume)
+  // An invalid volume cannot be mounted.
+  const valid = volumes.filter((volume) => volume.passes(validateVolume))
   uniqueBy(volumes, 'name')
-  return new Map(volumes.map((volume) => [volume.get('name').text, volume]))
+  return new Map(valid.map((volume) => [volume.get('name').text, volume]))
 }
 
 function validateVolume(volume: Field): void {
@@ -27,6 +28,7 @@ function validateVolume(volume: Field): void {
   volume
     .get('ephemeral')
     .ifSet((source) => source.get('volumeClaimTemplate').required()?.get('spec').ifSet(validateClaimSpec))
+  validateTemplateMetadata(volume.get('ephemeral.volumeClaimTemplate.metadata'))
   validateFiles(volume, 'secretName')
   volume.get('projected').ifSet(validateProjected)
 }
@@ -106,4 +108,12 @@ function validateMountOptions(mount: Field, container: Field): void {
   recursive.oneOf('Disabled', 'Enabled', 'IfPossible')
   if (recursive.text !== 'Disabled' && mount.get('readOnly').value !== true)
     recursive.forbidden('may only be specified when readOnly is true')
+  if (recursive.text !== 'Disabled' && propagation.isSet && propagation.text !== 'None')
+    recursive.forbidden('may only be specified when mountPropagation is None or not specified')
+}
+
+/** The template of a claim has only labels and annotations. */
+export function validateTemplateMetadata(metadata: Field): void {
+  for (const field of metadata.present('name', 'generateName', 'namespace', 'finalizers', 'ownerReferences'))
+    field.forbidden('cannot be set')
 }

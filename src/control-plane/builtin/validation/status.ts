@@ -1,0 +1,56 @@
+/** Parts that the statuses of several kinds share. */
+import { type Field, uniqueBy } from './field.ts'
+import { ipAddress, matching, qualifiedName, subdomain } from './syntax.ts'
+
+/** Zero is omitted from most counts. */
+export const countAt = (owner: Field, path: string): Field => owner.get(path).with(owner.get(path).value ?? 0)
+
+export function validateCounters(object: Field, exempt?: string): void {
+  const status = object.get('status')
+  for (const field of status.present(...status.keys().filter((key) => key !== exempt)))
+    if (typeof field.value === 'number') field.atLeast(0)
+}
+
+/** `parts` are the kind's further counts of some of its replicas. */
+export function validateReplicaCounts(object: Field, parts: readonly string[]): void {
+  validateCounters(object)
+  const count = (name: string) => countAt(object.get('status'), name)
+  for (const name of [...parts, 'readyReplicas', 'availableReplicas'])
+    count(name).atMost(count('replicas').number, 'cannot be greater than status.replicas')
+  count('availableReplicas').atMost(count('readyReplicas').number, 'cannot be greater than readyReplicas')
+}
+
+export function validateCollisions(next: Field, old: Field): void {
+  countAt(next, 'status.collisionCount').atLeast(old.get('status.collisionCount').number, 'cannot be decremented')
+}
+
+export const CONDITION_STATES = ['False', 'True', 'Unknown']
+
+const reason = matching([
+  /^[A-Za-z]([\w,:]*\w)?$/,
+  "must start with a letter, and consist of alphanumeric characters or '_,:'",
+])
+
+/** For kinds whose conditions are of the standard type. */
+export function validateConditions(object: Field): void {
+  const conditions = object.items('status.conditions')
+  uniqueBy(conditions, 'type')
+  for (const condition of conditions) {
+    condition.get('type').is(qualifiedName)
+    condition.get('status').oneOf(...CONDITION_STATES)
+    condition.get('observedGeneration').atLeast(0)
+    condition.get('lastTransitionTime').required()
+    condition.get('reason').required()?.is(reason)
+  }
+}
+
+export function validateLoadBalancer(object: Field): void {
+  for (const ingress of object.items('status.loadBalancer.ingress')) {
+    const [ip, mode, hostname] = [ingress.get('ip'), ingress.get('ipMode'), ingress.get('hostname')]
+    ip.is(ipAddress)
+    if (ip.isSet) mode.oneOf('Proxy', 'VIP')
+    else mode.forbidden('may not be specified when `ip` is not set')
+    hostname.is(subdomain)
+    if (ipAddress(hostname.text).length === 0) hostname.invalid('must be a DNS name, not an IP address')
+  }
+}
