@@ -3,7 +3,8 @@
  * `npm run conformance [-- --record] [-- scenario...]`; `--record` needs the version that is recorded
  * (`npm run assets -- source`), or for the scenario `leased` a machine that can run the real test cluster.
  * `manifests` names the survey of mutated manifests; it and the scenarios `fromInstalledRelease` need only `npm run assets`.
- * `npm run conformance -- upstream [--focus REGEXP] [--verbose]` runs the upstream e2e suite instead.
+ * `npm run conformance -- upstream [--focus REGEXP] [--verbose]` runs the upstream e2e suite instead, and `envtest` the tests of
+ * controller-runtime. `updates` names the survey of changed fields.
  */
 
 import { parseArgs } from 'node:util'
@@ -14,11 +15,13 @@ import {
   surprises,
   type Verdict,
 } from '../test/conformance/compare.ts'
+import { runEnvtest } from '../test/conformance/envtest/run-envtest.ts'
 import { compareLeased, LEASED, recordLeased } from '../test/conformance/leased/compare-leased.ts'
 import { compareSurvey, recordSurvey } from '../test/conformance/manifests/survey.ts'
 import { onRealServer, record } from '../test/conformance/record.ts'
 import { SCENARIOS } from '../test/conformance/scenarios/index.ts'
 import { startOurs } from '../test/conformance/servers.ts'
+import { compareUpdates, recordUpdates } from '../test/conformance/updates/compare-updates.ts'
 import { runUpstream } from '../test/conformance/upstream/run-upstream.ts'
 import { ROOT } from '../test/support/run.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
@@ -79,6 +82,21 @@ async function surveyManifests(recordFirst: boolean): Promise<number> {
   return result.surprises.length > 0 ? 1 : 0
 }
 
+async function surveyUpdates(recordFirst: boolean): Promise<number> {
+  if (recordFirst) await recordUpdates()
+  const { gitVersion, total, differences } = await compareUpdates()
+  for (const { name, real, ours, topic } of differences)
+    say(`${name}\n  real ${real}\n  ours ${ours}${topic ? `\n  expected: ${topic}` : ''}`)
+  const agree = total - differences.length
+  const lax = differences.filter(({ isLax }) => isLax).length
+  say(
+    `${agree} of ${total} updates agree with ${gitVersion} (${((100 * agree) / total).toFixed(2)} %); ${lax} are accepted although it refuses them`,
+  )
+  return differences.some(({ topic }) => topic === undefined) ? 1 : 0
+}
+
+const SURVEYS = { manifests: surveyManifests, updates: surveyUpdates }
+
 async function recordAll(names: readonly string[], leased: boolean): Promise<void> {
   if (chosen(names).length > 0) await record(chosen(names), say)
   if (leased) await recordLeased()
@@ -91,19 +109,21 @@ function upstream(args: string[]): Promise<number> {
 
 async function main(args: string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args, options: { record: { type: 'boolean' } }, allowPositionals: true })
-  const known = [...chosen([]).map(({ name }) => name), LEASED, 'manifests']
+  const known = [...chosen([]).map(({ name }) => name), LEASED, ...Object.keys(SURVEYS)]
   const unknown = positionals.find((name) => !known.includes(name))
   if (unknown !== undefined) {
-    console.error(`There is no scenario "${unknown}". Use ${known.join(', ')}, or upstream on its own.`)
+    console.error(`There is no scenario "${unknown}". Use ${known.join(', ')}, or upstream or envtest on its own.`)
     return 2
   }
   const isChosen = (name: string) => positionals.length === 0 || positionals.includes(name)
   const leased = isChosen(LEASED) && hasTools()
   if (values.record) await recordAll(positionals, leased)
   const verdicts = [...(await compareAll(positionals)), ...(leased ? await compareLeased() : [])]
-  const code = print(verdicts, await readExpectedDifferences())
-  return Math.max(code, isChosen('manifests') ? await surveyManifests(values.record === true) : 0)
+  let code = print(verdicts, await readExpectedDifferences())
+  for (const [name, survey] of Object.entries(SURVEYS)) if (isChosen(name)) code |= await survey(values.record === true)
+  return code
 }
 
 const args = process.argv.slice(2)
-process.exitCode = await (args[0] === 'upstream' ? upstream(args.slice(1)) : main(args))
+if (args.join(' ') === 'envtest') process.exitCode = await runEnvtest(say)
+else process.exitCode = await (args[0] === 'upstream' ? upstream(args.slice(1)) : main(args))

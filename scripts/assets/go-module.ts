@@ -14,6 +14,7 @@ export interface GoModule {
   /** Unless the results exist, calls `fill` with an empty folder that then becomes theirs. @throws Error if the build fails */
   ensure(fill: (folder: string) => void): string | { readonly skipped: string }
   build(goPackage: string, program: string): void
+  buildTest(goPackage: string, program: string): void
   /** The folder with the source of a package. */
   sourceOf(goPackage: string): string
 }
@@ -25,6 +26,11 @@ export function goModule(name: string, title: string, cpuMinutes: number): GoMod
     const digest = createHash('sha256').update(readFileSync(join(cwd, 'go.mod')))
     return sharedCache(`${name}-${digest.digest('hex').slice(0, 12)}`)
   }
+  const compileWith =
+    (...command: string[]) =>
+    (goPackage: string, program: string): void => {
+      execFileSync('go', [...command, ...FLAGS, '-o', program, goPackage], { ...options, stdio: 'inherit' })
+    }
   return {
     dir: () => (existsSync(outputDir()) ? outputDir() : undefined),
     ensure(fill) {
@@ -43,9 +49,8 @@ export function goModule(name: string, title: string, cpuMinutes: number): GoMod
         rmSync(work, { recursive: true, force: true })
       }
     },
-    build(goPackage, program) {
-      execFileSync('go', ['build', ...FLAGS, '-o', program, goPackage], { ...options, stdio: 'inherit' })
-    },
+    build: compileWith('build'),
+    buildTest: compileWith('test', '-c', '-vet=off'),
     sourceOf: (goPackage) =>
       execFileSync('go', ['list', '-f', '{{.Dir}}', goPackage], { ...options, encoding: 'utf8' }).trim(),
   }

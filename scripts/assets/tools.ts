@@ -1,4 +1,5 @@
 /** What tests may need beyond Node and the npm packages. A test file names its tools with `needs(...)` of test/support/needs.ts. */
+
 import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import { actionlintPath, ensureActionlint } from './actionlint.ts'
 import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
+import { ensureEnvtestSuites, envtestSuitesDir } from './controller-runtime.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
@@ -110,6 +112,11 @@ export const TOOLS = {
   postgres: { whyMissing: () => unless(findInitdb(), 'install the Debian package postgresql') },
   chromium: { whyMissing: () => unless(findChromium(), 'install the Debian package chromium') },
   'controller-runtime': judge('controller-runtime'),
+  /** controller-runtime's own tests. */
+  'envtest-suites': {
+    whyMissing: () => unless(envtestSuitesDir(), '`npm run conformance -- envtest` builds them'),
+    fetch: ensureEnvtestSuites,
+  },
   fabric8: judge('fabric8'),
   python: judge('python'),
   moto: judge('moto'),

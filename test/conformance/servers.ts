@@ -1,6 +1,6 @@
 /** The two servers that scenarios are sent to. */
 import { join } from 'node:path'
-import { createPki, startControlPlane } from '../../src/control-plane/index.ts'
+import { type ControlPlaneOptions, createPki, startControlPlane } from '../../src/control-plane/index.ts'
 import { startRealPair } from '../support/real-pair.ts'
 import { start } from '../support/run.ts'
 import type { Endpoint } from './transport.ts'
@@ -12,7 +12,7 @@ export interface ServerUnderTest {
 
 const TOKEN = 'conformance-admin'
 
-export async function startOurs(): Promise<ServerUnderTest> {
+export async function startOurs(options: Partial<ControlPlaneOptions> = {}): Promise<ServerUnderTest> {
   const pki = await createPki({ hosts: ['127.0.0.1'] })
   const controlPlane = await startControlPlane({
     storage: { type: 'memory' },
@@ -21,6 +21,7 @@ export async function startOurs(): Promise<ServerUnderTest> {
     tokens: [{ token: TOKEN, user: 'admin', groups: ['system:masters'] }],
     furnishNamespaces: false,
     webhooks: { allow: ['127.0.0.1'], unserved: 'fail' },
+    ...options,
   })
   return {
     endpoint: { url: controlPlane.url, token: TOKEN, ca: pki.caCert },

@@ -30,10 +30,12 @@ async function survey(endpoint: Endpoint, every = 1): Promise<Map<string, Answer
   }
 }
 
-function readManifests(): { apiVersion: string; kind: string; metadata: { name: string } }[] {
-  return readdirSync(import.meta.dirname)
+export function readManifests(
+  folder = import.meta.dirname,
+): { apiVersion: string; kind: string; metadata: { name: string } }[] {
+  return readdirSync(folder)
     .filter((name) => name.endsWith('.yaml'))
-    .flatMap((name) => parseAllDocuments(readFileSync(join(import.meta.dirname, name), 'utf8')))
+    .flatMap((name) => parseAllDocuments(readFileSync(join(folder, name), 'utf8')))
     .map((document) => document.toJS())
 }
 
@@ -47,7 +49,7 @@ async function collectionOf(transport: Transport, apiVersion: string, kind: stri
 }
 
 /** Such as `201`, or `422 spec.replicas`. */
-function outcomeOf({ status, text }: Answer): string {
+export function outcomeOf({ status, text }: Answer): string {
   const causes: { field: string }[] = status === 422 ? JSON.parse(text).details.causes : []
   return [status, ...new Set(causes.map(({ field }) => field).sort())].join(' ')
 }
