@@ -32,10 +32,7 @@ const SYSTEM_OBJECTS = new Map<string, (core: Core, clientCa: string) => SystemO
   ['services', apiService],
   ['configmaps', (_core, clientCa) => [{ metadata: AUTHORITIES, data: { 'client-ca-file': clientCa } }]],
   [PRIORITY_CLASSES, () => Object.entries(SYSTEM_PRIORITIES).map(([name, value]) => ({ metadata: { name }, value }))],
-  [
-    'servicecidrs.networking.k8s.io',
-    ({ serviceRange = DEFAULT_RANGE }) => [{ metadata: { name: 'kubernetes' }, spec: { cidrs: [serviceRange.cidr] } }],
-  ],
+  ['servicecidrs.networking.k8s.io', serviceCidr],
 ])
 
 /**
@@ -54,6 +51,11 @@ export function ensureSystemObjects(core: Core, definition: ResourceDefinition, 
       core.onError(error, `creation of the ${definition.kind} ${keyOf(namespace, name)}`)
     }
   }
+}
+
+/** Where pods really run, Services have the addresses of the host, whose range is not known here. */
+function serviceCidr({ containers, serviceRange = DEFAULT_RANGE }: Core): SystemObject[] {
+  return containers ? [] : [{ metadata: { name: 'kubernetes' }, spec: { cidrs: [serviceRange.cidr] } }]
 }
 
 /** Charts and operators learn the Service range from `default/kubernetes`. */

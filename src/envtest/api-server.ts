@@ -13,6 +13,9 @@ import { type Report, type Setup, Unsupported } from './setup.ts'
 export async function serveApi(flags: Flags, setup: Setup, report: Report): Promise<void> {
   const refused = unsupportedFlags(new Map([...flags].filter(([name]) => !setup.ignoredFlags.includes(name))))
   if (refused.length > 0) throw new Unsupported(`Kobe's API server does not support ${refused.join(', ')}`)
+  const disabled = listOf(flags, 'disable-admission-plugins')
+  const both = listOf(flags, 'enable-admission-plugins').find((name) => disabled.includes(name))
+  if (both) throw new Unsupported(`${both} is in both --enable-admission-plugins and --disable-admission-plugins`)
   const options = {
     ...optionsOf(flags, setup, await askForDataDir(flags)),
     onError: (error: unknown, context: string) => report('failed', `${context}: ${errorMessage(error)}`),

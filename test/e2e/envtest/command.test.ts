@@ -71,6 +71,11 @@ test('names an unsupported flag, and fails even if the suite passes', async () =
   })
 })
 
+test('refuses a plugin that is both enabled and disabled', async () => {
+  const { stderr } = await shell(`kobe envtest -- ${PACKAGE} --enable-admission-plugins=ServiceAccount`)
+  expect(stderr).toContain('kobe: ServiceAccount is in both')
+})
+
 async function hanging(script: string) {
   const kobe = start('sh', ['-c', `HANG=1 exec kobe envtest -- ${script}`], options)
   return {

@@ -56,7 +56,7 @@ function validatePorts(spec: Field): void {
 }
 
 function validateAddresses(spec: Field): void {
-  const addresses = spec.items('clusterIPs')
+  const addresses = spec.get('type').text === 'ExternalName' ? [] : spec.items('clusterIPs')
   if (addresses.length > 0 && addresses[0]?.text !== spec.get('clusterIP').text)
     spec.get('clusterIPs').invalid('first value must match `clusterIP`')
   for (const address of addresses) if (address.text !== 'None') address.is(ipAddress)
