@@ -10,6 +10,7 @@ const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
 
 /** These tests read a guide and run all its blocks. */
 const RUN_WHOLE: Readonly<Record<string, string>> = {
+  'envtest.md': 'test/e2e/envtest/command.test.ts',
   'own-cluster.md': 'test/e2e/first-hour/own-cluster.test.ts',
   'k3s-pools.md': 'test/cluster/k3s-lease.test.ts',
   'cluster-api.md': 'test/release/capi/pools.test.ts',

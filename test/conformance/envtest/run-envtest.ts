@@ -29,7 +29,12 @@ export async function runEnvtest(say: Say): Promise<number> {
   if (assets === undefined) throw new Error('no kube-apiserver and etcd: run `npm run assets`')
   const work = mkdtempSync(join(tmpdir(), 'kobe-conformance-'))
   try {
-    const variables = [`KUBEBUILDER_ASSETS=${assets}`, 'USE_EXISTING_CLUSTER=false', `TMPDIR=${work}`]
+    const variables = [
+      `KUBEBUILDER_ASSETS=${assets}`,
+      'USE_EXISTING_CLUSTER=false',
+      'KUBEBUILDER_CONTROLPLANE_START_TIMEOUT=2m',
+      `TMPDIR=${work}`,
+    ]
     const side = (...words: string[]): Side => ({
       prefix: [...variables, ...words],
       passed: new Set(),

@@ -15,7 +15,16 @@ spec: { group: local.example.com, version: v1, groupPriorityMinimum: 100, versio
 patches:
   status:
     status:
-      conditions: [{ type: Available, status: "True", reason: Local, message: Local APIServices are always available, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [
+          {
+            type: Available,
+            status: "True",
+            reason: Local,
+            message: Local APIServices are always available,
+            lastTransitionTime: "2020-01-01T00:00:00Z",
+          },
+        ]
 ---
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
@@ -24,7 +33,8 @@ spec: { type: Limited, limited: { limitResponse: { type: Queue, queuing: { queue
 patches:
   status:
     status:
-      conditions: [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
@@ -39,7 +49,8 @@ spec:
 patches:
   status:
     status:
-      conditions: [{ type: Dangling, status: "False", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Dangling, status: "False", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: v1
 kind: Namespace
@@ -47,7 +58,8 @@ metadata: { name: shop, labels: { team: shop }, annotations: { note: kept } }
 patches:
   status:
     status:
-      conditions: [{ type: Checked, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Checked, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: v1
 kind: Node
@@ -59,7 +71,8 @@ patches:
       capacity: { cpu: "4", pods: "10" }
       allocatable: { cpu: "4", memory: 8Gi }
       addresses: [{ type: InternalIP, address: 192.0.2.1 }]
-      conditions: [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -90,7 +103,13 @@ allowVolumeExpansion: true
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: bound-growing, labels: { team: shop }, annotations: { note: kept } }
-spec: { accessModes: [ReadWriteOnce], storageClassName: growing, volumeName: disk, resources: { requests: { storage: 1Gi } } }
+spec:
+  {
+    accessModes: [ReadWriteOnce],
+    storageClassName: growing,
+    volumeName: disk,
+    resources: { requests: { storage: 1Gi } },
+  }
 patches:
   status:
     status:
@@ -99,12 +118,14 @@ patches:
       capacity: { storage: 1Gi }
       allocatedResources: { storage: 1Gi }
       allocatedResourceStatuses: { storage: NodeResizePending }
-      conditions: [{ type: Resizing, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Resizing, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: bound-fast, labels: { team: shop }, annotations: { note: kept } }
-spec: { accessModes: [ReadWriteOnce], storageClassName: fast, volumeName: disk, resources: { requests: { storage: 1Gi } } }
+spec:
+  { accessModes: [ReadWriteOnce], storageClassName: fast, volumeName: disk, resources: { requests: { storage: 1Gi } } }
 patches:
   status:
     status:
@@ -120,7 +141,8 @@ spec:
   restartPolicy: Never
   activeDeadlineSeconds: 600
   initContainers: [{ name: setup, image: "setup:1" }]
-  containers: [{ name: web, image: "web:1", resources: { requests: { cpu: 100m, memory: 1Gi }, limits: { memory: 2Gi } } }]
+  containers:
+    [{ name: web, image: "web:1", resources: { requests: { cpu: 100m, memory: 1Gi }, limits: { memory: 2Gi } } }]
 patches:
   ephemeralcontainers: { spec: { ephemeralContainers: [{ name: debug, image: "debug:1" }] } }
   status:
@@ -129,9 +151,11 @@ patches:
       podIP: 10.1.0.5
       hostIP: 192.0.2.1
       hostIPs: [{ ip: 192.0.2.1 }]
-      conditions: [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
       initContainerStatuses: [{ name: setup, state: { terminated: { exitCode: 0 } } }]
-      containerStatuses: [{ name: web, ready: true, resources: {}, state: { running: { startedAt: "2020-01-01T00:00:00Z" } } }]
+      containerStatuses:
+        [{ name: web, ready: true, resources: {}, state: { running: { startedAt: "2020-01-01T00:00:00Z" } } }]
 ---
 apiVersion: v1
 kind: Pod
@@ -141,7 +165,8 @@ spec:
   nodeSelector: { disk: ssd }
   affinity:
     nodeAffinity:
-      requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: In, values: [a] }] }] }
+      requiredDuringSchedulingIgnoredDuringExecution:
+        { nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: In, values: [a] }] }] }
     podAffinity:
       requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: zone, labelSelector: {}, matchLabelKeys: [team] }]
   containers: [{ name: web, image: "web:1" }]
@@ -162,7 +187,8 @@ patches:
       replicas: 3
       readyReplicas: 2
       availableReplicas: 2
-      conditions: [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: apps/v1
 kind: ReplicaSet
@@ -176,7 +202,8 @@ patches:
       replicas: 3
       readyReplicas: 2
       availableReplicas: 2
-      conditions: [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -190,7 +217,8 @@ patches:
       replicas: 3
       readyReplicas: 2
       availableReplicas: 2
-      conditions: [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
       collisionCount: 9
 ---
 apiVersion: apps/v1
@@ -205,7 +233,8 @@ patches:
       replicas: 3
       readyReplicas: 2
       availableReplicas: 2
-      conditions: [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Available, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
       collisionCount: 9
 ---
 apiVersion: apps/v1
@@ -270,12 +299,18 @@ spec: { cidrs: [10.96.8.0/24] }
 patches:
   status:
     status:
-      conditions: [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: autoscaling/v1
 kind: HorizontalPodAutoscaler
 metadata: { name: plain, labels: { team: shop }, annotations: { note: kept } }
-spec: { scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web }, maxReplicas: 5, targetCPUUtilizationPercentage: 50 }
+spec:
+  {
+    scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web },
+    maxReplicas: 5,
+    targetCPUUtilizationPercentage: 50,
+  }
 patches:
   status:
     status:
@@ -287,13 +322,21 @@ kind: Job
 metadata: { name: suspended, labels: { team: shop }, annotations: { note: kept } }
 spec:
   suspend: true
-  template: { spec: { restartPolicy: Never, containers: [{ name: work, image: "work:1", resources: { requests: { cpu: "2" } } }] } }
+  template:
+    {
+      spec:
+        { restartPolicy: Never, containers: [{ name: work, image: "work:1", resources: { requests: { cpu: "2" } } }] },
+    }
 ---
 apiVersion: batch/v1
 kind: Job
 metadata: { name: running, labels: { team: shop }, annotations: { note: kept } }
 spec:
-  template: { spec: { restartPolicy: Never, containers: [{ name: work, image: "work:1", resources: { requests: { cpu: "2" } } }] } }
+  template:
+    {
+      spec:
+        { restartPolicy: Never, containers: [{ name: work, image: "work:1", resources: { requests: { cpu: "2" } } }] },
+    }
 patches:
   status:
     status:
@@ -307,7 +350,11 @@ apiVersion: batch/v1
 kind: Job
 metadata: { name: complete, labels: { team: shop }, annotations: { note: kept } }
 spec:
-  template: { spec: { restartPolicy: Never, containers: [{ name: work, image: "work:1", resources: { requests: { cpu: "2" } } }] } }
+  template:
+    {
+      spec:
+        { restartPolicy: Never, containers: [{ name: work, image: "work:1", resources: { requests: { cpu: "2" } } }] },
+    }
 patches:
   status:
     status:
@@ -315,7 +362,13 @@ patches:
       completionTime: "2020-01-01T00:00:00Z"
       succeeded: 1
       conditions:
-        - { type: SuccessCriteriaMet, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }
+        - {
+            type: SuccessCriteriaMet,
+            status: "True",
+            reason: Done,
+            message: done,
+            lastTransitionTime: "2020-01-01T00:00:00Z",
+          }
         - { type: Complete, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }
 ---
 apiVersion: policy/v1
@@ -326,7 +379,16 @@ patches:
   status:
     status:
       disruptionsAllowed: 1
-      conditions: [{ type: DisruptionAllowed, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [
+          {
+            type: DisruptionAllowed,
+            status: "True",
+            reason: Done,
+            message: done,
+            lastTransitionTime: "2020-01-01T00:00:00Z",
+          },
+        ]
 ---
 apiVersion: certificates.k8s.io/v1
 kind: CertificateSigningRequest
@@ -338,7 +400,17 @@ spec:
 patches:
   approval:
     status:
-      conditions: [{ type: Approved, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z", lastUpdateTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [
+          {
+            type: Approved,
+            status: "True",
+            reason: Done,
+            message: done,
+            lastTransitionTime: "2020-01-01T00:00:00Z",
+            lastUpdateTime: "2020-01-01T00:00:00Z",
+          },
+        ]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -379,12 +451,14 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: gadgets, labels: { team: shop }, annotations: { note: kept } }
 spec:
-  matchConstraints: { resourceRules: [{ operations: [CREATE], apiGroups: [example.com], apiVersions: [v1], resources: [gadgets] }] }
+  matchConstraints:
+    { resourceRules: [{ operations: [CREATE], apiGroups: [example.com], apiVersions: [v1], resources: [gadgets] }] }
   validations: [{ expression: "true" }]
 patches:
   status:
     status:
-      conditions: [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
+      conditions:
+        [{ type: Ready, status: "True", reason: Done, message: done, lastTransitionTime: "2020-01-01T00:00:00Z" }]
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -395,7 +469,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata: { name: gadgets, labels: { team: shop }, annotations: { note: kept } }
 spec:
-  matchConstraints: { resourceRules: [{ operations: [CREATE], apiGroups: [example.com], apiVersions: [v1], resources: [gadgets] }] }
+  matchConstraints:
+    { resourceRules: [{ operations: [CREATE], apiGroups: [example.com], apiVersions: [v1], resources: [gadgets] }] }
   reinvocationPolicy: Never
   mutations: [{ patchType: ApplyConfiguration, applyConfiguration: { expression: "Object{}" } }]
 ---
@@ -427,4 +502,10 @@ spec: { spec: { devices: { requests: [{ name: gpu, exactly: { deviceClassName: g
 apiVersion: resource.k8s.io/v1
 kind: ResourceSlice
 metadata: { name: gpus, labels: { team: shop }, annotations: { note: kept } }
-spec: { driver: gpu.example.com, nodeName: node-1, pool: { name: main, generation: 1, resourceSliceCount: 1 }, devices: [{ name: first }] }
+spec:
+  {
+    driver: gpu.example.com,
+    nodeName: node-1,
+    pool: { name: main, generation: 1, resourceSliceCount: 1 },
+    devices: [{ name: first }],
+  }

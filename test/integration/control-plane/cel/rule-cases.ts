@@ -44,6 +44,28 @@ const BY_NAME: Partial<Schema> = { 'x-kubernetes-list-type': 'map', 'x-kubernete
 const NAMED: Schema = { type: 'object', required: ['name'], properties: { name: text(), value: whole() } }
 const ONCE: ValidationRule = { rule: 'self == oldSelf', message: 'never changes' }
 
+const VARIABLE = object({ name: text(), valueFrom: object({ fieldRef: object({ fieldPath: text() }) }) })
+const TEMPLATE = object({ spec: object({ containers: list(object({ env: list(VARIABLE, {}) }), {}) }) })
+const fourOf = (item: object): object[] => Array.from({ length: 4 }, () => item)
+const template = {
+  spec: { containers: fourOf({ env: fourOf({ name: 'A', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }) }) },
+}
+
+/** Each rule holds, unless it exceeds the cost limit. */
+const DEEP_CASES = [
+  'self.template == oldSelf.template',
+  'self != oldSelf',
+  'self.template in [oldSelf.template]',
+  '[oldSelf.template].indexOf(self.template) == 0',
+  'sets.equivalent(self.template.spec.containers, oldSelf.template.spec.containers)',
+  'self.template.spec.containers.all(a, a.env.all(b, a.env.all(c, self.template == oldSelf.template)))',
+].map((rule) => ({
+  name: `a pod template under ${rule}`,
+  schema: object({ template: TEMPLATE, replicas: whole() }, rule),
+  value: { template, replicas: 2 },
+  old: { template, replicas: 1 },
+}))
+
 export const RULE_CASES: readonly RuleCase[] = [
   { name: 'a rule that holds', schema: whole('self > 0'), value: 1 },
   { name: 'a rule that fails, without a message', schema: whole('self > 0'), value: 0 },
@@ -414,4 +436,5 @@ export const RULE_CASES: readonly RuleCase[] = [
     ),
     value: Array.from({ length: 10 }, () => []),
   },
+  ...DEEP_CASES,
 ]
