@@ -122,7 +122,7 @@ spec:
                       description: Evict pods even if they fit on no node.
                       type: boolean
                     allowPendingPods:
-                      description: Continue while pods that this operation evicted are unschedulable or fail.
+                      description: Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
                       type: boolean
                     discardVolumes:
                       description: PersistentVolumes whose only copy may be lost with its machine.

@@ -22,13 +22,13 @@ rules:
   - apiGroups: [apps]
     resources: [daemonsets]
     verbs: [list, watch]
-  # How the run of each node ended, as an Event at the node.
+  # How the run of each node ended, as an Event at the node; and why the pods of a StatefulSet are not created.
   - apiGroups: [""]
     resources: [events]
-    verbs: [create, patch]
-  # The health check `workloads`; leave it out where there is none.
+    verbs: [list, watch, create, patch]
+  # How many pods each workload wants. Without this right, no operation waits for them to be Ready.
   - apiGroups: [apps]
-    resources: [deployments, statefulsets]
+    resources: [deployments, replicasets, statefulsets]
     verbs: [list, watch]
   # A node is stopped when its volumes have let go.
   - apiGroups: [storage.k8s.io]

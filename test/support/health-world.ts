@@ -1,4 +1,5 @@
 /** A fixture for health checks: the state that a reconcile has observed, a monitor, and a stopped clock. */
+import type { Deployment, StatefulSet } from '../../src/api/builtin/apps.ts'
 import { SECRETS } from '../../src/api/builtin/core.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { withManagedClusterDefaults } from '../../src/api/v1alpha1/defaults.ts'
@@ -71,7 +72,6 @@ export function createHealthWorld(): HealthWorld {
   monitor.start()
   const cache = <T extends KubeObject>(plural: string): Informer<T> =>
     ({ list: () => objects.get(plural) ?? [] }) as unknown as Informer<T>
-  const workloads = { deployments: cache('deployments'), statefulSets: cache('statefulsets') }
   const world: HealthWorld = {
     clock,
     kube,
@@ -87,7 +87,11 @@ export function createHealthWorld(): HealthWorld {
       budgets: cache('poddisruptionbudgets'),
       daemonSets: cache('daemonsets'),
       scheduling: async () => schedulingFacts(),
-      workloads: () => workloads as ReturnType<ClusterSession['workloads']>,
+      workloads: async () => ({
+        deployments: cache<Deployment>('deployments').list(),
+        statefulSets: cache<StatefulSet>('statefulsets').list(),
+        unreadable: [],
+      }),
       lastError: () => undefined,
       isCurrent: () => true,
     },

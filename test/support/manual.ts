@@ -16,6 +16,7 @@ export const RUN_IN_ORDER = [
     'verified-destroy',
     'rotate-nodes',
     'automatic-mode',
+    'keep-services-up',
     'pods-and-data',
     'upgrade-a-cluster',
     'change-node-settings',

@@ -1,4 +1,5 @@
 /** Checks that must pass before, between and during batches. Missing data counts as unhealthy. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import {
   anyObject,
@@ -7,6 +8,7 @@ import {
   DNS_LABEL,
   defaulted,
   duration,
+  flag,
   keyedList,
   list,
   name,
@@ -97,11 +99,20 @@ const JobSchema = object(
   },
 )
 
-const WorkloadsSchema = object('The workloads to check. Default: all.', {
+export const WORKLOAD_SELECTOR = {
   namespaces: optional(
     list('Their namespaces.', name('Name of a namespace.', { maxLength: 63 }), { minItems: 1, maxItems: 64 }),
   ),
-  matchLabels: optional(stringMap('Labels that the workloads and their pods must have.')),
+  matchLabels: optional(stringMap('Labels that they must have.')),
+}
+
+const WorkloadsSchema = object('The workloads and pods to check. Default: all.', {
+  ...WORKLOAD_SELECTOR,
+  tolerateUnavailable: optional(
+    flag(
+      'Whether an operation ignores workloads that were unavailable when it began. Default: true without `namespaces` and `matchLabels`, otherwise false.',
+    ),
+  ),
 })
 
 const HealthCheckSchema = withRules(

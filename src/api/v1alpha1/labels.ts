@@ -97,6 +97,14 @@ export const Annotation = {
   idempotency: `${GROUP}/idempotency`,
   /** Nodes: left out of every run, and reported. */
   doNotDisrupt: `${GROUP}/do-not-disrupt`,
+  /** Workloads and DaemonSets: with `false`, node operations do not wait for their pods to be Ready. */
+  waitForReady: `${GROUP}/wait-for-ready`,
+  /** Deployments: with `true`, a drain restarts them, so that the new pod is Ready before the old one stops. */
+  startFirst: `${GROUP}/start-first`,
+  /** Pod templates: the annotation with which `kubectl rollout restart` starts a rollout. */
+  restartedAt: 'kubectl.kubernetes.io/restartedAt',
+  /** Deployments: Kubernetes' own count of their revisions. */
+  deploymentRevision: 'deployment.kubernetes.io/revision',
   /** Machines of Cluster API: a rollout has deleted it, and the hook holds it until a rotation replaces it. */
   heldForRotation: `${GROUP}/held-for-rotation`,
   /** Node operations: pods that crashed or were Pending when the run began, counted by workload; JSON. */

@@ -2,8 +2,10 @@
  * `status` of a ManagedCluster. `operation` holds the current operation's claim and progress. It is written with
  * compare-and-set before each side effect, so that a restarted operator can resume.
  */
+
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
+import { AVAILABILITY_FIELDS, DamageListSchema, JobWaitsSchema, StartedFirstSchema } from './availability-status.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { HealthCheckStatusSchema } from './health-check.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
@@ -13,9 +15,6 @@ import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 
 /** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
-
-/** Maximum length of `status.operation.evicted`. */
-export const MAX_EVICTED = 4_000
 
 const FAILURE = {
   reason: name('Stable reason code.', { maxLength: 64 }),
@@ -51,6 +50,11 @@ const BatchSchema = object('The current batch. Its nodes are claimed together be
   drainStartedAt: optional(
     timestamp('Replace: when the replacements were Ready, or a pause ended; the drain timeout runs from here.'),
   ),
+  awaitsSuccessors: optional(
+    flag('Its drains keep pods until their successors are Ready. The drain timeout is suspended.'),
+  ),
+  successorsReadyAt: optional(timestamp('When that wait ended; the drain timeout starts again from here.')),
+  startedFirst: optional(StartedFirstSchema),
   outdated: optional(count('Replace: outdated nodes of the group outside of the batch. It must not grow.')),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
@@ -110,6 +114,7 @@ const HolderSchema = object('The operation that holds the cluster.', {
   lastBatchAt: optional(timestamp('When the last batch was done; `bakeTime` runs from here.')),
   holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
   batches: optional(count('Completed batches.')),
+  repairs: optional(count('Batches that had only dead nodes.')),
   done: optional(count('Nodes that this operation has updated.')),
   skipped: optional(
     keyedList(
@@ -122,18 +127,7 @@ const HolderSchema = object('The operation that holds the cluster.', {
       { maxItems: MAX_BATCH },
     ),
   ),
-  evicted: optional(
-    keyedList(
-      'Controllers of the pods that this operation evicted most recently. Each is stored before the eviction.',
-      object('One controller.', {
-        uid: name('Its UID.', { maxLength: 64 }),
-        pending: optional(count('How many of its pods had no node before the first eviction.')),
-        unready: optional(count('How many of its pods had a node but were not Ready before the first eviction.')),
-      }),
-      ['uid'],
-      { maxItems: MAX_EVICTED },
-    ),
-  ),
+  ...AVAILABILITY_FIELDS,
   restarted: optional(
     list('Restarted machines that have no Node to record it on (external etcd).', name('Machine name.'), {
       maxItems: MAX_BATCH,
@@ -205,6 +199,8 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       { maxItems: MAX_BATCH },
     ),
   ),
+  damage: optional(DamageListSchema),
+  jobWaits: optional(JobWaitsSchema),
   lastOperation: optional(
     object('The previous operation.', {
       name: name('Name of the NodeOperation.'),

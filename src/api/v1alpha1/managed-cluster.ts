@@ -127,7 +127,9 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
       {
         matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
         timeout: defaulted(
-          duration('Time from the start of the operation after which long jobs are evicted like other pods.'),
+          duration(
+            'Time from the start of the first operation that waited for the node, after which long jobs are evicted like other pods.',
+          ),
           DEFAULT_JOB_TIMEOUT,
         ),
       },

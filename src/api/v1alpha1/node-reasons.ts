@@ -107,6 +107,16 @@ export const NodeReason = {
   PodsPending: 'PodsPending',
   /** Pods that the operation evicted crash, or cannot start, on their new nodes. */
   PodsFailing: 'PodsFailing',
+  /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
+  PodsNotReady: 'PodsNotReady',
+  /** A DaemonSet's pod that was Ready before its node was restarted or upgraded is not Ready again. */
+  DaemonSetsNotReady: 'DaemonSetsNotReady',
+  /** A workload or DaemonSet that an earlier operation left with too few Ready pods holds automatic operations. */
+  DamageRemains: 'DamageRemains',
+  /** A workload will be, or was, without a Ready pod, or a running Job loses its pod. */
+  Interruption: 'Interruption',
+  /** A Deployment is restarted so that its new pod is Ready before the old one stops, or the reason why it cannot be. */
+  StartFirst: 'StartFirst',
   /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
   TooManyDead: 'TooManyDead',
   /** Waiting for `bakeTime` after the last batch. */

@@ -6,7 +6,11 @@ export const OverridesSchema = object(
   'Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.',
   {
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
-    allowPendingPods: optional(flag('Continue while pods that this operation evicted are unschedulable or fail.')),
+    allowPendingPods: optional(
+      flag(
+        'Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.',
+      ),
+    ),
     discardVolumes: optional(
       list(
         'PersistentVolumes whose only copy may be lost with its machine.',

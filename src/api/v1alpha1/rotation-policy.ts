@@ -1,4 +1,5 @@
 /** `spec.policy` of a ManagedCluster, and the status fields that report on it. */
+
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -14,6 +15,7 @@ import {
   timestamp,
   withRules,
 } from '../field.ts'
+import { WORKLOAD_SELECTOR } from './health-check.ts'
 
 export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const
 export const POLICY_MODES = ['Manual', 'Automatic'] as const
@@ -86,6 +88,12 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   maxNodeAge: optional(duration('Automatic mode replaces nodes older than this.')),
   restarts: optional(RestartsSchema),
+  startFirst: optional(
+    object(
+      'Deployments whose new pod must be Ready before a drain stops the old one. `{}` selects all. The annotation `kobe.kunobi.ninja/start-first` of a Deployment takes precedence.',
+      WORKLOAD_SELECTOR,
+    ),
+  ),
   windows: optional(
     list(
       'An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open.',

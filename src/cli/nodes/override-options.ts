@@ -9,7 +9,7 @@ type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
 /** For operations that terminate no machine. */
 export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },
-  { flags: '--allow-pending-pods', description: 'continue while evicted pods are unschedulable or fail' },
+  { flags: '--allow-pending-pods', description: 'continue while evicted pods or DaemonSets are not Ready again' },
   { flags: '--skip-check <name>', description: 'do not wait for this health check; may be repeated', repeatable: true },
 ]
 

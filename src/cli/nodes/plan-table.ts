@@ -122,7 +122,15 @@ export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, 
   printBlocked(output, batches, type === 'Rollout' ? `kobe node plan ${cluster}` : '--dry-run')
 }
 
-const TOLD_IN_SHORT: ReadonlySet<string> = new Set(['Overridden', 'NoRoom', 'LocalData', 'NoData', 'Provisioning'])
+const TOLD_IN_SHORT: ReadonlySet<string> = new Set([
+  'Overridden',
+  'NoRoom',
+  'LocalData',
+  'NoData',
+  'Provisioning',
+  'Interruption',
+  'StartFirst',
+])
 
 const isToldInShort = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
   level === 'Warning' && TOLD_IN_SHORT.has(reason)

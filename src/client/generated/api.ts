@@ -3903,7 +3903,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -4900,7 +4900,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -5221,7 +5221,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -5309,7 +5309,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -6547,7 +6547,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are unschedulable or fail.
+           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
            */
           allowPendingPods?: boolean
           /**
@@ -6701,7 +6701,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -7033,7 +7033,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -7344,7 +7344,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -7653,7 +7653,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are unschedulable or fail.
+           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
            */
           allowPendingPods?: boolean
           /**
@@ -7982,7 +7982,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable or fail.
+         * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
         /**
@@ -9124,7 +9124,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are unschedulable or fail.
+           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
            */
           allowPendingPods?: boolean
           /**

@@ -4,7 +4,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { missingData } from '../../core/nodes/limits/problem.ts'
-import type { Member, ObstacleFacts } from '../../core/nodes/model.ts'
+import type { ObstacleFacts } from '../../core/nodes/model.ts'
 import type {
   ClusterInsight,
   Refusal,
@@ -17,18 +17,19 @@ import type {
   ValidatedSettings,
 } from '../../core/nodes/preview/cluster-insight.ts'
 import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
-import { deadNodes, factsOf, planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import { factsOf, planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
 import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
 import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { imageChanges } from '../../core/nodes/rotation/rotate-request.ts'
+import type { RunFacts } from '../../core/nodes/run/run-facts.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
-import { previewDrains } from '../node-operation/preview.ts'
+import { previewDrains, previewRestarts } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
 import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
@@ -131,10 +132,12 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     ...(await observeObstacles(seen, verdict.nodeGroups, PROVIDER_TIMEOUT_MS)),
     clusterWide: verdict.clusterWide,
   })
-  const found = planRollout(observed, request, deps.clock.now())
+  const now = deps.clock.now()
+  const refusedRestarts = seen.session && (await previewRestarts(factsOf(observed, request, now).facts, seen.session))
+  const tried = { ...observed, refusedRestarts }
+  const found = planRollout(tried, request, now)
   const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
-  const dead = deadNodes(factsOf(observed, request, deps.clock.now()).facts)
-  return await withDrains(planner, { cluster, seen, request, dead }, withProvider)
+  return await withDrains(planner, factsOf(tried, request, now).facts, seen.session, withProvider)
 }
 
 export async function checkRotation(
@@ -162,28 +165,15 @@ export async function checkRotation(
   return { groups, refusal: check(verdict.problems, obstacles) }
 }
 
-interface PlanSubject {
-  readonly cluster: ManagedCluster
-  readonly seen: ObservedCluster
-  readonly request: RolloutRequest
-  readonly dead: ReadonlySet<string>
-}
-
 async function withDrains(
   { deps, tryAll }: Planner,
-  { cluster, seen, request, dead }: PlanSubject,
+  facts: RunFacts,
+  session: ClusterSession | undefined,
   found: RolloutPlan,
 ): Promise<RolloutPlan> {
-  const { session, facts } = seen
   if (session === undefined) return found
-  const byName = new Map(facts.members.map((member) => [member.name, member]))
-  const members = found.batches.flatMap(({ nodes }) =>
-    nodes.flatMap(({ name }): Member[] => {
-      const member = byName.get(name)
-      return member === undefined ? [] : [member]
-    }),
-  )
-  const { findings, notes } = await previewDrains(deps, { cluster, session, members, dead, request }, tryAll)
+  const members = found.batches.flatMap(({ nodes }) => nodes.flatMap(({ name }) => facts.byName.get(name) ?? []))
+  const { findings, notes } = await previewDrains(deps, { facts, session, members }, tryAll)
   return withFindings(found, findings, notes)
 }
 

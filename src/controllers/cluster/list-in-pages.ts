@@ -5,18 +5,21 @@ import { ignoreNotFound } from '../../kube/get-if-present.ts'
 
 const PAGE_SIZE = 500
 
+export type Selectors = Pick<ListOptions, 'labelSelector' | 'fieldSelector'>
+
 /** Lists a whole kind. Only what `keep` returns outlives a page, so a large cluster is never in memory in full. */
 export async function listInPages<T extends KubeObject, R>(
   client: KubeClient,
   type: ResourceType<T>,
   keep: (object: T) => R,
+  selectors: Selectors = {},
 ): Promise<R[]> {
   const kept: R[] = []
   let next: string | undefined
   do {
     const page: ListResult<T> = await client.list(
       type,
-      omitUndefined<ListOptions>({ limit: PAGE_SIZE, continue: next }),
+      omitUndefined<ListOptions>({ ...selectors, limit: PAGE_SIZE, continue: next }),
     )
     for (const item of page.items) kept.push(keep(item))
     next = page.continue
@@ -29,6 +32,7 @@ export async function listIfServed<T extends KubeObject, R>(
   client: KubeClient,
   type: ResourceType<T>,
   keep: (object: T) => R,
+  selectors: Selectors = {},
 ): Promise<R[]> {
-  return (await ignoreNotFound(listInPages(client, type, keep))) ?? []
+  return (await ignoreNotFound(listInPages(client, type, keep, selectors))) ?? []
 }

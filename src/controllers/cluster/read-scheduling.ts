@@ -1,19 +1,24 @@
 /**
- * The objects beside pods and nodes that decide where pods can run. None of them is required for a session: a kind whose watch
+ * The objects beside pods and nodes that decide where pods can run, and how many should. None of them is required for a session: a kind whose watch
  * is not open, for example under a role that may only list it, is listed on demand, and one that cannot be listed is named.
  */
-import { NAMESPACES, SERVICES } from '../../api/builtin/core.ts'
+
+import type { StatefulSet } from '../../api/builtin/apps.ts'
+import { DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../api/builtin/apps.ts'
+import { EVENTS, NAMESPACES, SERVICES } from '../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { controllerOf } from '../../core/drain/pod.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
 import type { SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
 import { selectsNamespaces } from '../../core/placement/pod-affinity.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import type { Selectors } from './list-in-pages.ts'
 import { listIfServed } from './list-in-pages.ts'
-import { trimClaim, trimCsiNode, trimNamespace, trimService, trimVolume } from './trim.ts'
+import { trimClaim, trimCsiNode, trimEvent, trimNamespace, trimService, trimVolume, trimWorkload } from './trim.ts'
 
 /** How long a list stands in for a watch. */
 const MAX_AGE_MS = 15_000
@@ -24,7 +29,11 @@ interface Sources {
   readonly client: KubeClient
   readonly clock: Clock
   /** Starts a cache. The function returns its objects, or undefined while it is not in sync. */
-  watch<T extends KubeObject>(type: ResourceType<T>, trim: (object: T) => T): () => readonly T[] | undefined
+  watch<T extends KubeObject>(
+    type: ResourceType<T>,
+    trim: (object: T) => T,
+    selectors?: Selectors,
+  ): () => readonly T[] | undefined
 }
 
 interface Reading<T> {
@@ -38,46 +47,81 @@ interface Need {
   readonly fresh?: boolean
 }
 
-/** With `fresh`, the volumes and their claims are read from the API server. */
-export function createSchedulingReader(
-  sources: Sources,
-): (pods: readonly TrimmedPod[], fresh: boolean) => Promise<ListedFacts> {
+export interface SchedulingReader {
+  /** With `fresh`, the volumes and their claims are read from the API server. */
+  all(pods: readonly TrimmedPod[], fresh: boolean): Promise<ListedFacts>
+  workloads(): Promise<Pick<ListedFacts, 'deployments' | 'statefulSets' | 'unreadable'>>
+}
+
+const problemsOf = (readings: readonly Reading<unknown>[]): Unreadable[] =>
+  readings.flatMap(({ problem }) => problem ?? [])
+
+const hasBareReplicaSet = (pod: TrimmedPod): boolean =>
+  pod.metadata.labels?.['pod-template-hash'] === undefined && controllerOf(pod)?.kind === 'ReplicaSet'
+
+const lacksPods = ({ spec, status }: StatefulSet): boolean => (status?.replicas ?? 0) < (spec.replicas ?? 1)
+
+export function createSchedulingReader(sources: Sources): SchedulingReader {
   const read = {
     volumes: createReader(sources, PERSISTENT_VOLUMES, trimVolume),
     claims: createReader(sources, VOLUME_CLAIMS, trimClaim),
     csiNodes: createReader(sources, CSI_NODES, trimCsiNode),
     namespaces: createReader(sources, NAMESPACES, trimNamespace),
     services: createReader(sources, SERVICES, trimService),
+    deployments: createReader(sources, DEPLOYMENTS, trimWorkload),
+    statefulSets: createReader(sources, STATEFUL_SETS, trimWorkload),
+    replicaSets: createReader(sources, REPLICA_SETS, trimWorkload, { labelSelector: '!pod-template-hash' }),
+    events: createReader(sources, EVENTS, trimEvent, {
+      fieldSelector: 'reason=FailedCreate,involvedObject.kind=StatefulSet',
+    }),
   }
-  return async (pods, fresh) => {
-    const volumes = await read.volumes({ fresh })
+  const workloads: SchedulingReader['workloads'] = async () => {
+    const [deployments, statefulSets] = await Promise.all([read.deployments({}), read.statefulSets({})])
+    return {
+      deployments: deployments.objects,
+      statefulSets: statefulSets.objects,
+      unreadable: problemsOf([deployments, statefulSets]),
+    }
+  }
+  const all: SchedulingReader['all'] = async (pods, fresh) => {
+    const [volumes, apps] = await Promise.all([read.volumes({ fresh }), workloads()])
     const { objects: known = [] } = volumes
-    const [claims, csiNodes, namespaces, services] = await Promise.all([
+    const [claims, csiNodes, namespaces, services, replicaSets, events] = await Promise.all([
       read.claims({ fresh, isNeeded: () => known.length > 0 }),
       read.csiNodes({ isNeeded: () => known.some(({ spec }) => spec?.csi) }),
       read.namespaces({ isNeeded: () => pods.some(selectsNamespaces) }),
       read.services({}),
+      read.replicaSets({ isNeeded: () => pods.some(hasBareReplicaSet) }),
+      read.events({ isNeeded: () => apps.statefulSets?.some(lacksPods) === true }),
     ])
     return {
+      ...apps,
+      replicaSets: replicaSets.objects,
+      failedCreations: events.objects,
       volumes: volumes.objects,
       claims: claims.objects,
       csiNodes: csiNodes.objects,
       namespaces: namespaces.objects,
       hasLoadBalancer: services.objects?.some(({ spec }) => spec?.type === 'LoadBalancer'),
-      unreadable: [volumes, claims, csiNodes, namespaces, services].flatMap(({ problem }) => problem ?? []),
+      unreadable: [
+        ...problemsOf([volumes, claims, csiNodes, namespaces, services, replicaSets, events]),
+        ...apps.unreadable,
+      ],
     }
   }
+  return { all, workloads }
 }
 
 function createReader<T extends KubeObject>(
   { client, clock, watch }: Sources,
   type: ResourceType<T>,
   trim: (object: T) => T,
+  selectors?: Selectors,
 ): (need: Need) => Promise<Reading<T>> {
-  const cached = watch(type, trim)
+  const cached = watch(type, trim, selectors)
   const list = async (): Promise<Reading<T>> => {
     try {
-      return { objects: await listIfServed(client, type, trim) }
+      return { objects: await listIfServed(client, type, trim, selectors) }
     } catch (error) {
       if (!isKubeError(error)) throw error
       const forbidden = error.code === 'Forbidden'

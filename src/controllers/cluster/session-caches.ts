@@ -1,19 +1,11 @@
 /** The watch caches of one managed cluster, and which of their events are worth a reconcile. */
 
-import {
-  DAEMON_SETS,
-  type DaemonSet,
-  DEPLOYMENTS,
-  type Deployment,
-  STATEFUL_SETS,
-  type StatefulSet,
-} from '../../api/builtin/apps.ts'
+import { DAEMON_SETS, type DaemonSet } from '../../api/builtin/apps.ts'
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import { controllerOf } from '../../core/drain/pod.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
@@ -21,16 +13,12 @@ import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
 import type { FollowedClient } from './followed-client.ts'
+import type { SchedulingReader } from './read-scheduling.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimmingClient, trimNode } from './trim.ts'
 
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'
-
-interface WorkloadCaches {
-  readonly deployments: Informer<Deployment>
-  readonly statefulSets: Informer<StatefulSet>
-}
 
 interface SchedulingOptions {
   /** Reads the volumes from the API server. */
@@ -47,8 +35,7 @@ export interface SessionCaches {
   readonly daemonSets: Informer<DaemonSet>
   /** What decides where pods can run, except for the nodes. What cannot be read is named in the result. */
   scheduling(options: SchedulingOptions): Promise<Omit<SchedulingFacts, 'nodes'>>
-  /** Watched from the first call on; undefined while those caches are not in sync. */
-  workloads(): WorkloadCaches | undefined
+  readonly workloads: SchedulingReader['workloads']
   /** The caches have synced and their watches are open. */
   isCurrent(): boolean
   /** The last list or watch error of a cache that is not in sync. */
@@ -105,7 +92,6 @@ export function startSessionCaches({
   let isHeld = false
   subscribe(watched, notify, () => isHeld)
   const optional = startOptionalCaches(followed, clock, stopping.signal)
-  let workloads: WorkloadCaches | undefined
   return {
     ...watched,
     isCurrent: () => required.every(inSync),
@@ -113,13 +99,10 @@ export function startSessionCaches({
     async scheduling(options) {
       isHeld = options.isHeld
       const pods = watched.pods.list()
-      const listed = await optional.read(pods, options.fresh)
+      const listed = await optional.read.all(pods, options.fresh)
       return { ...listed, pods, budgets: watched.budgets.list(), daemonSets: watched.daemonSets.list() }
     },
-    workloads() {
-      workloads ??= { deployments: cache(DEPLOYMENTS), statefulSets: cache(STATEFUL_SETS) }
-      return inSync(workloads.deployments) && inSync(workloads.statefulSets) ? workloads : undefined
-    },
+    workloads: optional.read.workloads,
     async stop() {
       stopping.abort()
       await Promise.all(
@@ -135,10 +118,10 @@ function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: Abort
   const read = createSchedulingReader({
     client: followed.client,
     clock,
-    watch(type, trim) {
+    watch(type, trim, selectors) {
       const refused = new AbortController()
       const hooks = { failed: (error: unknown) => isKubeError(error, 'Forbidden', 'NotFound') && refused.abort() }
-      const informer = createInformer(trimmingClient(followed.client, trim), type, { clock, hooks })
+      const informer = createInformer(trimmingClient(followed.client, trim), type, { ...selectors, clock, hooks })
       started.push({ informer, synced: informer.start(AbortSignal.any([stop, refused.signal])) })
       return () => (isInSync(followed, informer) ? informer.list() : undefined)
     },
@@ -161,10 +144,9 @@ function subscribe(
   })
 }
 
-/** The next batch waits for pods to get a node, and for the daemons of a new node to become Ready. */
+/** The next batch waits for pods to get a node and to become Ready. */
 function isAwaited({ object, old = object }: Change<TrimmedPod>): boolean {
-  if (!old.spec?.nodeName) return true
-  return controllerOf(object)?.kind === 'DaemonSet' && hasReadyCondition(object) !== hasReadyCondition(old)
+  return !old.spec?.nodeName || hasReadyCondition(object) !== hasReadyCondition(old)
 }
 
 function isHeartbeat({ type, object, old }: Change<Node>): boolean {

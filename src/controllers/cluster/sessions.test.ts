@@ -89,17 +89,6 @@ describe('the session of a cluster', () => {
     await sessions.close()
   })
 
-  it('watches workloads from the moment somebody asks for them', async () => {
-    const { sessions, clock, kube } = world()
-    const session = await sessions.of(cluster)
-    await clock.advance(1_000)
-    expect(kube.calls.map(({ resource }) => resource)).not.toContain('apps/deployments')
-    expect(session.workloads()).toBeUndefined()
-    await clock.advance(1_000)
-    expect(session.workloads()?.deployments.hasSynced()).toBe(true)
-    await sessions.close()
-  })
-
   it('is reopened after a minute out of sync, because its credentials may have changed', async () => {
     const { sessions, clock, log, refuse } = world()
     await sessions.of(cluster)

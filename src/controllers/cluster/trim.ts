@@ -1,12 +1,12 @@
 /** Reduces objects to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
 
 import { LRUCache } from 'lru-cache'
-import type { Service } from '../../api/builtin/core.ts'
+import type { KubeEvent, Service } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { DISRUPTION_ANNOTATIONS } from '../../core/drain/do-not-disrupt.ts'
@@ -81,10 +81,14 @@ const PENDING_POD_FIELDS: typeof POD_FIELDS = {
   status: { phase: true, conditions: each(['type', 'status', 'reason', 'message']) },
 }
 
-/** A start time differs in each pod and cannot be shared, so only a pod that has restarted keeps it. */
+/** A start time differs in each pod and cannot be shared, so only daemons and pods that have restarted keep it. */
 const RESTARTED_STATUS_FIELDS: Fields = {
   ...POD_FIELDS.status,
-  containerStatuses: { ...CONTAINER_STATUS, state: { ...CONTAINER_STATUS.state, running: true } },
+  containerStatuses: {
+    ...CONTAINER_STATUS,
+    state: { ...CONTAINER_STATUS.state, running: true },
+    lastState: { terminated: each(['exitCode', 'startedAt']) },
+  },
 }
 
 const NODE_FIELDS: Fields = {
@@ -132,6 +136,7 @@ export const trimVolume = trimmer<PersistentVolume>({
   metadata: { ...IDENTITY, labels: each(Object.keys(ZONE_LABELS)) },
   spec: {
     claimRef: each(['name', 'namespace', 'uid']),
+    accessModes: true,
     nodeAffinity: true,
     persistentVolumeReclaimPolicy: true,
     local: {},
@@ -146,6 +151,26 @@ export const trimClaim = trimmer<KubeObject>({
 export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
 export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: { type: true } })
 export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true } })
+
+export const trimEvent = trimmer<KubeEvent>({ metadata: IDENTITY, involvedObject: { uid: true }, message: true })
+
+const WORKLOAD_FIELDS: Fields = {
+  metadata: {
+    ...IDENTITY,
+    ...each(['generation', 'deletionTimestamp', 'labels']),
+    annotations: each([Annotation.waitForReady, Annotation.startFirst, Annotation.deploymentRevision]),
+  },
+  spec: {
+    ...each(['replicas', 'paused', 'strategy']),
+    template: { metadata: { annotations: each([Annotation.restartedAt]) }, spec: { nodeName: true } },
+  },
+  status: {
+    ...each(['observedGeneration', 'replicas', 'updatedReplicas', 'availableReplicas', 'updateRevision']),
+    conditions: each(['type', 'status', 'message']),
+  },
+}
+
+export const trimWorkload = <T>(workload: T): T => trimmer<T>(WORKLOAD_FIELDS)(workload)
 
 const MAX_SHARED = 20_000
 
@@ -168,11 +193,12 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
     // Providers read these in full: see `ClusterApi`.
     if (labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane') return pod
     const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
+    const isDaemon = Boolean(pod.spec?.nodeName) && controllerOf(pod)?.kind === 'DaemonSet'
     const hasRestarted = pod.status?.containerStatuses?.some(({ lastState }) => lastState?.terminated)
     return {
       metadata: select(pod.metadata, fields.metadata, share),
       spec: select(withoutRoutine(pod), fields.spec, share),
-      status: share(select(pod.status, hasRestarted ? RESTARTED_STATUS_FIELDS : fields.status)),
+      status: share(select(pod.status, hasRestarted || isDaemon ? RESTARTED_STATUS_FIELDS : fields.status)),
     } as TrimmedPod
   }
 }

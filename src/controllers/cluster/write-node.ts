@@ -28,7 +28,7 @@ export function changeOf(cluster: ManagedCluster, action: NodeWrite, now: number
     case 'ReleaseNode':
       return released(cluster, action, now)
     case 'LabelNode':
-      return { labels: { [Label.rotation]: action.rotation }, spec: { taints: action.taints } }
+      return { labels: action.rotation ? { [Label.rotation]: action.rotation } : {}, spec: { taints: action.taints } }
     case 'CarryOver':
       return { labels: action.labels, spec: { taints: action.taints } }
     default:

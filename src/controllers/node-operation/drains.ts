@@ -3,19 +3,19 @@
  * down. An operator that takes over starts with no memory of past evictions, and with the same deadlines.
  */
 
-import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
 import { planDrain } from '../../core/drain/plan-drain.ts'
 import { evictedClaims, unservedClaims } from '../../core/drain/successors.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { Member } from '../../core/nodes/model.ts'
+import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
+import type { Member, NodesObserved } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/run/action.ts'
-import { momentOf } from '../../core/nodes/run/run-facts.ts'
+import { successorWait } from '../../core/nodes/run/drain-overrides.ts'
+import { momentOf, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { BY_NODE } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { drainPass, EMPTY_MEMORY, listPodsOn, namesOf } from './drain/drain-pass.ts'
-import { drainPolicyOf } from './drain/policy.ts'
 import { AttachedVolumes } from './drain/volumes.ts'
 
 type DrainNode = Extract<NodeAction, { kind: 'DrainNode' }>
@@ -26,10 +26,8 @@ interface NodeDrain extends Pick<DrainObserved, 'startedAt' | 'operationDeadline
   readonly evicted: readonly string[]
 }
 
-interface DrainContext {
-  readonly cluster: ManagedCluster
+interface DrainContext extends NodesObserved {
   readonly session: ClusterSession
-  readonly members: readonly Member[]
 }
 
 export class Drains {
@@ -98,9 +96,12 @@ export class Drains {
     await Promise.all(passes)
   }
 
-  #observed({ cluster, session, members }: DrainContext): (DrainObserved & NodeDrain)[] {
-    const restartedAt = momentOf(holderOf(cluster)?.batch?.drainStartedAt, 0)
+  #observed(context: DrainContext): (DrainObserved & NodeDrain)[] {
+    const { cluster, session, members } = context
+    const holder = holderOf(cluster)
+    const restartedAt = momentOf(holder?.batch?.drainStartedAt, 0)
     const shared = {
+      successorWait: holder && successorWait(runFacts(context, holder, this.#deps.clock.now())),
       budgets: session.budgets.list(),
       daemonSets: namesOf(session.daemonSets.list()),
     }

@@ -31,6 +31,7 @@ import { callProvider } from './call-provider.ts'
 import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
 import { freshSubject, type OperationSubject, type OperationView, observeOperation } from './observe.ts'
+import { restartDeployment } from './restart-deployment.ts'
 
 interface Executor {
   readonly deps: ControllerDeps
@@ -164,6 +165,8 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
       // If someone uncordoned the node during the drain, pods that arrived since then must not count as having returned.
       if (action.kind === 'CordonNode') executor.drains.forget(action.node)
       return await patchNode(sessionOf(view), action, changeOf(observed.cluster, action, executor.deps.clock.now()))
+    case 'RestartDeployment':
+      return await restartDeployment(sessionOf(view).client, action)
     case 'CreateFreeze':
       await applyTrigger(executor.deps.client, renderFreeze(observed.cluster, action))
       return

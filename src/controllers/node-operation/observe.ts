@@ -3,12 +3,15 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import type { NodesObserved } from '../../core/nodes/model.ts'
+import { optedInWorkloads } from '../../core/nodes/availability/start-first.ts'
+import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import type { ClusterFacts, NodesObserved } from '../../core/nodes/model.ts'
 import { isReplace } from '../../core/nodes/replace/strategy.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { fleetFacts } from '../../core/nodes/rotation/waves.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
+import { runFacts } from '../../core/nodes/run/run-facts.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { WantedGroup } from '../../providers/provider.ts'
@@ -19,6 +22,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
 import type { Drains } from './drains.ts'
 import { observeUpgrade } from './observe-upgrade.ts'
+import { tryRestarts } from './restart-deployment.ts'
 
 export interface OperationView extends ObservedCluster {
   readonly observed: NodesObserved
@@ -66,11 +70,7 @@ export async function observeOperation(
     freshNodes: everything,
     freshControlPlane: everything,
   })
-  const { session, facts } = seen
-  const members =
-    session === undefined
-      ? facts.members
-      : await drains.observe({ cluster, session, members: facts.members }, goingDown)
+  const facts = await withDrains(deps, drains, { ...seen, operation, cluster }, goingDown)
   const validation = await validateSettings(seen, { operation, cluster })
   const groups = groupsToCheck(seen, { operation, cluster })
   const obstacles = groups && (await observeObstacles(seen, groups, everything ? CALL_TIMEOUT_MS : undefined))
@@ -86,13 +86,32 @@ export async function observeOperation(
       ...validation,
       ...obstacles,
       ...upgrade,
-      members,
       cluster,
       operation,
       capabilities: capabilitiesOf(seen),
       ...fleetFacts(cluster, deps.caches.clusters.list(), triggers),
       freezes,
     },
+  }
+}
+
+/** Adds the state of the batch's drains to the facts. */
+async function withDrains(
+  { clock }: ControllerDeps,
+  drains: Drains,
+  seen: ObservedCluster & OperationSubject,
+  goingDown: ReadonlySet<string>,
+): Promise<ClusterFacts> {
+  const { session, facts, cluster, operation } = seen
+  const holder = holderOf(cluster)
+  if (session === undefined || holder?.uid !== operation.metadata.uid) return facts
+  const observed = { ...facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
+  const optedIn = optedInWorkloads(runFacts(observed, holder, clock.now()))
+  const refusedRestarts = await tryRestarts(session.client, optedIn, clock.now())
+  return {
+    ...facts,
+    refusedRestarts,
+    members: await drains.observe({ ...observed, refusedRestarts, session }, goingDown),
   }
 }
 

@@ -1,14 +1,17 @@
 /** Previews the drains of a rollout, from cached objects and dry-run evictions. */
-import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
+
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { isMemberBudget } from '../../core/drain/member-budgets.ts'
 import { type Finding, type FindingKind, previewDrain } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
+import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/start-first.ts'
+import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
+import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import { workOf } from '../../core/nodes/limits/pick-batch.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import { MOST_PREVIEWED_NODES, placementNotes } from '../../core/nodes/preview/planned-pods.ts'
+import { workloadNotes } from '../../core/nodes/preview/planned-workloads.ts'
 import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
 import { deadNodes } from '../../core/nodes/preview/rollout-plan.ts'
 import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
@@ -18,9 +21,9 @@ import type { Note } from '../../core/plan.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { namesOf } from './drain/drain-pass.ts'
-import { drainPolicyOf } from './drain/policy.ts'
 import { type TryEvictions, tryEvictions } from './drain/try-evictions.ts'
 import type { OperationView } from './observe.ts'
+import { tryRestarts } from './restart-deployment.ts'
 
 /** Limits the notes in a large cluster to the most serious ones. */
 const MOST_NOTES = 20
@@ -32,20 +35,19 @@ interface DrainsPreview {
 }
 
 interface PreviewSubject {
-  readonly cluster: ManagedCluster
+  readonly facts: RunFacts
   readonly session: ClusterSession
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
   readonly members: readonly Member[]
-  /** Names of the members that go even if their drain is stuck. */
-  readonly dead: ReadonlySet<string>
-  readonly request?: Pick<NodeOperationSpec, 'drainTimeout'>
 }
 
 export async function previewDrains(
   { clock, client: host }: Pick<ControllerDeps, 'clock' | 'client'>,
-  { cluster, session, members, dead, request = {} }: PreviewSubject,
+  { facts, session, members }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
+  const { cluster, operation } = facts.observed
+  const dead = deadNodes(facts)
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
   const nodes = drained.slice(0, MOST_PREVIEWED_NODES)
   const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
@@ -61,7 +63,8 @@ export async function previewDrains(
       budgets,
       leases,
       daemonSets: namesOf(session.daemonSets.list()),
-      policy: { ...drainPolicyOf(cluster), ...forcedAfter(request) },
+      policy: { ...drainPolicyOf(cluster), ...forcedAfter(operation.spec) },
+      startsFirst: (pod) => startsFirst(facts, pod),
     },
     clock.now(),
   )
@@ -75,6 +78,9 @@ export async function previewDrains(
     notes: [...notes, info(describeTrials(previews, answers))],
   }
 }
+
+export const previewRestarts = (facts: RunFacts, { client }: ClusterSession): Promise<Map<string, string>> =>
+  tryRestarts(client, optedInWorkloads(facts, allWorkloads(facts)), facts.now)
 
 interface Previews {
   /** The preview notes, until the first batch starts. Computed once per operation. */
@@ -116,23 +122,23 @@ function factsAtStart({ observed }: OperationView, now: number): RunFacts | unde
 
 async function previewRun(
   deps: Pick<ControllerDeps, 'clock' | 'client'>,
-  facts: RunFacts,
+  start: RunFacts,
   session: ClusterSession,
 ): Promise<readonly Note[]> {
-  const { cluster, operation, scheduling } = facts.observed
+  const facts = { ...start, observed: { ...start.observed, refusedRestarts: await previewRestarts(start, session) } }
+  const { scheduling } = facts.observed
   const { scale } = facts.holder
   const work = scale === undefined ? workOf(facts) : { queue: [], leftOut: [] }
   const members =
     scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)
-  const placements = predictBatches(facts, work, MOST_PREVIEWED_NODES).flatMap((batch) => batch.placements)
-  const drains = await previewDrains(deps, {
-    cluster,
-    session,
-    members,
-    dead: deadNodes(facts),
-    request: operation.spec,
-  })
-  return [...(members.length === 0 ? [] : placementNotes(scheduling, placements)), ...notesOf(drains)]
+  const batches = predictBatches(facts, work, MOST_PREVIEWED_NODES)
+  const placements = batches.flatMap((batch) => batch.placements)
+  const drains = await previewDrains(deps, { facts, session, members })
+  return [
+    ...(members.length === 0 ? [] : placementNotes(scheduling, placements)),
+    ...workloadNotes(facts, batches),
+    ...notesOf(drains),
+  ]
 }
 
 /** Nearly every pod has an emptyDir, so its loss is not worth reporting. */

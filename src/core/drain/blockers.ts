@@ -8,7 +8,7 @@ import { budgetName, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { Answer, BlockCause, Blocker, DrainObserved } from './model.ts'
-import { detaching } from './order.ts'
+import { detaching, isKept } from './order.ts'
 import { podName } from './pod.ts'
 
 export interface ClassifiedPod {
@@ -43,6 +43,7 @@ export function blockersOf(observed: DrainObserved, judged: readonly ClassifiedP
 function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): BlockCause | undefined {
   if (verdict.kind === 'skip') return undefined
   if (verdict.kind !== 'evict') return verdict.cause
+  if (isKept(observed, pod)) return 'AwaitsSuccessor'
   const known = observed.memory.get(pod.metadata.uid)
   if (known === undefined) return 'NotTried'
   const cause = CAUSE_OF_ANSWER[known.last.answer]

@@ -1,6 +1,7 @@
 /** Requests not to be disrupted, in the spellings of Kobe, Karpenter and the cluster autoscaler. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { KubeObject } from '../../api/resource.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { belongsToNode, isFinished, podName } from './pod.ts'
@@ -30,3 +31,6 @@ export function isProtected(pod: TrimmedPod): boolean {
 
 /** `namespace/name`, sorted. */
 export const protectedPods = (pods: readonly TrimmedPod[]): string[] => pods.filter(isProtected).map(podName).toSorted()
+
+/** Whether a workload or DaemonSet says that operations need not wait for its pods to be Ready. */
+export const optsOut = ({ metadata }: KubeObject): boolean => isFalse(metadata.annotations?.[Annotation.waitForReady])

@@ -39,6 +39,8 @@ export interface DrainPolicy {
   readonly longJobsUntil?: number
   /** After a pod with a volume, wait until its successor is Ready. */
   readonly awaitSuccessors?: boolean
+  /** Pods whose budgets may fail the drain go first, so that a repeated attempt spares the others. */
+  readonly blockedFirst?: boolean
 }
 
 export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
@@ -48,6 +50,13 @@ export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
   deleteEmptyDirData: true,
   force: false,
   onTimeout: 'Fail',
+}
+
+export interface SuccessorWait {
+  /** UIDs of the pods that stay until a successor is Ready. */
+  readonly kept: ReadonlySet<string>
+  /** When the wait ended, in epoch milliseconds, or infinity while it lasts. Only a forced drain counts it as drain time. */
+  readonly until: number
 }
 
 export interface DrainObserved {
@@ -66,6 +75,7 @@ export interface DrainObserved {
   readonly attachedClaims: ReadonlySet<string>
   /** Claims of evicted pods that no Ready pod uses yet: see `successors.ts`. */
   readonly unservedClaims?: readonly string[]
+  readonly successorWait?: SuccessorWait | undefined
   /** All budgets of the cluster, or of the namespaces of these pods. */
   readonly budgets: readonly DisruptionBudget[]
   readonly policy: DrainPolicy
@@ -149,6 +159,7 @@ const BLOCK_CAUSES = {
   DoNotDisrupt: 'DoNotDisrupt',
   VolumeAttached: 'VolumeAttached',
   SuccessorNotReady: 'SuccessorNotReady',
+  AwaitsSuccessor: 'AwaitsSuccessor',
   NotTried: 'NotTried',
 } as const
 export type BlockCause = keyof typeof BLOCK_CAUSES

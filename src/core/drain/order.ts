@@ -9,9 +9,12 @@
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { budgetsOf } from './budgets.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainObserved } from './model.ts'
-import { claimsOf, isCritical, podName } from './pod.ts'
+import { claimsOf, controllerOf, isCritical, podName } from './pod.ts'
+import { hasReturned, workloadOf } from './returning-pods.ts'
 
 export interface Pending {
   /** The pods to evict. */
@@ -22,7 +25,9 @@ export interface Pending {
 
 export function dueNow(observed: DrainObserved, pending: Pending, now: number): readonly TrimmedPod[] {
   const { evict, wait } = pending
-  const due = evict.filter((pod) => mayAsk(observed, pod, now)).toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
+  const due = worthEvicting(observed, evict)
+    .filter((pod) => mayAsk(observed, pod, now) && !isKept(observed, pod))
+    .toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
   // Nothing runs on a machine that is off, so the order does not matter.
   if (observed.node.machineOff) return due
   const othersLeft = [...evict, ...wait].some((pod) => !isCritical(pod))
@@ -30,6 +35,26 @@ export function dueNow(observed: DrainObserved, pending: Pending, now: number): 
   const plain = free.filter((pod) => claimsOf(pod).length === 0)
   const withVolumes = free.filter((pod) => claimsOf(pod).length > 0)
   return [...plain, ...(volumeUnderWay(observed, pending) ? [] : withVolumes.slice(0, 1))]
+}
+
+/** Waiting is pointless once a successor has come back to this node. */
+export const isKept = ({ successorWait, pods, history }: DrainObserved, pod: TrimmedPod): boolean =>
+  successorWait?.kept.has(pod.metadata.uid) === true &&
+  !pods.some((other) => workloadOf(other) === workloadOf(pod) && hasReturned(other, history))
+
+function worthEvicting({ policy, budgets, node }: DrainObserved, pods: readonly TrimmedPod[]): readonly TrimmedPod[] {
+  if (!policy.blockedFirst || node.machineOff) return pods
+  const byBudget = Map.groupBy(
+    pods.filter((pod) => hasReadyCondition(pod) && !isCritical(pod)),
+    (pod) => budgetsOf(pod, budgets)[0],
+  )
+  const tight = [...byBudget].filter(([budget, own]) => budget && own.length > (budget.status?.disruptionsAllowed ?? 0))
+  const closed = tight.filter(([budget]) => !budget?.status?.disruptionsAllowed)
+  const blocked = (closed.length > 0 ? closed : tight).flatMap(([, own]) => own)
+  if (blocked.length === 0) return pods
+  // A storage operator lifts the budget of its own pods only when the pods that use its volumes have left.
+  const mayBeStorage = blocked.some((pod) => !controllerOf(pod)?.apiVersion.startsWith('apps/'))
+  return pods.filter((pod) => blocked.includes(pod) || (mayBeStorage && claimsOf(pod).length > 0))
 }
 
 function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number): boolean {

@@ -36,8 +36,9 @@ interface DrainState {
 }
 
 /** Returns the earlier of the drain's and the operation's deadline. With a timeout of 0, only the operation's applies. */
-function drainDeadline({ policy, startedAt, operationDeadline }: DrainObserved): number {
-  return policy.timeoutMs <= 0 ? operationDeadline : Math.min(startedAt + policy.timeoutMs, operationDeadline)
+function drainDeadline({ policy, startedAt, operationDeadline, successorWait }: DrainObserved): number {
+  const since = policy.onTimeout === 'Force' ? startedAt : Math.max(startedAt, successorWait?.until ?? 0)
+  return policy.timeoutMs <= 0 ? operationDeadline : Math.min(since + policy.timeoutMs, operationDeadline)
 }
 
 export function planDrain(observed: DrainObserved, now: number): DrainPlan {

@@ -64,3 +64,17 @@ export function ephemeralClaimsOf({ metadata, spec }: TrimmedPod): readonly stri
 }
 
 export const toleratesCordon = ({ spec }: TrimmedPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)
+
+/** A Deployment names its ReplicaSets after itself and the hash of their template. */
+export function deploymentOf(pod: TrimmedPod): string | undefined {
+  const owner = controllerOf(pod)
+  const suffix = `-${pod.metadata.labels?.['pod-template-hash']}`
+  return owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix) ? owner.name.slice(0, -suffix.length) : undefined
+}
+
+/** `Kind namespace/name` of what the pod belongs to, which stays the same when the pod is recreated. */
+export function ownerName(pod: TrimmedPod): string {
+  const deployment = deploymentOf(pod)
+  const { kind = 'Pod', name = pod.metadata.name } = controllerOf(pod) ?? {}
+  return `${deployment === undefined ? kind : 'Deployment'} ${pod.metadata.namespace}/${deployment ?? name}`
+}

@@ -62,6 +62,8 @@ export interface PreviewInput {
   readonly policy: DrainPolicy
   /** The leases of the pool members that run on this cluster. */
   readonly leases?: readonly ClusterLease[]
+  /** Whether the pod is replaced by a rolling update instead of being evicted. */
+  readonly startsFirst?: (pod: TrimmedPod) => boolean
 }
 
 export interface NodePreview {
@@ -89,7 +91,9 @@ interface PreviewContext extends PreviewInput {
 function previewNode(input: PreviewContext, node: string, pods: readonly TrimmedPod[]): NodePreview {
   const context = { ...input, node: { name: node, reachable: true, machineOff: false } }
   const judged = pods.map((pod) => ({ pod, verdict: verdictOf(pod, context) }))
-  const evicted = judged.filter(({ verdict }) => verdict.kind === 'evict').map(({ pod }) => pod)
+  const evicted = judged
+    .filter(({ pod, verdict }) => verdict.kind === 'evict' && !input.startsFirst?.(pod))
+    .map(({ pod }) => pod)
   const found: PodsByFinding = new Map()
   for (const { pod, verdict } of judged) {
     if (verdict.kind === 'block') append(found, verdict.cause, pod)

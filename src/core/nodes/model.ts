@@ -5,6 +5,7 @@
 
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import type { Taint } from '../../api/builtin/node.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -35,6 +36,8 @@ export interface WorkloadFacts {
   readonly stateful: boolean
   /** UIDs of the controllers that would recreate its pods. */
   readonly controllers?: readonly string[]
+  /** Running pods of Jobs, and those without a controller. */
+  readonly jobs?: readonly TrimmedPod[]
   /** `namespace/name` of pods that ask not to be disrupted. */
   readonly protectedPods?: readonly string[]
 }
@@ -81,7 +84,7 @@ export interface DrainFacts {
   readonly requeueAfterMs?: number
   /** What its next pass would send. */
   readonly actions?: readonly unknown[]
-  readonly blockers?: readonly { readonly cause: BlockCause }[]
+  readonly blockers?: readonly { readonly cause: BlockCause; readonly pods?: readonly string[] }[]
   /** `namespace/name` of pods that were recreated on the cordoned node and stay there. */
   readonly returned?: readonly string[]
 }
@@ -183,6 +186,8 @@ export interface ClusterFacts {
   readonly health: readonly HealthFacts[]
   /** Pods and volumes. Absent only while the cluster's API does not answer, when nothing is taken down anyway. */
   readonly scheduling?: SchedulingFacts | undefined
+  /** By the UID of a Deployment: why the cluster refused its restart in a dry run. */
+  readonly refusedRestarts?: ReadonlyMap<string, string> | undefined
 }
 
 /** Both are absent while a batch runs, and for a provider that reports no obstacles. */

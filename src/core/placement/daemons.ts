@@ -3,6 +3,7 @@
 import type { NodeConstraints } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { isDeleting } from '../../api/resource.ts'
+import { optsOut } from '../drain/do-not-disrupt.ts'
 import { controllerOf } from '../drain/pod.ts'
 import type { DaemonSet, PlacementNode, SchedulingFacts } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
@@ -41,7 +42,7 @@ export function missingDaemons(facts: SchedulingFacts, nodeName: string, names: 
     host.residents.flatMap(({ pod }) => (hasReadyCondition(pod) && !isDeleting(pod) ? controllerOf(pod)?.uid : [])),
   )
   return facts.daemonSets
-    .filter((one) => names.includes(nameOf(one)) && !ready.has(one.metadata.uid))
+    .filter((one) => names.includes(nameOf(one)) && !ready.has(one.metadata.uid) && !optsOut(one))
     .filter(({ spec }) => daemonRunsOn(spec?.template?.spec ?? {}, host.node))
     .map(nameOf)
     .toSorted()

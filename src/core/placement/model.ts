@@ -1,4 +1,6 @@
 /** The objects that decide where a pod can run, with the fields that the filters read, and the verdicts. */
+import type { Deployment, ReplicaSet, StatefulSet } from '../../api/builtin/apps.ts'
+import type { KubeEvent } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { NodeConstraints, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -43,6 +45,12 @@ export interface SchedulingFacts {
   readonly claims?: readonly KubeObject[] | undefined
   readonly csiNodes?: readonly CsiNode[] | undefined
   readonly namespaces?: readonly KubeObject[] | undefined
+  readonly deployments?: readonly Deployment[] | undefined
+  readonly statefulSets?: readonly StatefulSet[] | undefined
+  /** Only those that belong to no Deployment. */
+  readonly replicaSets?: readonly ReplicaSet[] | undefined
+  /** Events of StatefulSets whose pods could not be created. Their status does not say so. */
+  readonly failedCreations?: readonly KubeEvent[] | undefined
   readonly hasLoadBalancer?: boolean | undefined
   readonly unreadable: readonly Unreadable[]
 }

@@ -31,6 +31,8 @@ export interface PlacementRequest {
   readonly coming?: readonly PlacementNode[] | undefined
   /** Nodes that take pods once the batch is done: the leaving nodes after a restart, or their successors. */
   readonly afterwards?: readonly PlacementNode[] | undefined
+  /** Pods may wait beyond what their budgets allow now, because the drain honours those budgets. */
+  readonly budgetsMayOpen?: boolean | undefined
   /** Nodes that do not count as room. */
   readonly notInService?: ReadonlySet<string> | undefined
   /** Nodes that count as room although they are cordoned. */
@@ -40,6 +42,17 @@ export interface PlacementRequest {
 /** One entry for each pod that its controller would recreate elsewhere, sorted by name. */
 export function placePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
   return snapshotOf(facts).trial(() => movePods(facts, request))
+}
+
+/** Whether one more pod like this one finds a node outside the batch before anything is evicted. */
+export function placeAdditionalPod(facts: SchedulingFacts, pod: TrimmedPod, request: PlacementRequest): Judgement {
+  const snapshot = snapshotOf(facts)
+  return snapshot.trial(() => {
+    const { leaving, coming = [], notInService = [] } = request
+    const closed = close(snapshot, [...leaving, ...notInService], UNSCHEDULABLE)
+    return findPlace(snapshot, pod, { closed, preferred: coming.map((node) => addNode(snapshot, node)), before: 0 })
+      .judgement
+  })
 }
 
 export interface PlacementProjection {
@@ -76,7 +89,7 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   for (const host of leaving) if (!back.includes(host)) snapshot.removeNode(host)
   for (const { at } of back) closed.delete(at)
   letWait(snapshot, unplaced, { closed, preferred: back, before })
-  enforceBudgets(unplaced, facts.budgets)
+  enforceBudgets(unplaced, facts.budgets, request)
   return movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
 }
 
@@ -110,9 +123,10 @@ function evict(snapshot: Snapshot, from: Host): Mover[] {
     .map((resident) => ({ resident, from, judgement: { verdict: 'DoesNotFit' } }))
 }
 
+const isPicky = ({ pod }: Resident): number =>
+  Number(Boolean(pod.spec?.nodeSelector ?? pod.spec?.affinity ?? lastingClaimsOf(pod)[0]))
+
 function hardestFirst({ resident: a }: Mover, { resident: b }: Mover): number {
-  const isPicky = ({ pod }: Resident): number =>
-    Number(Boolean(pod.spec?.nodeSelector ?? pod.spec?.affinity ?? lastingClaimsOf(pod)[0]))
   const more = (resource: string): number =>
     (requestsOfResident(b).get(resource) ?? 0) - (requestsOfResident(a).get(resource) ?? 0)
   return isPicky(b) - isPicky(a) || more('memory') || more('cpu') || (podName(a.pod) < podName(b.pod) ? -1 : 1)
@@ -170,7 +184,11 @@ function letWait(snapshot: Snapshot, movers: readonly Mover[], search: Search): 
 }
 
 /** Waiting pods are down at the same time. A budget that allows no eviction at all is left to the drain. */
-function enforceBudgets(movers: readonly Mover[], budgets: readonly DisruptionBudget[]): void {
+function enforceBudgets(
+  movers: readonly Mover[],
+  budgets: readonly DisruptionBudget[],
+  request: PlacementRequest,
+): void {
   const waiting = new Map<DisruptionBudget, Mover[]>()
   for (const mover of movers) {
     if (mover.judgement.verdict !== 'Waits' || !hasReadyCondition(mover.resident.pod)) continue
@@ -180,9 +198,14 @@ function enforceBudgets(movers: readonly Mover[], budgets: readonly DisruptionBu
     const { expectedPods = 0, desiredHealthy = 0 } = budget.status ?? {}
     const allowed = Math.max(1, expectedPods - desiredHealthy)
     const limit = `PodDisruptionBudget ${budgetName(budget)} does not let ${covered.length} pods wait for the batch`
-    for (const mover of covered.slice(allowed))
-      mover.judgement = { verdict: 'DoesNotFit', reason: `${mover.judgement.reason}; ${limit}` }
+    for (const mover of covered.slice(allowed)) mover.judgement = overBudget(mover, limit, request)
   }
+}
+
+function overBudget({ judgement, resident }: Mover, limit: string, { budgetsMayOpen }: PlacementRequest): Judgement {
+  const reason = `${judgement.reason}; ${limit}`
+  if (!budgetsMayOpen || !isPicky(resident)) return { verdict: 'DoesNotFit', reason }
+  return { ...judgement, reason: `${reason}, so the drain fails unless the budget is lifted` }
 }
 
 function placementOf({ resident: { pod }, from, judgement }: Mover): PodPlacement {

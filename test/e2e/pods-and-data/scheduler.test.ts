@@ -97,7 +97,7 @@ describe('beside the real scheduler', () => {
       }),
     )
     const pods = await listInPages(client, PODS, createPodTrimmer())
-    const listed = await createSchedulingReader({ client, clock: systemClock, watch: () => () => undefined })(
+    const listed = await createSchedulingReader({ client, clock: systemClock, watch: () => () => undefined }).all(
       pods,
       true,
     )

@@ -32,7 +32,12 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
       .map(({ body }) => JSON.parse(body))
       .map(({ event_action, dedup_key }) => `${event_action} ${dedup_key.endsWith('/state') ? 'state' : 'operation'}`)
 
-  const PAGES = ['guides/automatic-mode', 'guides/pods-and-data', 'reference/node-operations']
+  const PAGES = [
+    'guides/automatic-mode',
+    'guides/keep-services-up',
+    'guides/pods-and-data',
+    'reference/node-operations',
+  ]
   test.each(PAGES)('the manifest in %s is accepted as it stands', async (page) => {
     const { spec } = parse(readFileSync(`${ROOT}/docs/${page}.md`, 'utf8').split('```yaml')[1]!.split('```')[0]!)
     const manifest = { metadata: { name: 'prod', namespace }, spec: { ...(await demo.cluster()).spec, ...spec } }

@@ -47,6 +47,7 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'UpdateGroup':
     case 'DeleteNode':
     case 'LabelNode':
+    case 'RestartDeployment':
     case 'CarryOver':
     case 'CreateFreeze':
       throw new Error(`a restart must not plan ${action.kind}`)

@@ -647,7 +647,7 @@ spec:
                           additionalProperties:
                             type: string
                         timeout:
-                          description: Time from the start of the operation after which long jobs are evicted like other pods.
+                          description: Time from the start of the first operation that waited for the node, after which long jobs are evicted like other pods.
                           pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
@@ -709,7 +709,7 @@ spec:
                         maxLength: 64
                         type: string
                       workloads:
-                        description: "The workloads to check. Default: all."
+                        description: "The workloads and pods to check. Default: all."
                         type: object
                         properties:
                           namespaces:
@@ -725,9 +725,12 @@ spec:
                               type: string
                           matchLabels:
                             type: object
-                            description: Labels that the workloads and their pods must have.
+                            description: Labels that they must have.
                             additionalProperties:
                               type: string
+                          tolerateUnavailable:
+                            description: "Whether an operation ignores workloads that were unavailable when it began. Default: true without `namespaces` and `matchLabels`, otherwise false."
+                            type: boolean
                       http:
                         description: An HTTP check. Redirects are not followed.
                         type: object
@@ -1033,6 +1036,26 @@ spec:
                             type: string
                       required:
                         - enabled
+                    startFirst:
+                      description: Deployments whose new pod must be Ready before a drain stops the old one. `{}` selects all. The annotation `kobe.kunobi.ninja/start-first` of a Deployment takes precedence.
+                      type: object
+                      properties:
+                        namespaces:
+                          description: Their namespaces.
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          maxItems: 64
+                          type: array
+                          items:
+                            description: Name of a namespace.
+                            minLength: 1
+                            maxLength: 63
+                            type: string
+                        matchLabels:
+                          type: object
+                          description: Labels that they must have.
+                          additionalProperties:
+                            type: string
                     windows:
                       description: "An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open."
                       x-kubernetes-list-type: atomic
@@ -1533,6 +1556,49 @@ spec:
                           description: "Replace: when the replacements were Ready, or a pause ended; the drain timeout runs from here."
                           format: date-time
                           type: string
+                        awaitsSuccessors:
+                          description: Its drains keep pods until their successors are Ready. The drain timeout is suspended.
+                          type: boolean
+                        successorsReadyAt:
+                          description: When that wait ended; the drain timeout starts again from here.
+                          format: date-time
+                          type: string
+                        startedFirst:
+                          description: Deployments that are restarted instead of evicted. Each is stored before its restart.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - uid
+                          maxItems: 4000
+                          type: array
+                          items:
+                            description: One Deployment.
+                            type: object
+                            properties:
+                              uid:
+                                description: Its UID.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                              generation:
+                                description: Its generation before the restart.
+                                format: int64
+                                minimum: 0
+                                type: integer
+                              replicaSet:
+                                description: UID of the ReplicaSet that the restart replaces.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                              restartedAt:
+                                description: Value of the annotation that restarts it.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                            required:
+                              - uid
+                              - generation
+                              - replicaSet
+                              - restartedAt
                         outdated:
                           description: "Replace: outdated nodes of the group outside of the batch. It must not grow."
                           format: int32
@@ -1697,6 +1763,12 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       type: integer
+                    repairs:
+                      description: Batches that had only dead nodes.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
                     done:
                       description: Nodes that this operation has updated.
                       format: int32
@@ -1756,6 +1828,143 @@ spec:
                             type: integer
                         required:
                           - uid
+                    workloads:
+                      description: Workloads whose pods this operation evicted most recently. Each is stored before the eviction.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 4000
+                      type: array
+                      items:
+                        description: One workload.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          ready:
+                            description: How many Ready pods it must have again.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                        required:
+                          - uid
+                          - ready
+                    daemons:
+                      description: What must be Ready again on the nodes that were restarted or upgraded most recently.
+                      type: object
+                      properties:
+                        sets:
+                          description: DaemonSets that had a Ready pod on one of them.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                        nodes:
+                          description: The nodes, as they were when their batch began.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: One node.
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the node.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              unready:
+                                description: DaemonSets that had no Ready pod on it.
+                                x-kubernetes-list-type: atomic
+                                maxItems: 500
+                                type: array
+                                items:
+                                  description: Its UID.
+                                  minLength: 1
+                                  maxLength: 64
+                                  type: string
+                              lastStart:
+                                description: The latest start of a container of its DaemonSets, by the node's clock.
+                                format: date-time
+                                type: string
+                            required:
+                              - name
+                      required:
+                        - sets
+                        - nodes
+                    gaps:
+                      description: Workloads that were without a Ready pod.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One workload.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its kind, namespace and name.
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                          since:
+                            description: When its current gap began. Absent while it has a Ready pod.
+                            format: date-time
+                            type: string
+                          seconds:
+                            description: Total length of its earlier gaps.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                        required:
+                          - uid
+                          - name
+                          - seconds
+                    interrupted:
+                      description: Running pods of Jobs, and pods without a controller, on the drained nodes.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One pod, under the name of its Job if it has one.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its kind, namespace and name.
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                        required:
+                          - uid
+                          - name
+                    soakUntil:
+                      description: Until when the pods of the first batch must stay Ready.
+                      format: date-time
+                      type: string
                     restarted:
                       description: Restarted machines that have no Node to record it on (external etcd).
                       x-kubernetes-list-type: atomic
@@ -2030,6 +2239,85 @@ spec:
                     minLength: 1
                     maxLength: 317
                     type: string
+                damage:
+                  description: What operations left with too few Ready pods. No automatic operation starts while one of them is still short.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - uid
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: One workload or DaemonSet.
+                    type: object
+                    properties:
+                      uid:
+                        description: Its UID.
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                      name:
+                        description: Its kind, namespace and name.
+                        minLength: 1
+                        maxLength: 400
+                        type: string
+                      revision:
+                        description: Its revision at that time.
+                        minLength: 1
+                        maxLength: 317
+                        type: string
+                      since:
+                        description: When the operation that left it short began.
+                        format: date-time
+                        type: string
+                      ready:
+                        description: "A workload: how many Ready pods it had before."
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      nodes:
+                        description: "A DaemonSet: the nodes on which its pod was Ready before."
+                        x-kubernetes-list-type: atomic
+                        maxItems: 500
+                        type: array
+                        items:
+                          description: Name of the node.
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                    required:
+                      - uid
+                      - name
+                      - revision
+                      - since
+                jobWaits:
+                  description: Nodes whose long jobs an automatic operation was waiting for when it ended.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: One node.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      bootId:
+                        description: Its boot ID at that time.
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                      since:
+                        description: When it first waited. The deadline of its jobs runs from here.
+                        format: date-time
+                        type: string
+                    required:
+                      - name
+                      - since
                 lastOperation:
                   description: The previous operation.
                   type: object

@@ -50,12 +50,15 @@ rules:
     resources:
       - events
     verbs:
+      - list
+      - watch
       - create
       - patch
   - apiGroups:
       - apps
     resources:
       - deployments
+      - replicasets
       - statefulsets
     verbs:
       - list

@@ -105,6 +105,18 @@ describe('workloads', () => {
     )
   })
 
+  it.each([
+    [{}, true],
+    [{ tolerateUnavailable: false }, false],
+    [{ namespaces: ['default'] }, false],
+    [{ namespaces: ['default'], tolerateUnavailable: true }, true],
+  ])('with %o, what was unavailable before the run is tolerated: %s', async (workloads, isTolerated) => {
+    const world = createHealthWorld()
+    await run(world)
+    expect((await told(world, 'deployments', [deployment('False')], { workloads })) === 'well').toBe(isTolerated)
+    expect(await told(world, 'statefulsets', [statefulSet(2)], { workloads })).toContain('StatefulSet default/db')
+  })
+
   it('an operator that takes over knows what was before the run', async () => {
     const first = createHealthWorld()
     await run(first)
@@ -133,8 +145,8 @@ describe('workloads', () => {
 
   it('no data is unhealthy', async () => {
     const world = createHealthWorld()
-    world.session = { ...world.session!, workloads: () => undefined }
-    expect((await world.settled(CHECK)).message).toBe('the workloads have not been read yet')
+    world.session = { ...world.session!, workloads: async () => ({ unreadable: [] }) }
+    expect((await world.settled(CHECK)).message).toBe('the workloads could not be listed')
     await world.clock.advance(5_000)
     world.session = undefined
     expect((await world.settled(CHECK)).message).toBe('the workloads could not be read')

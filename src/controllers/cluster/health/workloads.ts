@@ -14,46 +14,38 @@ import type { DaemonSet, Deployment, StatefulSet } from '../../../api/builtin/ap
 import { containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
-import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
+import { ownerName } from '../../../core/drain/pod.ts'
+import { nameWithKind, selectsObject } from '../../../core/nodes/availability/workloads.ts'
+import { toleratesUnavailable } from '../../../core/nodes/preview/foreseen-health.ts'
 import { isServing } from '../../../core/nodes/run/run-facts.ts'
 import { type AsyncCheck, type CheckFailure, type CheckInput, listed } from './check.ts'
 
-type Selection = NonNullable<NodeHealthCheck['workloads']>
-
-export const workloads: AsyncCheck = async ({ workloads: selection = {} }, input, attempt) => {
+export const workloads: AsyncCheck = async (check, input, attempt) => {
   const { session } = input
   if (session === undefined) return 'the workloads could not be read'
-  const kinds = session.workloads()
-  if (kinds === undefined) return 'the workloads have not been read yet'
-  const selected = <T extends KubeObject>(objects: readonly T[]): readonly T[] =>
-    objects.filter((object) => isSelected(selection, object))
+  const { deployments, statefulSets } = await session.workloads()
+  if (deployments === undefined || statefulSets === undefined) return 'the workloads could not be listed'
+  const isSelected = (object: KubeObject): boolean => selectsObject(check.workloads ?? {}, object)
   const down = [
-    ...selected(kinds.deployments.list())
-      .filter((one) => !isDeploymentAvailable(one))
-      .map(named('Deployment')),
-    ...selected(kinds.statefulSets.list())
-      .filter((one) => !isStatefulSetAvailable(one))
-      .map(named('StatefulSet')),
-    ...selected(session.daemonSets.list())
+    ...deployments.filter((one) => !isDeploymentAvailable(one)).map(named('Deployment')),
+    ...statefulSets.filter((one) => !isStatefulSetAvailable(one)).map(named('StatefulSet')),
+    ...session.daemonSets
+      .list()
       .filter((one) => !isDaemonSetAvailable(input, one))
       .map(named('DaemonSet')),
   ]
-  const now = troubleOf(input, session.pods.list())
-  const before = await attempt.recordedBefore(input, now)
-  return (
-    listed(down, 'workloads not available') ?? worse({ now: troubleOf(input, selected(session.pods.list())), before })
-  )
+  const pods = session.pods.list()
+  const unavailable = down.map(({ name }) => [`${name} unavailable`, 1] as const)
+  const before = await attempt.recordedBefore(input, new Map([...troubleOf(input, pods), ...unavailable]))
+  // An idle cluster reports them, because later waves of its fleet depend on its health.
+  const tolerates = toleratesUnavailable(check) && input.cluster.status?.operation !== undefined
+  const failing = down
+    .filter(({ name, object }) => isSelected(object) && !(tolerates && before.has(`${name} unavailable`)))
+    .map(({ name }) => name)
+  return listed(failing, 'workloads not available') ?? worse({ now: troubleOf(input, pods.filter(isSelected)), before })
 }
 
-const named =
-  (kind: string) =>
-  ({ metadata }: KubeObject): string =>
-    `${kind} ${metadata.namespace}/${metadata.name}`
-
-function isSelected({ namespaces, matchLabels = {} }: Selection, { metadata }: KubeObject): boolean {
-  if (namespaces !== undefined && !namespaces.includes(metadata.namespace ?? '')) return false
-  return Object.entries(matchLabels).every(([label, value]) => metadata.labels?.[label] === value)
-}
+const named = (kind: string) => (object: KubeObject) => ({ object, name: nameWithKind(kind, object) })
 
 /** Its controller has not observed the current spec. */
 const isBehind = ({ metadata, status }: DaemonSet | Deployment | StatefulSet): boolean =>
@@ -82,7 +74,7 @@ function troubleOf({ facts }: CheckInput, pods: readonly TrimmedPod[]): Readonly
   const counts = new Map<string, number>()
   for (const pod of pods) {
     if (!isInTrouble(pod, serving)) continue
-    const workload = workloadOf(pod)
+    const workload = ownerName(pod)
     counts.set(workload, (counts.get(workload) ?? 0) + 1)
   }
   return counts
@@ -96,17 +88,6 @@ function isInTrouble(pod: TrimmedPod, serving: ReadonlySet<string>): boolean {
   if (spec?.nodeName !== undefined && !serving.has(spec.nodeName)) return false
   if (status?.phase === 'Pending') return true
   return containerStatusesOf(pod).some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
-}
-
-/** A name that survives recreating the pods: the Deployment's rather than its ReplicaSet's. */
-function workloadOf({ metadata }: TrimmedPod): string {
-  const owner = metadata.ownerReferences?.find(({ controller }) => controller === true)
-  if (owner === undefined) return `Pod ${metadata.namespace}/${metadata.name}`
-  const hash = metadata.labels?.['pod-template-hash']
-  const suffix = `-${hash}`
-  if (owner.kind !== 'ReplicaSet' || hash === undefined || !owner.name.endsWith(suffix))
-    return `${owner.kind} ${metadata.namespace}/${owner.name}`
-  return `Deployment ${metadata.namespace}/${owner.name.slice(0, -suffix.length)}`
 }
 
 interface Trouble {

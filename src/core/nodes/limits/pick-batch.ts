@@ -1,21 +1,25 @@
 /**
  * Which nodes go next. Evaluation order:
  * tiers as `order` says · first group with work · what is left out is noted · nodes that are down already, then those that are
- * not Ready, then marked ones, then the rest; the operator's own node last · as many as the budget leaves. Dead nodes get batches of their own.
+ * not Ready, then marked ones, then the rest; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
  */
+
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
+import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/last-replica.ts'
 import type { Member } from '../model.ts'
 import { surgeRoom } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
+import { surges } from '../replace/surge.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../run/left-out.ts'
 import { notRestarted } from '../run/not-restarted.ts'
 import { completedRestart, isRestart } from '../run/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../run/run-facts.ts'
 import { isWork } from '../run/work.ts'
+import { blockageOf, discoverNoRoom } from './blocked-nodes.ts'
 import { budgetOf, resolveAmount, unavailableIn } from './budget.ts'
 import { copiesAtRisk } from './local-data.ts'
 import { isDead } from './repair.ts'
-import { podsWithoutRoom } from './room.ts'
+import { placementsOf, podsWithoutRoom } from './room.ts'
 import { inStages, type Stage } from './stages.ts'
 
 export interface Work {
@@ -76,11 +80,24 @@ export interface BatchSelection {
 }
 
 /** The next batch, before preflight; undefined when nothing is left, `members` empty when the budget is spent. */
-export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefined {
-  const [next] = work.queue
-  if (next === undefined) return undefined
+export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | undefined {
+  const [first] = queue
+  if (first === undefined) return undefined
+  if (first.tier === undefined || !first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
+  const stages = queue.filter(({ tier }) => tier === first.tier)
+  const blockage = blockageOf(facts)
+  for (;;) {
+    const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))
+    const isNext = (member: Member): boolean => blockage(member) === least
+    const stage = stages.find(({ candidates }) => candidates.some(isNext)) ?? first
+    const open = stage.candidates.filter(isNext)
+    if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)
+  }
+}
+
+function pickFrom(facts: RunFacts, next: Stage, open: readonly Member[]): BatchSelection {
   const { group, candidates } = next
-  const eligible = eligibleIn(facts, next)
+  const eligible = eligibleIn(facts, { group, candidates: open })
   const surge = surgeSize(facts, next)
   if (surge > 0) {
     const members = safeTogether(facts, eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates))))
@@ -113,8 +130,11 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
 /** Nodes that cannot go together may still go one by one. A single node is kept, so that the preflight says what blocks it. */
 function safeTogether(facts: RunFacts, members: readonly Member[]): readonly Member[] {
   if (members.length <= 1) return members
+  const placements = placementsOf(facts, members)
   const blocked = new Set([
-    ...podsWithoutRoom(facts, members).map(({ from }) => from),
+    ...podsWithoutRoom(facts, placements).map(({ from }) => from),
+    ...nodesSharingWorkloads(facts, placements),
+    ...(isReplace(facts.observed) && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
     ...copiesAtRisk(facts.observed, members).map(({ node }) => node),
   ])
   if (blocked.size === 0) return members

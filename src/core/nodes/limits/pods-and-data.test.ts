@@ -99,7 +99,8 @@ describe('room for evicted pods', () => {
     ['a surge machine is room', full, REPLACE, []],
     ['a pod waits for the successor without surge', full, { ...REPLACE, maxSurge: 0 }, []],
   ])('%s', (_title, objects, operation, reasons) => {
-    expect(nextBatch(held(objects, { operation }))).toMatchObject({ nodes: ['w1'], reasons })
+    const onlyW1 = { ...operation, selector: { names: ['w1'] } }
+    expect(nextBatch(held(objects, { operation: onlyW1 }))).toMatchObject({ nodes: ['w1'], reasons })
   })
 
   test.each([
@@ -126,7 +127,7 @@ describe('room for evicted pods', () => {
 
   test('a batch goes on without the node whose pods do not fit', () => {
     expect(nextBatch(held(pinned, { operation: { ...REPLACE, maxSurge: 2 } }))).toMatchObject({
-      nodes: ['w2'],
+      nodes: ['w2', 'w3'],
       reasons: [],
     })
   })

@@ -6,6 +6,9 @@
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { hasDisplacedPods, isEvicting } from '../availability/evicted-pods.ts'
+import { recoveryProblem } from '../availability/recovery.ts'
+import { unreadableWorkloads } from '../availability/workloads.ts'
 import type { Member } from '../model.ts'
 import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -13,7 +16,6 @@ import { isLeftover } from '../run/left-out.ts'
 import { overridesOf } from '../run/overrides.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../run/run-facts.ts'
 import { budgetOf } from './budget.ts'
-import { failingProblem, hasDisplacedPods, isEvicting, pendingProblem } from './evicted-pods.ts'
 import { dataProblem } from './local-data.ts'
 import { missingData, named, type Problem } from './problem.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
@@ -43,7 +45,8 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
   return [
     ...(repairs ? CONTROL_PLANE_CHECKS : CHECKS).map((check) => check(question)),
     dataProblem(facts.observed, going),
-    awaitsEvictedPods(facts, going) ? (pendingProblem(facts) ?? failingProblem(facts)) : undefined,
+    awaitsEvictedPods(facts, going) ? recoveryProblem(facts) : undefined,
+    facts.batch === undefined || repairs ? undefined : unreadableWorkloads(facts),
     roomProblem(facts, going),
   ].filter((problem) => problem !== undefined)
 }
@@ -91,19 +94,21 @@ const CHECKS: readonly Check[] = [
     return { reason: NodeReason.PreflightFailed, message }
   },
   ...CONTROL_PLANE_CHECKS,
-  function healthChecksPass({ facts }) {
-    const { consecutive } = facts.spec.pace
-    const results = new Map(facts.observed.health.map((result) => [result.name, result]))
-    const { skipHealthChecks = [] } = overridesOf(facts.observed)
-    for (const { name, type } of facts.spec.healthChecks) {
-      const { passes, message } = results.get(name) ?? { passes: 0, message: 'no data' }
-      if (passes >= consecutive || skipHealthChecks.includes(name) || mayBeOwnDoing(facts, type)) continue
-      const count = `${passes} of ${consecutive} passes in a row`
-      return { reason: NodeReason.HealthCheckFailing, message: `health check ${name}: ${count}: ${message}` }
-    }
-    return undefined
-  },
+  ({ facts }) => failingCheck(facts),
 ]
+
+export function failingCheck(facts: RunFacts): Problem | undefined {
+  const { consecutive } = facts.spec.pace
+  const results = new Map(facts.observed.health.map((result) => [result.name, result]))
+  const { skipHealthChecks = [] } = overridesOf(facts.observed)
+  for (const { name, type } of facts.spec.healthChecks) {
+    const { passes, message } = results.get(name) ?? { passes: 0, message: 'no data' }
+    if (passes >= consecutive || skipHealthChecks.includes(name) || mayBeOwnDoing(facts, type)) continue
+    const count = `${passes} of ${consecutive} passes in a row`
+    return { reason: NodeReason.HealthCheckFailing, message: `health check ${name}: ${count}: ${message}` }
+  }
+  return undefined
+}
 
 const INFRASTRUCTURE: ReadonlySet<NodeHealthCheck['type']> = new Set([
   'nodesReady',

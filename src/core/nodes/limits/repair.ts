@@ -31,7 +31,7 @@ export function isNamed({ observed }: RunFacts, { name, machine }: Member): bool
 }
 
 /** Whether the member has the last rotation's image, and this rotation returns to the previous image. */
-function isRolledBack(facts: RunFacts, member: Member): boolean {
+export function isRolledBack(facts: RunFacts, member: Member): boolean {
   const change = facts.observed.cluster.status?.imageChanges?.find(({ group }) => group === member.group)
   if (change === undefined || change.to !== member.machine?.settings.image) return false
   return change.from === replacementTarget(facts, member).settings.image
@@ -87,3 +87,6 @@ export function tooManyDead(facts: RunFacts): Problem | undefined {
   }
   return undefined
 }
+
+/** Whether the operation has taken down a node that was not dead. Only then does its success depend on the rest of the cluster. */
+export const hasDisrupted = ({ holder: { batches = 0, repairs = 0 } }: RunFacts): boolean => batches > repairs

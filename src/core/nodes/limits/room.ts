@@ -2,6 +2,7 @@
  * A place first: no pod is evicted unless it fits on a node that is in service outside the batch. In a restart in place, or a
  * replacement without surge, it may also wait for its node or the successor. What the filters cannot judge is let through.
  */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
@@ -11,7 +12,7 @@ import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isSpareMember, surges } from '../replace/surge.ts'
 import { overridesOf } from '../run/overrides.ts'
-import { isCordonedInAdvance, isServing, type RunFacts } from '../run/run-facts.ts'
+import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../run/run-facts.ts'
 import { isWork } from '../run/work.ts'
 import { inheritanceOf } from '../successors/inheritance.ts'
 import { podsGivenUp } from './local-data.ts'
@@ -24,6 +25,8 @@ export function placementRequest(facts: RunFacts, going: readonly Member[]): Pla
     leaving: going.map(({ name }) => name),
     notInService: namesOf(observed.members.filter((member) => notInService(observed, member) !== undefined)),
     uncordoned: namesOf(observed.members.filter(({ node }) => node !== undefined && isCordonedInAdvance(node))),
+    // Storage operators pin their pods to a node, and lift the budget once they see its drain.
+    budgetsMayOpen: going.length === 1 && !isReplace(observed) && !isForced(facts),
     ...futureRoom(facts, going),
   }
 }
@@ -65,19 +68,23 @@ function withoutLostLabels(facts: RunFacts, member: Member, node: PlacementNode)
 const isAboutToEvict = (member: Member): boolean =>
   isServing(member) && (member.drain?.outcome ?? 'InProgress') === 'InProgress' && member.drain?.actions?.length !== 0
 
-/** The pods of these nodes that would have no place. */
-export function podsWithoutRoom(facts: RunFacts, going: readonly Member[]): PodPlacement[] {
+/** Where the pods would go that these nodes are about to evict. */
+export function placementsOf(facts: RunFacts, going: readonly Member[]): PodPlacement[] {
   const { scheduling } = facts.observed
   const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
-  if (scheduling === undefined || evicting.size === 0 || overridesOf(facts.observed).allowNoRoom) return []
-  const givenUp = podsGivenUp(facts.observed)
-  return placePods(scheduling, placementRequest(facts, going)).filter(
-    ({ verdict, from, pod }) => verdict === 'DoesNotFit' && evicting.has(from) && !givenUp.has(pod),
-  )
+  if (scheduling === undefined || evicting.size === 0) return []
+  return placePods(scheduling, placementRequest(facts, going)).filter(({ from }) => evicting.has(from))
+}
+
+/** Returns those of the pods that must not be evicted, because they would have no place. */
+export function podsWithoutRoom({ observed }: RunFacts, placements: readonly PodPlacement[]): PodPlacement[] {
+  if (overridesOf(observed).allowNoRoom) return []
+  const givenUp = podsGivenUp(observed)
+  return placements.filter(({ verdict, pod }) => verdict === 'DoesNotFit' && !givenUp.has(pod))
 }
 
 export function roomProblem(facts: RunFacts, going: readonly Member[]): Problem | undefined {
-  const unplaced = describeUnplaced(podsWithoutRoom(facts, going))
+  const unplaced = describeUnplaced(podsWithoutRoom(facts, placementsOf(facts, going)))
   if (unplaced === undefined) return undefined
   return { reason: NodeReason.NoRoom, message: `${unplaced}: make room, or start again with --allow-no-room` }
 }

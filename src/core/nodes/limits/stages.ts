@@ -15,6 +15,8 @@ import { isPostponed } from './long-jobs.ts'
 export interface Stage {
   readonly group: NodeGroup
   readonly candidates: readonly Member[]
+  /** Stages of workers with the same value may change places, because `order` does not rank them. */
+  readonly tier?: string | undefined
 }
 
 const DOWN = -1
@@ -42,8 +44,18 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   })
   return stages
     .sort((a, b) => a.position - b.position || a.tier - b.tier)
-    .map(({ group, own }) => ({ group, candidates: replaces ? acrossZones(own) : own }))
+    .map(({ group, own, tier }) => ({
+      group,
+      candidates: replaces ? acrossZones(own) : own,
+      tier:
+        group.type !== 'worker' || tier === DOWN || own.some((member) => isPostponed(facts, member))
+          ? undefined
+          : `${orderOf(facts, group)}/${tier}`,
+    }))
 }
+
+const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
+  spec.order.findIndex((entry) => entry === name || entry === type)
 
 const goesLast = (facts: RunFacts, member: Member): boolean =>
   isReplace(facts.observed) && member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN

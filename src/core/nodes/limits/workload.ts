@@ -1,10 +1,12 @@
 /** The properties of a node's pods that decide when it is rolled: long jobs, service tier and volumes. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
-import { belongsToNode, controllerOf, isFinished, podName } from '../../drain/pod.ts'
+import { belongsToNode, controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 
@@ -24,6 +26,15 @@ export function workloadOf(
     tier: order.findLastIndex(runsTier) + 1,
     stateful: moved.some((pod) => servedClaims(pod).length > 0),
     controllers: isInBatch ? moved.flatMap((pod) => controllerOf(pod)?.uid ?? []) : [],
+    jobs: isInBatch ? moved.filter(isRunningJob) : [],
     protectedPods: protectedPods(pods),
   }
+}
+
+/** Whether evicting the pod loses its work. */
+export function isRunningJob(pod: TrimmedPod): boolean {
+  const { labels = {} } = pod.metadata
+  const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined
+  const { kind = 'Job' } = controllerOf(pod) ?? {}
+  return kind === 'Job' && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
 }

@@ -5,11 +5,12 @@
  *   the running operation is cancelled and releases its nodes -> what earlier ones left on nodes is taken off
  *   -> the provider removes its objects -> the finalizer goes
  */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import type { ManagedClusterObserved, NodeFacts } from '../model.ts'
-import { hasRotationTaint, labelNode } from '../replace/node-labels.ts'
+import { untaintNode } from '../replace/node-labels.ts'
 import { type NodeWrite, releaseNode } from '../run/action.ts'
 import { isHeld } from '../run/node-step.ts'
 import { hasEnded } from '../run/operation-status.ts'
@@ -25,7 +26,7 @@ export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedC
   if (foreignMark !== undefined || duplicates.some((other) => holderOf(other) !== undefined)) return []
   const cleanUp = (node: NodeFacts): NodeWrite | undefined => {
     if (isHeld(node)) return releaseNode(node)
-    return hasRotationTaint(node) ? labelNode(node, 'uninitialized') : unguardNode(node)
+    return untaintNode(node) ?? unguardNode(node)
   }
   return members.flatMap(({ node }) => (node && cleanUp(node)) ?? [])
 }

@@ -1,18 +1,31 @@
 /** What a preview expects of the health checks. */
+import type { NodeHealthCheck } from '../../../api/v1alpha1/health-check.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
 import type { NodesObserved } from '../model.ts'
 import { note } from '../run/step.ts'
 
-/** A check that passes now will have passed as often as it has to; Jobs are only made while a run changes nodes. */
+/** In a shared cluster, something is nearly always broken. A check that selects its workloads names those that must work. */
+export const toleratesUnavailable = ({ type, workloads = {} }: NodeHealthCheck): boolean =>
+  type === 'workloads' &&
+  (workloads.tolerateUnavailable ?? (workloads.namespaces ?? workloads.matchLabels) === undefined)
+
+/**
+ * A check that passes now will have passed as often as it has to. Jobs are only made while a run changes nodes, and a check that
+ * tolerates unavailable workloads passes when the run begins.
+ */
 export function foreseenHealth({
   cluster,
   health,
 }: Pick<NodesObserved, 'cluster' | 'health'>): NodesObserved['health'] {
-  const jobs = new Set(cluster.spec.healthChecks.filter(({ type }) => type === 'job').map(({ name }) => name))
+  const assumed = new Set(
+    cluster.spec.healthChecks
+      .filter((check) => check.type === 'job' || toleratesUnavailable(check))
+      .map(({ name }) => name),
+  )
   const known = health.map((one) => (one.passes > 0 ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one))
-  const foreseen = [...jobs].map((name) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: 'not run yet' }))
-  return [...known.filter(({ name }) => !jobs.has(name)), ...foreseen]
+  const foreseen = [...assumed].map((name) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: 'not run yet' }))
+  return [...known.filter(({ name }) => !assumed.has(name)), ...foreseen]
 }
 
 export const jobCheckNotes = ({ spec }: NodesObserved['cluster']): Note[] =>

@@ -92,6 +92,7 @@ test('what cannot be judged is named', () => {
   const volumes = [boundVolume('old-data', 'data', { hostPath: {} })]
   const unreadable = [{ resource: 'services', forbidden: false, message: 'timeout' }]
   expect(notesOf(plan({ pods: [placementPod('a', 'w1', { schedulerName: 'other' })], volumes, unreadable }))).toEqual([
+    expect.stringMatching(/^how many pods these owners want is unknown.*: ReplicaSet default\/a$/),
     expect.stringMatching(/is unknown.*: default\/a$/),
     expect.stringMatching(/is not protected: old-data$/),
     expect.stringMatching(/^services could not be listed \(timeout\): /),

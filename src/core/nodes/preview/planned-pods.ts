@@ -38,6 +38,10 @@ const WITHOUT: Readonly<Record<string, string>> = {
   persistentvolumeclaims: 'the data on a node is judged from the volumes and pods alone',
   csinodes: 'the place of pods with CSI volumes is unknown',
   namespaces: 'the place of pods whose affinity selects namespaces is unknown',
+  deployments: 'the operation does not wait for the pods of Deployments to be Ready, and may evict the last one',
+  statefulsets: 'the operation does not wait for the pods of StatefulSets to be Ready, and may evict the last one',
+  replicasets: 'the operation does not wait for the pods of ReplicaSets that have no Deployment to be Ready',
+  events: 'it is unknown why the pods of a StatefulSet are not created',
   services: 'it is unknown whether a load balancer needs time to let go of a node',
 }
 

@@ -9,6 +9,7 @@ import { type BatchSelection, pickBatch, type Work } from '../limits/pick-batch.
 import { preflight } from '../limits/preflight.ts'
 import type { Problem } from '../limits/problem.ts'
 import { roomProblem } from '../limits/room.ts'
+import type { Stage } from '../limits/stages.ts'
 import type { Member } from '../model.ts'
 import { spent } from '../run/plan-next.ts'
 import { isServing, type RunFacts } from '../run/run-facts.ts'
@@ -32,7 +33,7 @@ export function predictBatches(
 ): PredictedBatch[] {
   const course: Prediction = {
     cluster: createProjection(facts),
-    left: queue.map(({ group, candidates }) => ({ group, names: new Set(candidates.map(({ name }) => name)) })),
+    left: queue.map(({ candidates, ...stage }) => ({ ...stage, names: new Set(candidates.map(({ name }) => name)) })),
     leftOut,
     isClean: false,
   }
@@ -52,7 +53,7 @@ export function predictBatches(
 interface Prediction {
   readonly cluster: ProjectedCluster
   /** What is still to be done, in its order. */
-  readonly left: readonly { readonly group: BatchSelection['group']; readonly names: Set<string> }[]
+  readonly left: readonly (Omit<Stage, 'candidates'> & { readonly names: Set<string> })[]
   readonly leftOut: Work['leftOut']
   /** All other members are serving, so one worker's result applies to the next, except for the room for its pods. */
   isClean: boolean
@@ -76,11 +77,14 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
 }
 
 function pick({ cluster, left, leftOut }: Prediction): BatchSelection | undefined {
-  const open = left.find(({ names }) => names.size > 0)
-  if (open === undefined) return undefined
   const { facts } = cluster
-  const candidates = [...open.names].flatMap((name) => facts.byName.get(name) ?? [])
-  return pickBatch(facts, { queue: [{ group: open.group, candidates }], leftOut })
+  const queue = left
+    .filter(({ names }) => names.size > 0)
+    .map(({ names, ...stage }) => ({
+      ...stage,
+      candidates: [...names].flatMap((name) => facts.byName.get(name) ?? []),
+    }))
+  return pickBatch(facts, { queue, leftOut })
 }
 
 function preflightOf(course: Prediction, { group, members }: BatchSelection): readonly Problem[] {

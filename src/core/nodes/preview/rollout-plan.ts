@@ -42,6 +42,7 @@ import type {
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
 import { planNotes } from './plan-notes.ts'
 import { placementNotes, withPods } from './planned-pods.ts'
+import { workloadNotes } from './planned-workloads.ts'
 import { predictBatches } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
@@ -67,7 +68,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
       (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
     ),
   })
-  const { batches, placements } =
+  const { batches, placements, notes } =
     request.type === 'Scale' ? scaleBatches(facts, pace) : rolloutBatches(facts, work, pace)
   const refused = [...unknown, ...refusals(observed, facts, request)]
   return omitUndefined({
@@ -84,6 +85,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
     notes: [
       ...obstacleNotes(facts),
       ...planNotes(observed, facts, batches),
+      ...notes,
       ...retainedDataNotes(
         facts.observed,
         batches.flatMap(({ nodes }) => nodes.map(({ name }) => name)),
@@ -152,6 +154,7 @@ interface PlannedBatches {
   readonly batches: readonly PlannedBatch[]
   /** The pod placements of all batches, in order. */
   readonly placements: readonly PodPlacement[]
+  readonly notes: readonly Note[]
 }
 
 function rolloutBatches(facts: RunFacts, work: Work, pace: Pace): PlannedBatches {
@@ -162,17 +165,25 @@ function rolloutBatches(facts: RunFacts, work: Work, pace: Pace): PlannedBatches
     waitsFor: waitsFor.map(({ message }) => message),
     estimateMs: estimateBatch(pace, facts.groups.get(group)?.type ?? 'worker'),
   }))
-  return { batches, placements: predicted.flatMap(({ placements }) => placements) }
+  return {
+    batches,
+    placements: predicted.flatMap(({ placements }) => placements),
+    notes: workloadNotes(facts, predicted),
+  }
 }
 
 function scaleBatches(facts: RunFacts, pace: Pace): PlannedBatches {
   const { scheduling } = facts.observed
   const [batch] = previewScale(facts, estimateBatch(pace, 'worker'))
-  if (batch === undefined) return { batches: [], placements: [] }
+  if (batch === undefined) return { batches: [], placements: [], notes: [] }
   const leaving = batch.nodes.flatMap(({ name }) => facts.byName.get(name) ?? [])
   const placements = scheduling === undefined ? [] : placePods(scheduling, placementRequest(facts, leaving))
   const problems = [roomProblem(facts, leaving) ?? []].flat()
-  return { batches: [{ ...batch, nodes: batch.nodes.map((node) => withPods(node, placements, problems)) }], placements }
+  return {
+    batches: [{ ...batch, nodes: batch.nodes.map((node) => withPods(node, placements, problems)) }],
+    placements,
+    notes: workloadNotes(facts, [{ members: leaving, placements }]),
+  }
 }
 
 /** Name of the running operation, if the node is in its batch. */

@@ -7,9 +7,9 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { fnv1a32 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { beforeBatch } from '../availability/records.ts'
 import { setCluster } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
-import { beforeBatch } from '../limits/evicted-pods.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../limits/pick-batch.ts'
 import { named } from '../limits/problem.ts'
@@ -86,7 +86,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
     ...observed.cluster.status,
     ...withExpectations(facts, members, ledger),
     imageChanges: imageChangesWith(facts, members[0]),
-    operation: { ...beforeBatch(facts.holder), batch },
+    operation: { ...beforeBatch(facts, members), batch },
   })
   const message = `next: ${named(members) || 'no node'} (${pick.message})`
   return { ...report(NodeReason.BatchClaimed, message), actions: [setCluster(observed.cluster, status)] }

@@ -1,6 +1,9 @@
 /** The label, soft taint and optional cordon of nodes outside of the batch. The taint steers evicted pods to nodes that will stay. */
 
 import { Label } from '../../../api/v1alpha1/labels.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import type { BatchSelection } from '../limits/pick-batch.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import type { Member, NodeFacts, RotationLabel } from '../model.ts'
 import { unguardNode } from '../neighbours/guards.ts'
@@ -8,6 +11,7 @@ import type { NodeAction, NodeWrite } from '../run/action.ts'
 import { nodeFence, releaseNode } from '../run/action.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { differs, hasMachine, isCordonedInAdvance, isSelected } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
 import { replacementReasons } from '../settings/out-of-date.ts'
 import { carryOver } from '../successors/inheritance.ts'
 import { notInService, replacementRecordOf } from './ledger.ts'
@@ -20,9 +24,31 @@ const WRITES_PER_PASS = 50
 export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite | undefined {
   const tainted = rotation !== 'updated' && rotation !== 'uninitialized'
   if (node.labels?.[Label.rotation] === rotation && hasRotationTaint(node) === tainted) return undefined
+  return { ...taintNode(node, tainted), rotation }
+}
+
+function taintNode(node: NodeFacts, tainted: boolean): Extract<NodeWrite, { kind: 'LabelNode' }> {
   const others = (node.taints ?? []).filter(({ key }) => key !== Label.rotation)
   const taints = tainted ? [...others, { key: Label.rotation, value: 'old', effect: 'PreferNoSchedule' }] : others
-  return { kind: 'LabelNode', ...nodeFence(node), rotation, taints }
+  return { kind: 'LabelNode', ...nodeFence(node), taints }
+}
+
+/** Only rotations label nodes, so a node that a restart has tainted gets no label. */
+export function untaintNode(node: NodeFacts): NodeWrite | undefined {
+  if (!hasRotationTaint(node)) return undefined
+  const label = node.labels?.[Label.rotation]
+  return label === undefined || label === 'updated' ? taintNode(node, false) : labelNode(node, 'uninitialized')
+}
+
+/** Runs before each batch of a restart or an upgrade, so that evicted pods prefer the workers that are done. */
+export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection): NodeAction[] {
+  if (!facts.observed.scheduling?.pods.some(needsNewPlace)) return []
+  const waiting = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
+  return forNodes(facts, (node, member) => {
+    if (!waiting.has(member)) return untaintNode(node)
+    const needsTaint = member.type === 'worker' && !hasRotationTaint(node) && !members.includes(member)
+    return needsTaint ? taintNode(node, true) : undefined
+  })
 }
 
 export const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean =>
@@ -56,7 +82,10 @@ function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | 
   if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)
   const rotation = labelAtRest(facts, node, member)
   // A replacement may have joined after its batch was given up.
-  return carryOver(node, replacementRecordOf(facts.observed, member)) ?? (rotation && labelNode(node, rotation))
+  return (
+    carryOver(node, replacementRecordOf(facts.observed, member)) ??
+    (rotation ? labelNode(node, rotation) : untaintNode(node))
+  )
 }
 
 /** Returns undefined to keep the node's label. A node can be outdated even if the operation does not select it. */
@@ -67,9 +96,12 @@ function labelAtRest(facts: RunFacts, node: NodeFacts, member: Member): Rotation
   if (isReplace(observed) && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member))
     return differs(facts, member) || isOutdated() || notInService(observed, member) ? 'uninitialized' : 'updated'
   const isStale = node.labels?.[Label.rotation] === 'updated' && isOutdated()
-  return isStale || hasRotationTaint(node) ? 'uninitialized' : undefined
+  return isStale ? 'uninitialized' : undefined
 }
 
 /** A freeze may last for days, and pods must be able to schedule meanwhile. */
 export const liftAdvanceCordons = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node) => (isCordonedInAdvance(node) ? releaseNode(node) : undefined))
+
+export const labelling = (actions: readonly NodeAction[], message: string): Step | undefined =>
+  actions.length === 0 ? undefined : { actions, reason: NodeReason.Labelling, message }

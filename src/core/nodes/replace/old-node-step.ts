@@ -1,7 +1,7 @@
 /**
  * The next step of a node that is being replaced:
  *
- *   mark -> cordon -> drain -> wait for load balancers -> store the intent -> leave etcd -> terminate -> delete the Node
+ *   mark -> cordon -> drain -> wait for load balancers and successors -> store the intent -> leave etcd -> terminate -> delete the Node
  *
  * The Node is deleted last: a running kubelet does not register again, so a refused termination would otherwise lose the node.
  */
@@ -10,16 +10,19 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { soakProblem, strandedProblem } from '../availability/recovery.ts'
 import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
 import type { EtcdMemberFacts, Member } from '../model.ts'
 import { type MachineAction, releaseNode } from '../run/action.ts'
+import { drainStep, isAbandoned, timedOut } from '../run/drain-step.ts'
 import { askProvider } from '../run/machine-step.ts'
-import { drainStep, isHeld, markAndCordon, mayStillGoDown } from '../run/node-step.ts'
-import { ageLimitOf, type RunFacts } from '../run/run-facts.ts'
+import { isHeld, markAndCordon, mayStillGoDown } from '../run/node-step.ts'
+import { ageLimitOf, batchDeadline, type RunFacts } from '../run/run-facts.ts'
 import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../run/step-view.ts'
 import { deleteNode, terminateMachine } from '../run/terminate.ts'
-import { isAlive, surgeOf } from './ledger.ts'
+import { isAlive, notInService, surgeOf } from './ledger.ts'
 import { labelNode } from './node-labels.ts'
+import { isSpareMember } from './surge.ts'
 
 /** Returns undefined once the old member is gone. A cloud may give its name to another machine. */
 export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): Member | undefined {
@@ -43,7 +46,10 @@ function nextStep(facts: RunFacts, entry: BatchNode, member: Member | undefined)
   const hasLeftEtcd = hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
   // There is no way back into etcd, so nothing may pause this step.
   if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on.member, on.machine.id)
-  return { ...(evacuate(facts, entry, member) ?? retire(facts, entry, on)), beforeStop: true }
+  return {
+    ...(evacuate(facts, entry, member) ?? awaitRecovery(facts, entry, member) ?? retire(facts, entry, on)),
+    beforeStop: true,
+  }
 }
 
 function hostsEtcd(facts: RunFacts): boolean {
@@ -65,6 +71,17 @@ function evacuate(facts: RunFacts, entry: BatchNode, member: Member): NextStep |
   const drain = drainStep(facts, member)
   const action = labelNode(node, drain === undefined ? 'drained' : 'draining')
   return action === undefined ? drain : { step: 'Draining', action }
+}
+
+/** A machine that can take its pods back is kept until they are Ready elsewhere. Without surge, it has to make way for its successor. */
+function awaitRecovery(facts: RunFacts, entry: BatchNode, member: Member): NextStep | undefined {
+  const canStay = facts.batch?.surge || entry.surplus || isSpareMember(facts, member)
+  if (!canStay || notInService(facts.observed, member) !== undefined) return undefined
+  const problem = strandedProblem(facts) ?? soakProblem(facts)
+  if (problem === undefined) return undefined
+  if (isAbandoned(facts)) return { step: 'Skipped', change: { withdrawn: true } }
+  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
+  return { step: 'Draining', waits: `its machine is kept: ${problem.message}`, forPods: true }
 }
 
 function retire(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {

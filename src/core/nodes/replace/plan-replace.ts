@@ -4,17 +4,19 @@
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { displacedPods, pendingProblem } from '../availability/evicted-pods.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
-import { pendingProblem } from '../limits/evicted-pods.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
 import { type BatchSelection, workOf } from '../limits/pick-batch.ts'
 import { preflight } from '../limits/preflight.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
+import { hasDisrupted } from '../limits/repair.ts'
 import { isAutomatic } from '../rotation/gate.ts'
-import type { NodeAction } from '../run/action.ts'
 import { isCancelled } from '../run/cancellation.ts'
 import { fail } from '../run/outcome.ts'
+import { overridesOf } from '../run/overrides.ts'
 import { freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
 import { coversGroup, isSelected, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
@@ -23,13 +25,13 @@ import { planAutoFreeze } from './auto-freeze.ts'
 import { claimReplacements, pickReplacements } from './claim-replacements.ts'
 import { aliveIn, isMissing, replacementsOf } from './ledger.ts'
 import { cancelFailedLaunches, requestSupply } from './new-machines.ts'
-import { liftAdvanceCordons, markOldNodes } from './node-labels.ts'
+import { labelling, liftAdvanceCordons, markOldNodes } from './node-labels.ts'
 import { obstacleProblem } from './obstacles.ts'
 import { belowSize, planReplaceBatch } from './plan-replace-batch.ts'
 
 export function planReplace(facts: RunFacts): Step {
   const { batch, freeze } = facts.holder
-  const current = batch === undefined ? afterBatch(facts) : planReplaceBatch(facts, batch)
+  const current = batch === undefined ? afterBatch(facts) : (makeRoom(facts) ?? planReplaceBatch(facts, batch))
   if (isCancelled(facts.observed)) return current ?? planNext(facts)
   if (freeze !== undefined) return planAutoFreeze(facts, freeze, current ?? uncordonOld(facts))
   if (current !== undefined) return current
@@ -44,15 +46,15 @@ function afterBatch(facts: RunFacts): Step | undefined {
     : { actions, reason: NodeReason.Terminating, message: 'cleaning up failed launches' }
 }
 
-const labelling = (actions: readonly NodeAction[], message: string): Step | undefined =>
-  actions.length === 0 ? undefined : { actions, reason: NodeReason.Labelling, message }
-
 const uncordonOld = (facts: RunFacts): Step | undefined =>
   labelling(liftAdvanceCordons(facts), 'uncordoning the outdated nodes')
 
-/** The nodes that `cordonAllOld` cordoned counted as room for the evicted pods. The next batch cordons them again. */
-const makeRoom = (facts: RunFacts): Step | undefined =>
-  facts.observed.operation.spec.cordonAllOld && pendingProblem(facts) ? uncordonOld(facts) : undefined
+/** The nodes that were cordoned in advance counted as room for the evicted pods. The next batch cordons them again. */
+function makeRoom(facts: RunFacts): Step | undefined {
+  const uncordon = uncordonOld(facts)
+  if (uncordon === undefined || overridesOf(facts.observed).allowPendingPods || !pendingProblem(facts)) return undefined
+  return facts.batch === undefined || displacedPods(facts).some(schedulingFailureOf) ? uncordon : undefined
+}
 
 /** These only add capacity, so they do not wait for the cluster to be healthy: it may be unhealthy for lack of them. */
 function prepare(facts: RunFacts): Step | undefined {
@@ -108,7 +110,8 @@ function beforeSuccess(facts: RunFacts): Step | undefined {
   }
   if (holder.batches === undefined && workOf(facts).leftOut.length === 0) return undefined
   const short = [...facts.groups.keys()].flatMap((name) => belowSize(facts, name, aliveIn(observed, name).length))
-  const problems = [...short, ...(holder.batches === undefined ? [] : [...preflight(facts, []), ...learners(facts)])]
+  const unhealthy = hasDisrupted(facts) ? preflight(facts, []) : []
+  const problems = [...short, ...unhealthy, ...(holder.batches === undefined ? [] : learners(facts))]
   return problems.length === 0 ? allLeftOut(facts) : wait(facts, problems)
 }
 

@@ -1,7 +1,9 @@
 /** How a cluster differs from its target, and which operation removes each difference. */
+
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { damageProblem } from '../availability/damage.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import { pickBatch, workOf } from '../limits/pick-batch.ts'
@@ -81,7 +83,8 @@ export function obstacle(observed: RotationObserved, { cause, remedy }: Drift, n
   if (refused !== undefined || cause === 'size') return refused
   const work = workOf(facts)
   const pick = pickBatch(facts, work)
-  if (pick !== undefined) return [...preflight(facts, pick.members), ...spent(pick)][0]
+  if (pick !== undefined)
+    return damageProblem(facts, pick.members) ?? [...preflight(facts, pick.members), ...spent(pick)][0]
   const [first] = work.leftOut
   return first && { reason: first.reason, message: `${first.name} is left out: ${first.message}` }
 }

@@ -3,6 +3,7 @@
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { plural } from '../../../base/plural.ts'
+import type { Problem } from '../limits/problem.ts'
 import { succeed } from '../run/outcome.ts'
 import { momentOf, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
@@ -13,11 +14,12 @@ import { windowHold } from './windows.ts'
 export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.labels?.[Label.automatic] === 'true'
 
 /** Ends an operation that may start no further batch. Waiting would keep the cluster claimed and its nodes tainted for days. */
-export function deferred(facts: RunFacts): Step | undefined {
+export function deferred(facts: RunFacts, other?: Problem): Step | undefined {
   const { observed, holder, now } = facts
   const { operation, cluster, earlierWaves = [] } = observed
   if (!isAutomatic(operation)) return undefined
   const hold =
+    other ??
     waveHold(cluster, earlierWaves, now) ??
     windowHold(cluster, now) ??
     (operation.spec.restart && restartHold(cluster, earlierWaves, now)) ??

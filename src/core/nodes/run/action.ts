@@ -59,6 +59,12 @@ export type NodeAction =
       readonly deadline: number
       readonly overrides?: Partial<DrainPolicy> | undefined
     }
+  /** Starts a rolling update of the Deployment, if nobody wrote to it since. */
+  | {
+      readonly kind: 'RestartDeployment'
+      readonly deployment: Readonly<Record<'namespace' | 'name' | 'uid' | 'resourceVersion', string>>
+      readonly restartedAt: string
+    }
   | ({ readonly kind: 'StopMachine' } & OfMachine)
   /** Restarts the machine in place if it still runs this boot. */
   | ({ readonly kind: 'RebootMachine'; readonly bootId: string } & OfMachine)
@@ -79,8 +85,8 @@ export type NodeAction =
       readonly update: { readonly size?: number; readonly settings?: Settings; readonly createdSince?: number }
     }
   | ({ readonly kind: 'DeleteNode' } & OfNode)
-  /** One write: sets the rotation label and the whole list of taints. */
-  | ({ readonly kind: 'LabelNode'; readonly rotation: RotationLabel; readonly taints: readonly Taint[] } & OfNode)
+  /** One write: sets the whole list of taints, and the rotation label if there is one. */
+  | ({ readonly kind: 'LabelNode'; readonly rotation?: RotationLabel; readonly taints: readonly Taint[] } & OfNode)
   | ({ readonly kind: 'CreateFreeze' } & Freeze)
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }

@@ -59,5 +59,6 @@ export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<O
 
 export function summary(views: readonly StepView[]): string {
   const steps = [...Map.groupBy(views, ({ step }) => step)].map(([step, own]) => `${own.length} ${step}`).join(', ')
-  return `${plural(views.length, 'node')} in progress: ${steps}`
+  const waits = views.find(({ forPods }) => forPods)?.waits
+  return `${plural(views.length, 'node')} in progress: ${steps}${waits === undefined ? '' : `; ${waits}`}`
 }

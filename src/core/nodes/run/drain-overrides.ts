@@ -2,17 +2,35 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
-import type { DrainPolicy } from '../../drain/model.ts'
+import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
+import { keptPods } from '../availability/last-replica.ts'
 import { jobDeadline } from '../limits/long-jobs.ts'
+import type { Member } from '../model.ts'
 import { overridesOf } from './overrides.ts'
 import type { RunFacts } from './run-facts.ts'
+import { isForced, momentOf } from './run-facts.ts'
 
-export function drainOverrides(facts: RunFacts): Partial<DrainPolicy> | undefined {
-  const { observed, holder } = facts
-  const longJobsUntil = jobDeadline(observed, holder.startedAt)
-  if (longJobsUntil === undefined) return undefined
-  return { ...forcedAfter(observed.operation.spec), longJobsUntil, awaitSuccessors: successorsCanRun(facts) }
+export function drainOverrides(facts: RunFacts, member: Member): Partial<DrainPolicy> | undefined {
+  const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined
+  const longJobsUntil = jobDeadline(facts, member)
+  if (longJobsUntil === undefined) return retry
+  return {
+    ...retry,
+    ...forcedAfter(facts.observed.operation.spec),
+    longJobsUntil,
+    awaitSuccessors: successorsCanRun(facts),
+  }
+}
+
+const isRetry = ({ holder, observed }: RunFacts, { name }: Member): boolean =>
+  Boolean(holder.resumes ?? holder.retriedSkipped ?? observed.cluster.status?.failedNodes?.includes(name))
+
+/** Returns what the drains of the batch keep for now, and how that affects their timeout. */
+export function successorWait(facts: RunFacts): SuccessorWait {
+  const { awaitsSuccessors, successorsReadyAt } = facts.batch ?? {}
+  const kept = new Set(keptPods(facts).keys())
+  return { kept, until: awaitsSuccessors || kept.size > 0 ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0) }
 }
 
 /** Without surge, a successor may have nowhere to run until this node is replaced. An override accepts that it never has. */

@@ -20,6 +20,7 @@ const FENCED: ReadonlySet<NodeAction['kind']> = new Set([
   'GuardNode',
   'CarryOver',
   'DrainNode',
+  'RestartDeployment',
 ])
 
 export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluster): Freshness {

@@ -5,7 +5,7 @@
  *   Node and machine deleted -> dropped from the batch
  *   running, not yet restarted -> mark -> cordon -> drain -> wait for load balancers -> stop, or restart in place
  *   stopped              -> change (or restore the previous settings) -> start
- *   running again        -> verify: Ready, new boot ID, up to date, etcd healthy -> uncordon and unmark
+ *   running again        -> verify: Ready, new boot ID, up to date, etcd healthy, DaemonSets Ready -> uncordon and unmark
  *
  * An external etcd machine has no Node, so no mark, cordon, drain or boot ID: its state, settings and endpoint verify it.
  */
@@ -14,16 +14,16 @@ import { parseDuration } from '../../../api/duration.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { DEFAULT_REBOOT_TIMEOUT } from '../../../api/v1alpha1/provider-settings.ts'
-import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { BlockCause } from '../../drain/model.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { daemonsProblem } from '../availability/daemons.ts'
+import { displacedPods } from '../availability/evicted-pods.ts'
 import { missingData } from '../limits/problem.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
-import type { DrainFacts, Member, NodeFacts } from '../model.ts'
-import { awaitLoadBalancers, guardNode, missingGuards } from '../neighbours/guards.ts'
+import type { Member, NodeFacts } from '../model.ts'
+import { guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from './action.ts'
-import { isCancelled, isSuperseded } from './cancellation.ts'
-import { drainOverrides } from './drain-overrides.ts'
+import { drainStep, giveBack, isAbandoned, timedOut } from './drain-step.ts'
 import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 import { completedRestart, isRestart, restartIdOf } from './restart.ts'
@@ -34,12 +34,11 @@ import {
   isProviderLost,
   isRunning,
   isStopped,
-  momentOf,
   PROVIDER_PATIENCE_MS,
   type RunFacts,
   reasonsToUpdate,
 } from './run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, type StepView, truncate } from './step-view.ts'
+import { failStep, type MemberWithMachine, type NextStep, type StepView } from './step-view.ts'
 
 export function stepOf(facts: RunFacts, entry: BatchNode): StepView {
   const member = facts.byName.get(entry.name)
@@ -129,72 +128,6 @@ function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
 const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep =>
   drainStep(facts, on.member) ?? takeDown(facts, entry, on)
 
-/** Budgets close briefly in every healthy drain, so a cancellation gives up only on one that has run for this long. */
-const CANCEL_GRACE_MS = 30_000
-const BLOCKING: ReadonlySet<BlockCause> = new Set([
-  'BudgetExhausted',
-  'SeveralBudgets',
-  'WebhookDenied',
-  'LongJob',
-  'DoNotDisrupt',
-  'Unmanaged',
-  'EmptyDir',
-  'SuccessorNotReady',
-])
-
-const isBlocked = (drain: DrainFacts | undefined): boolean =>
-  drain?.blockers?.some(({ cause }) => BLOCKING.has(cause)) ?? false
-
-const drainStart = ({ batch, now }: RunFacts): number => momentOf(batch?.drainStartedAt ?? batch?.startedAt, now)
-
-/** A superseded operation finishes a drain that makes progress; a cancelled one does not wait for any. */
-const isAbandoned = (facts: RunFacts, drain: DrainFacts | undefined): boolean =>
-  isCancelled(facts.observed) &&
-  facts.now >= drainStart(facts) + CANCEL_GRACE_MS &&
-  (!isSuperseded(facts.observed) || isBlocked(drain))
-
-const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: truncate(why) } })
-
-const abandon = (drain: DrainFacts | undefined): NextStep =>
-  skip(`drain cancelled${drain === undefined ? '' : `: ${drain.message}`}`)
-
-/** Returns a node to service unchanged, as long as its provider has not been asked to take it down. */
-export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: Member): NextStep | undefined {
-  if (entry.stopRequestedAt !== undefined) return undefined
-  if (node?.doNotDisrupt) return skip('it is annotated do-not-disrupt')
-  return isAbandoned(facts, drain) ? abandon(drain) : undefined
-}
-
-/** Undefined once the node is drained and out of the load balancers. */
-export function drainStep(facts: RunFacts, member: Member): NextStep | undefined {
-  const { drain, name } = member
-  switch (drain?.outcome) {
-    case 'Drained':
-      return afterDrain(facts, member)
-    case 'Failed':
-      if (isCancelled(facts.observed)) return abandon(drain)
-      return failStep(NodeReason.DrainFailed, `drain: ${drain.message}`)
-    case 'Skipped':
-      return skip(`drain: ${drain.message}`)
-    default: {
-      if (isAbandoned(facts, drain)) return abandon(drain)
-      const action = {
-        kind: 'DrainNode',
-        node: name,
-        startedAt: drainStart(facts),
-        deadline: batchDeadline(facts),
-        overrides: drainOverrides(facts),
-      } as const
-      return omitUndefined({ step: 'Draining', beforeStop: true, action, waits: drain?.message })
-    }
-  }
-}
-
-function afterDrain(facts: RunFacts, member: Member): NextStep | undefined {
-  const waits = awaitLoadBalancers(facts, member)
-  return waits === undefined ? undefined : { step: 'Draining', beforeStop: true, waits }
-}
-
 function whileStopped(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
   const { node } = on.member
   if (isRestart(facts) && !entry.stopped) return { step: 'Starting', change: { stopped: true } }
@@ -230,6 +163,23 @@ function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
       NodeReason.SettingsNotTaken,
       `it restarted but still differs from the desired settings: the provider reports ${reasonsToUpdate(facts, member).join('; ')}`,
     )
+  return awaitDaemons(facts, member) ?? finish(facts, member)
+}
+
+/** Undefined once the node's DaemonSets are Ready again. */
+export function awaitDaemons(facts: RunFacts, { name, node }: Member): NextStep | undefined {
+  const problem = daemonsProblem(facts, (other) => other === name)
+  if (problem === undefined) return undefined
+  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
+  // The node is as far back as Kobe can bring it, so a cancellation does not wait for the rest.
+  if (isAbandoned(facts)) return undefined
+  const waiting = { step: 'Verifying', waits: problem.message, forPods: true } as const
+  if (node?.cordon !== 'ours' || !displacedPods(facts).some(schedulingFailureOf)) return waiting
+  // A daemon may depend on a pod that waits for this node. The node stays out of the load balancers meanwhile.
+  return { ...waiting, action: { ...releaseNode(node), remove: [] } }
+}
+
+function finish(facts: RunFacts, member: Member): NextStep {
   const restartId = restartIdOf(facts)
   if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
     return { step: 'Uncordoning', action: { ...releaseNode(member.node), restartId } }

@@ -13,7 +13,8 @@ export function overrideNotes(observed: NodesObserved): Note[] {
   const { allowNoRoom, allowPendingPods, discardVolumes, skipHealthChecks } = overridesOf(observed)
   return [
     allowNoRoom && 'allowNoRoom: pods are evicted even if they fit on no node',
-    allowPendingPods && 'allowPendingPods: the operation continues while evicted pods are unschedulable or fail',
+    allowPendingPods &&
+      'allowPendingPods: the operation continues while evicted pods are unschedulable or fail, and does not wait until workloads and DaemonSets are Ready',
     discardVolumes && `discardVolumes: the data of ${discardVolumes.join(', ')} may be lost`,
     skipHealthChecks && `skipHealthChecks: ${skipHealthChecks.join(', ')} need not pass`,
   ].flatMap((what) => (what ? note(NodeReason.Overridden, `override ${what}`, 'Warning') : []))

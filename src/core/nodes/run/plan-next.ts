@@ -11,19 +11,23 @@ import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
+import { damageProblem } from '../availability/damage.ts'
+import { pendingProblem } from '../availability/evicted-pods.ts'
+import { beforeBatch } from '../availability/records.ts'
+import { soakProblem, strandedProblem } from '../availability/recovery.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
-import { beforeBatch, strandedProblem } from '../limits/evicted-pods.ts'
-import { awaitJobs } from '../limits/long-jobs.ts'
+import { awaitJobs, isCordonedForJobs } from '../limits/long-jobs.ts'
 import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../limits/pick-batch.ts'
-import { preflight } from '../limits/preflight.ts'
+import { failingCheck, preflight } from '../limits/preflight.ts'
 import { named, type Problem } from '../limits/problem.ts'
-import { tooManyDead } from '../limits/repair.ts'
+import { hasDisrupted, tooManyDead } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { withFailure } from '../replace/auto-freeze.ts'
+import { labelling, taintWaitingNodes } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
-import { deferred } from '../rotation/gate.ts'
+import { deferred, isAutomatic } from '../rotation/gate.ts'
 import { isScaleUp } from '../scale/scale-target.ts'
 import { describeUnreported, restorable } from '../settings/out-of-date.ts'
 import { releaseNode } from './action.ts'
@@ -51,7 +55,13 @@ export interface Procedure {
   readonly beforeSuccess?: (facts: RunFacts) => Step | undefined
 }
 
-const IN_PLACE: Procedure = { pick: pickBatch, start: (facts, pick) => awaitJobs(facts, pick) ?? claim(facts, pick) }
+const IN_PLACE: Procedure = {
+  pick: pickBatch,
+  start: (facts, pick) =>
+    labelling(taintWaitingNodes(facts, pick), 'tainting the nodes that are still to go') ??
+    awaitJobs(facts, pick) ??
+    claim(facts, pick),
+}
 
 export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
   return resume(facts) ?? cancelled(facts) ?? proceed(facts, procedure)
@@ -82,6 +92,7 @@ function isHealthy(facts: RunFacts, member: Member): boolean {
   const { node, machine } = member
   if (node === undefined || machine?.state !== 'Running' || !node.ready) return false
   if (isReplace(facts.observed)) return !isCordonedInAdvance(node)
+  if (isCordonedForJobs(facts, member)) return freezesOf(facts).length > 0 || pendingProblem(facts) !== undefined
   return node.mark !== node.bootId || !differs(facts, member)
 }
 
@@ -113,8 +124,18 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, notes)
   const problems = [...baking(facts), ...spent(pick), ...preflight(facts, pick.members)]
-  const next = problems.length > 0 ? wait(facts, problems) : (deferred(facts) ?? procedure.start(facts, pick))
+  const next = problems.length > 0 ? wait(facts, problems) : begin(facts, procedure, pick)
   return { ...next, notes: [...notes, ...(next.notes ?? [])] }
+}
+
+function begin(facts: RunFacts, procedure: Procedure, pick: BatchSelection): Step {
+  const damage = isAutomatic(facts.observed.operation) ? damageProblem(facts, pick.members) : undefined
+  return deferred(facts, damage) ?? soaking(facts) ?? procedure.start(facts, pick)
+}
+
+function soaking(facts: RunFacts): Step | undefined {
+  const problem = soakProblem(facts)
+  return problem && report(problem.reason, `waiting: ${problem.message}`)
 }
 
 /** Providers need a moment to find out which nodes request a restart. Starting before that would break the order of the groups. */
@@ -156,7 +177,7 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
     const message = `${plural(waiting.length, 'node of an earlier run is', 'nodes of an earlier run are')} not back yet: ${named(waiting)}`
     return wait(facts, [{ reason: NodeReason.PreflightFailed, message }])
   }
-  const pending = strandedProblem(facts)
+  const pending = strandedProblem(facts) ?? (hasDisrupted(facts) ? failingCheck(facts) : undefined)
   if (pending !== undefined) return wait(facts, [pending])
   const done = facts.holder.done ?? 0
   const message = successMessage(facts, notes.length)
@@ -166,7 +187,7 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
     return { ...fail(facts, { reason: NodeReason.LocalData, message: kept }), notes }
   }
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
-  return { ...succeed(facts, message), notes: [...notes, ...upToDate] }
+  return soaking(facts) ?? { ...succeed(facts, message), notes: [...notes, ...upToDate] }
 }
 
 /** A Node or etcd member that the provider omits must not pass as up to date. */
@@ -216,7 +237,8 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const message = problems.map((problem) => problem.message).join('; ')
   const reason = problems[0]?.reason ?? NodeReason.NoData
   const since = facts.holder.holdSince
-  const base = report(reason, `waiting: ${message}`, 'Warning')
+  // Every healthy rollout waits for pods to start.
+  const base = report(reason, `waiting: ${message}`, reason === NodeReason.PodsNotReady ? 'Info' : 'Warning')
   if (reason === NodeReason.Baking) return { ...base, wakeAt: [facts.now + POLL_MS] }
   if (since === undefined) {
     const holder = { ...facts.holder, holdSince: formatTimestamp(facts.now) }
@@ -236,7 +258,7 @@ export function giveUp(facts: RunFacts, problem: Problem): Step {
 export function claim(facts: RunFacts, pick: BatchSelection): Step {
   const batch = { startedAt: formatTimestamp(facts.now), group: pick.group.name, nodes: pick.members.map(entryOf) }
   return {
-    actions: [setHolder(facts.observed.cluster, { ...beforeBatch(facts.holder), batch })],
+    actions: [setHolder(facts.observed.cluster, { ...beforeBatch(facts, pick.members), batch })],
     notes: [
       note(NodeReason.BatchClaimed, `next: ${named(pick.members)} (${pick.message})`),
       ...foreignCordonNotes(pick.members.flatMap(({ node }) => node ?? [])),

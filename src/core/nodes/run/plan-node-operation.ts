@@ -13,9 +13,9 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
+import { withRecords } from '../availability/records.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder } from '../cluster/held-cluster.ts'
-import { recordBeforeEvicting } from '../limits/evicted-pods.ts'
 import { protectData } from '../limits/local-data.ts'
 import { withDeadNodesDrained } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
@@ -85,7 +85,7 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 
 /** Applies the safeguards that every planner needs before it evicts or terminates. */
 const planGuarded = (facts: RunFacts): Step =>
-  withCancellation(facts.observed, protectData(facts, recordBeforeEvicting(facts, planHeld(facts))))
+  withCancellation(facts.observed, protectData(facts, withRecords(facts, planHeld(facts))))
 
 function planHeld(facts: RunFacts): Step {
   const { outcome, type, batch } = facts.holder

@@ -14,10 +14,14 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { damageAfter } from '../availability/damage.ts'
+import { describeInterruptions } from '../availability/interruptions.ts'
 import { endState } from '../cluster/cluster-state.ts'
 import { setCluster, stateOf } from '../cluster/held-cluster.ts'
 import { failedNodesAfter, unrepairedNodes } from '../cluster/unrepaired.ts'
+import { undrainableNodes } from '../limits/blocked-nodes.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
+import { jobWaitsAfter } from '../limits/long-jobs.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { missingData, named } from '../limits/problem.ts'
 import type { Member, NodeFacts } from '../model.ts'
@@ -88,7 +92,10 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   const level = outcome.phase === 'Failed' || left !== undefined ? 'Warning' : 'Info'
   return {
     phase: outcome.phase,
-    notes: [note(reason as NodeReason, left === undefined ? message : `${message}. ${left}`, level)],
+    notes: [
+      note(reason as NodeReason, left === undefined ? message : `${message}. ${left}`, level),
+      ...describeInterruptions(facts).map((what) => note(NodeReason.Interruption, what, 'Warning')),
+    ],
     reason:
       outcome.phase === 'Succeeded' && remainingFailure(facts).length > 0
         ? NodeReason.EarlierFailureRemains
@@ -111,12 +118,17 @@ function finalMessage(facts: RunFacts, outcome: Outcome): string {
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
+    ...describeInterruptions(facts),
+    ...list('Still down', outcome.phase === 'Succeeded' && facts.holder.repairs ? stillDown(facts) : []),
     ...list('Deleted during the rollout', facts.holder.gone ?? []),
     isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
   ]
     .filter((part) => part !== undefined)
     .join('. ')
 }
+
+const stillDown = ({ observed }: RunFacts): string[] =>
+  observed.members.filter((member) => !isServing(member)).map(({ name }) => name)
 
 /** An ended operation lists only nodes that failed or were skipped, never a step in progress. */
 function unfinishedNodes({ holder, batch, byName }: RunFacts): NonNullable<Step['nodes']> {
@@ -153,6 +165,8 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     ...ledger,
     daemonSets: (ledger.replacements ?? ledger.surges) && status.daemonSets,
     failedNodes: failedNodesAfter(facts),
+    damage: damageAfter(facts, outcome),
+    jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
     state: endOf(facts, facts.holder, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
@@ -212,6 +226,7 @@ function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),
     ...list('left out', leftOut(facts, outcome)),
+    ...list('blocked too', outcome.phase === 'Failed' ? alsoBlocked(facts) : []),
     ...list(
       isDeleted(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
@@ -231,6 +246,14 @@ function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
     ...workOf(facts).leftOut.map(({ name, message }) => `${name}: ${message}`),
     ...unlisted.map(({ name }) => `${name}: the provider does not list its machine`),
   ]
+}
+
+function alsoBlocked(facts: RunFacts): string[] {
+  const undrainable = undrainableNodes(facts)
+  return workOf(facts)
+    .queue.flatMap(({ candidates }) => candidates)
+    .filter(({ name }) => undrainable.has(name) && !facts.entries.has(name))
+    .map(({ name }) => `${name}: ${undrainable.get(name)}`)
 }
 
 /** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */

@@ -184,3 +184,9 @@ export const notDoneInTime = (
   reason,
   message: `not done within ${nodeTimeoutOf(spec)}: ${what}`,
 })
+
+export const drainStart = ({ batch, now }: RunFacts): number => momentOf(batch?.drainStartedAt ?? batch?.startedAt, now)
+
+/** Whether the operation's drains delete what is left at their deadline. */
+export const isForced = ({ spec, observed }: RunFacts): boolean =>
+  spec.drain.onTimeout === 'Force' || observed.operation.spec.drainTimeout !== undefined

@@ -11,6 +11,8 @@ export interface NextStep {
   readonly action?: NodeAction
   /** What the step is waiting for. */
   readonly waits?: string
+  /** It waits for the user's pods, which the operation's own message then says too. */
+  readonly forPods?: boolean
   /** Must be stored in the batch before anything else is done. */
   readonly change?: Omit<BatchNode, 'name' | 'bootId' | 'machineId' | 'before' | 'surplus'>
   readonly done?: true

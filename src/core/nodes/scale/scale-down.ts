@@ -13,9 +13,9 @@ import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { strandedProblem } from '../availability/recovery.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
-import { strandedProblem } from '../limits/evicted-pods.ts'
 import { dataAtRisk, dataProblem } from '../limits/local-data.ts'
 import { preflight } from '../limits/preflight.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
@@ -26,8 +26,9 @@ import type { MachineFacts } from '../provider-facts.ts'
 import type { MachineAction } from '../run/action.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { isCancelled } from '../run/cancellation.ts'
+import { drainStep } from '../run/drain-step.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
-import { drainStep, markAndCordon } from '../run/node-step.ts'
+import { markAndCordon } from '../run/node-step.ts'
 import { fail, succeed } from '../run/outcome.ts'
 import { cancelled, claim, freezesOf, wait } from '../run/plan-next.ts'
 import { batchDeadline, isServing, type RunFacts } from '../run/run-facts.ts'
@@ -125,7 +126,7 @@ function blockerOf(facts: RunFacts, scale: ScaleTarget, isDrained: boolean): Pro
   const freezes = freezesOf(facts).map(({ reason }) => ({ reason: NodeReason.Frozen, message: `frozen: ${reason}` }))
   const [blocker] = [...freezes, ...removalBlockers(facts, scale)]
   const takesRoom = isDrained && leavingMembers(facts, scale).some(isServing)
-  return blocker ?? (takesRoom ? strandedProblem(facts, scale.nodes) : undefined)
+  return blocker ?? (takesRoom ? strandedProblem(facts) : undefined)
 }
 
 function paused(facts: RunFacts, views: readonly StepView[], { reason, message: why }: Problem): Step {

@@ -13,8 +13,9 @@ import { preflight } from '../limits/preflight.ts'
 import { missingData } from '../limits/problem.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import { releaseNode } from '../run/action.ts'
+import { drainStep, giveBack } from '../run/drain-step.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
-import { awaitHealth, drainStep, giveBack, isHeld, markAndCordon, stepOf, uncordon } from '../run/node-step.ts'
+import { awaitDaemons, awaitHealth, isHeld, markAndCordon, stepOf, uncordon } from '../run/node-step.ts'
 import { isServing, type RunFacts } from '../run/run-facts.ts'
 import { type MemberWithMachine, type NextStep, type StepView, withoutSkipping } from '../run/step-view.ts'
 import { isAtVersion, withLeadingV } from './version.ts'
@@ -103,6 +104,8 @@ function verify(facts: RunFacts, member: Member): NextStep {
   const isSilent = member.type === 'control' && !facts.observed.serving.has(member.name)
   return (
     awaitHealth(facts, member, () => false) ??
-    (isSilent ? { step: 'Verifying', waits: 'its API server does not answer yet' } : uncordon(member))
+    (isSilent
+      ? { step: 'Verifying', waits: 'its API server does not answer yet' }
+      : (awaitDaemons(facts, member) ?? uncordon(member)))
   )
 }

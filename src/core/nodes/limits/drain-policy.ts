@@ -1,8 +1,9 @@
 /** The drain policy of a cluster, as the planner takes it. */
 import { parseDuration } from '../../../api/duration.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
-import { DEFAULT_DRAIN_POLICY, type DrainPolicy } from '../../../core/drain/model.ts'
-import { drainTimeoutOf } from '../../../core/nodes/limits/timeouts.ts'
+import type { DrainPolicy } from '../../drain/model.ts'
+import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
+import { drainTimeoutOf } from './timeouts.ts'
 
 export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
   const { retryInterval, gracePeriodSeconds, deleteEmptyDirData, force, onTimeout } = spec.drain

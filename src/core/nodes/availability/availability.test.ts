@@ -1,0 +1,192 @@
+import { describe, expect, test } from 'vitest'
+import { T0 } from '../../../../test/support/objects/builders.ts'
+import { aMember, type HeldOptions, heldNodes, upToDate } from '../../../../test/support/objects/node-builders.ts'
+import {
+  boundVolume,
+  type PodInput,
+  placementNode,
+  placementPod,
+  schedulingFacts,
+} from '../../../../test/support/placement.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
+import { planDrain } from '../../drain/plan-drain.ts'
+import { pickBatch, workOf } from '../limits/pick-batch.ts'
+import { workloadOf } from '../limits/workload.ts'
+import { successorWait } from '../run/drain-overrides.ts'
+import { planNodeOperation } from '../run/plan-node-operation.ts'
+import { runFacts } from '../run/run-facts.ts'
+import { daemonsProblem } from './daemons.ts'
+import { keptPods } from './last-replica.ts'
+import { recoveryProblem } from './recovery.ts'
+import { optedInWorkloads, whyNotFirst } from './start-first.ts'
+
+const NAMES = ['w1', 'w2', 'w3']
+const pinned = (node = 'w1') => ({ nodeSelector: { 'kubernetes.io/hostname': node } })
+const pod = (name: string, node?: string, input: PodInput = {}) =>
+  placementPod(name, node, { owner: 'web-1', labels: { 'pod-template-hash': '1' }, ...input })
+const starting = (one: TrimmedPod, status = {}) => ({ ...one, status })
+const crashing = (one: TrimmedPod) =>
+  starting(one, { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] })
+const web = (spec = {}, metadata = {}) => ({
+  metadata: { name: 'web', namespace: 'default', uid: 'web', generation: 1, ...metadata },
+  spec: { replicas: 2, template: { spec: {} }, ...spec },
+  status: { observedGeneration: 9 },
+})
+const budget = (spec: object) => ({ metadata: { name: 'web', namespace: 'default' }, spec: { selector: {}, ...spec } })
+const OPTED_OUT = { deployments: [web({}, { annotations: { [Annotation.waitForReady]: 'false' } })] }
+const holder = { evicted: [{ uid: 'web-1' }], workloads: [{ uid: 'web', ready: 2 }] }
+const DRAINING = { batch: ['w1'], holder }
+
+function factsOf(
+  pods: TrimmedPod[],
+  objects: object = {},
+  options: HeldOptions = DRAINING,
+  members = NAMES.map((name) => aMember(name)),
+) {
+  const held = heldNodes(members, options)
+  const nodes = NAMES.map((name) => placementNode(name, { unschedulable: name === 'w1' && 'batch' in options }))
+  const observed = {
+    ...held,
+    scheduling: schedulingFacts({ nodes, pods, deployments: [web()] as never, ...objects }),
+    members: held.members.map((member) => ({
+      ...member,
+      node: { ...member.node!, ...(member.name === 'w1' && options.batch && { cordon: 'ours' as const }) },
+      workload: workloadOf(
+        held.cluster.spec,
+        pods.filter(({ spec }) => spec?.nodeName === member.name),
+      ),
+    })),
+  }
+  return runFacts(observed, held.cluster.status!.operation!, T0)
+}
+
+const kept = (...input: Parameters<typeof factsOf>) =>
+  [...keptPods(factsOf(...input)).values()].map((one) => one.pod.metadata.name)
+
+describe('the last Ready replica', () => {
+  const last = pod('b', 'w1')
+  const allowed = { ...DRAINING, operation: { overrides: { allowPendingPods: true } } }
+
+  test.each<[string, string[], ...Parameters<typeof factsOf>]>([
+    ['stays while its sibling is evicted', ['b'], [pod('a', 'w1'), last]],
+    ['stays while the successor is missing', ['b'], [last]],
+    ['stays while the successor crashes', ['b'], [last, crashing(pod('c', 'w2'))]],
+    ['stays if the successor would not fit on its node either', ['b'], [last, pod('c', undefined, pinned('w9'))]],
+    ['goes once the successor is Ready', [], [last, pod('c', 'w2')]],
+    ['goes if the successor waits for its node', [], [last, pod('c', undefined, pinned())]],
+    ['goes if its sibling was broken before', [], [last, crashing(pod('c', 'w2'))], {}, { batch: ['w1'] }],
+    ['is left to a budget', [], [last], { budgets: [budget({ maxUnavailable: 2 })] }],
+    ['goes if the workload opts out', [], [last], OPTED_OUT],
+    ['stays despite the override while the successor starts', ['b'], [last, starting(pod('c', 'w2'))], {}, allowed],
+    ['goes with the override if the successor crashes', [], [last, crashing(pod('c', 'w2'))], {}, allowed],
+  ])('%s', (_title, expected, ...input) => {
+    expect(kept(...input)).toEqual(expected)
+  })
+
+  test.each([
+    ['Fail', []],
+    ['Force', ['Delete']],
+  ] as const)('and the drain timeout with %s', (onTimeout, kinds) => {
+    const drain = {
+      ...{
+        pods: [last],
+        budgets: [],
+        daemonSets: new Set<string>(),
+        attachedClaims: new Set<string>(),
+        memory: new Map(),
+      },
+      node: { name: 'w1', reachable: true, machineOff: false },
+      policy: { ...DEFAULT_DRAIN_POLICY, onTimeout },
+      startedAt: T0 - 600_000,
+      operationDeadline: T0 + 600_000,
+      successorWait: successorWait(factsOf([last])),
+    }
+    expect(planDrain(drain, T0)).toMatchObject({ outcome: 'InProgress', actions: kinds.map((kind) => ({ kind })) })
+  })
+
+  test.each([
+    ['that can move share a batch', [pod('a', 'w1'), pod('b', 'w2')], ['w1', 'w2']],
+    ['that must wait for their nodes do not', [pod('a', 'w1', pinned()), pod('b', 'w2', pinned('w2'))], ['w1']],
+  ])('replicas %s', (_title, pods, nodes) => {
+    const facts = factsOf(pods, {}, { operation: { maxUnavailable: 2 } })
+    expect(pickBatch(facts, workOf(facts))?.members.map(({ name }) => name)).toEqual(nodes)
+  })
+})
+
+test.each([
+  ['a workload that is short', {}, 'PodsNotReady'],
+  ['one that was deleted', { deployments: [] }, undefined],
+  ['one that opts out', OPTED_OUT, undefined],
+  ['a list that failed', { deployments: undefined, unreadable: [{ resource: 'deployments' }] }, 'NoData'],
+  [
+    'a missing right',
+    { deployments: undefined, unreadable: [{ resource: 'deployments', forbidden: true }] },
+    undefined,
+  ],
+])('the next batch after %s', (_title, objects, reason) => {
+  expect(recoveryProblem(factsOf([pod('a', 'w2')], objects, { holder }))?.reason).toBe(reason)
+})
+
+test.each([
+  [
+    'a health check that fails',
+    { spec: { healthChecks: [{ name: 'shop', type: 'http' }] }, holder: { batches: 1 } },
+    'health check shop',
+  ],
+  ['the soak', { holder: { soakUntil: formatTimestamp(T0 + 5_000) } }, 'must stay Ready'],
+])('a restart does not succeed during %s', (_title, options, message) => {
+  const { observed } = factsOf([], {}, options as HeldOptions, [aMember('w1', upToDate)])
+  expect(planNodeOperation(observed, T0).status.message).toContain(message)
+})
+
+test.each([
+  ['is left over from before the boot', -600, undefined, 'DaemonSetsNotReady'],
+  ['is new', 0, undefined, undefined],
+  ['follows a container that the shutdown killed', 0, -600, undefined],
+  ['follows a crash since the boot', 0, -5, 'DaemonSetsNotReady'],
+])("a daemon's Ready condition that %s", (_title, started, crashed, reason) => {
+  const at = (seconds: number) => ({ startedAt: formatTimestamp(T0 + seconds * 1000) })
+  const daemon = placementPod('agent', 'w1', { ownerKind: 'DaemonSet' })
+  const lastState = crashed === undefined ? {} : { terminated: { exitCode: 137, ...at(crashed) } }
+  const status = { ...daemon.status, containerStatuses: [{ state: { running: at(started) }, lastState }] }
+  const daemons = { sets: ['agent'], nodes: [{ name: 'w1', lastStart: at(-600).startedAt }] }
+  const options = { batch: [{ name: 'w1', bootId: 'earlier' }], holder: { daemons } }
+  const facts = factsOf([{ ...daemon, status }], { daemonSets: [{ metadata: { uid: 'agent' } }] }, options)
+  expect(daemonsProblem(facts, () => true)?.reason).toBe(reason)
+})
+
+describe('starting the new pod first', () => {
+  const single = (spec = {}, generation = 1) => ({
+    deployments: [web({ replicas: 1, ...spec }, { generation, annotations: { [Annotation.startFirst]: 'true' } })],
+  })
+  const volumes = (mode: string) => ({ volumes: [boundVolume('pv', 'data', { accessModes: [mode] })] })
+
+  test.each<[string, object, PodInput?]>([
+    ['works', { budgets: [budget({ minAvailable: 1 })] }],
+    ['works', volumes('ReadWriteMany'), { claim: 'data' }],
+    ['its claim default/data', volumes('ReadWriteOnce'), { claim: 'data' }],
+    ['paused', single({ paused: true })],
+    ['Recreate', single({ strategy: { type: 'Recreate' } })],
+    ['stops a pod first', single({ strategy: { rollingUpdate: { maxUnavailable: 1 } } })],
+    ['tolerate the cordon', {}, { tolerations: [{ operator: 'Exists' }] }],
+    ['allows no disruption', { budgets: [budget({ maxUnavailable: 0 })] }],
+    ['allows no disruption', { budgets: [budget({ minAvailable: '100%' })] }],
+    ['no other node has room', {}, pinned()],
+  ])('%s (%#)', (answer, objects, input = {}) => {
+    const facts = factsOf([pod('a', 'w1', input)], { ...single(), ...objects })
+    expect(whyNotFirst(facts, optedInWorkloads(facts)[0]!, ['w1']) ?? 'works').toContain(answer)
+    expect(keptPods(facts).size).toBe(answer === 'works' ? 1 : 0)
+  })
+
+  test.each([
+    ['is still to be sent', 1, 1],
+    ['was reverted', 3, 0],
+  ])('a stored restart that %s', (_title, generation, size) => {
+    const facts = factsOf([pod('a', 'w1')], single({}, generation))
+    const startedFirst = [{ uid: 'web', generation: 1, replicaSet: 'web-1', restartedAt: 'then' }]
+    expect(keptPods({ ...facts, batch: { ...facts.batch!, startedFirst } }).size).toBe(size)
+  })
+})

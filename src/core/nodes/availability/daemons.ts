@@ -1,0 +1,116 @@
+/** A restarted or upgraded node is back once the DaemonSet pods that were Ready on it, and that it should still run, are Ready again. */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { containerStatusesOf } from '../../../api/builtin/pod.ts'
+import { hasReadyCondition } from '../../../api/node-facts.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import type { DaemonNode } from '../../../api/v1alpha1/availability-status.ts'
+import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { optsOut } from '../../drain/do-not-disrupt.ts'
+import { belongsToNode, controllerOf, podName } from '../../drain/pod.ts'
+import { daemonRunsOn } from '../../placement/daemons.ts'
+import { nodeOf, restartedNode } from '../../placement/future-nodes.ts'
+import type { DaemonSet } from '../../placement/model.ts'
+import { someOf } from '../../some-of.ts'
+import type { Problem } from '../limits/problem.ts'
+import type { Member } from '../model.ts'
+import { overridesOf } from '../run/overrides.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { isServing } from '../run/run-facts.ts'
+import { failureOf, isRecovering } from './pod-health.ts'
+import { isLive, isReadyPod, nameWithKind, podsOn } from './workloads.ts'
+
+/** Nodes of earlier batches whose daemons are still watched. */
+const KEPT_NODES = 50
+
+/** The pods of Kobe's own DaemonSets use their readiness as a signal, and serve nobody. */
+export const awaitedDaemonSets = ({ observed }: RunFacts): DaemonSet[] =>
+  (observed.scheduling?.daemonSets ?? []).filter(
+    (set) => !isDeleting(set) && !optsOut(set) && set.metadata.labels?.[Label.managedBy] !== OPERATOR_NAME,
+  )
+
+const podsOfSet = (pods: readonly TrimmedPod[], { metadata }: DaemonSet): TrimmedPod[] =>
+  pods.filter((pod) => controllerOf(pod)?.uid === metadata.uid && isLive(pod))
+
+const startsOf = ({ status }: TrimmedPod): string[] =>
+  (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? [])
+
+/** Returns those of the DaemonSets that the node should run, and that have no pod there which `works`. */
+export function absentDaemons(
+  facts: RunFacts,
+  name: string,
+  sets: readonly DaemonSet[],
+  works = (pod: TrimmedPod): boolean => isReadyPod(facts, pod),
+): DaemonSet[] {
+  const { scheduling } = facts.observed
+  const node = sets.length === 0 ? undefined : scheduling && nodeOf(scheduling, name)
+  if (node === undefined) return []
+  const pods = podsOn(facts, name)
+  return sets.filter((set) => {
+    const own = podsOfSet(pods, set)
+    // Right after a boot, the node still has taints that keep new daemon pods away.
+    return own.length > 0 ? !own.some(works) : daemonRunsOn(set.spec?.template?.spec ?? {}, restartedNode(node))
+  })
+}
+
+/** Returns `status.operation.daemons` for the claim of these nodes. */
+export function daemonsWith(facts: RunFacts, members: readonly Member[]): OperationHolder['daemons'] {
+  const { daemons, type } = facts.holder
+  const awaited = awaitedDaemonSets(facts)
+  if (type === 'Scale' || awaited.length === 0) return daemons
+  const sets = new Set(daemons?.sets)
+  const nodes = members.filter(isServing).map(({ name }) => {
+    const pods = podsOn(facts, name).filter((pod) => belongsToNode(pod) && isReadyPod(facts, pod))
+    for (const set of awaited) if (podsOfSet(pods, set).length > 0) sets.add(set.metadata.uid)
+    const unready = absentDaemons(facts, name, awaited).map(({ metadata }) => metadata.uid)
+    const lastStart = pods.flatMap(startsOf).sort().at(-1)
+    return omitUndefined<DaemonNode>({ name, lastStart, unready: unready.length === 0 ? undefined : unready })
+  })
+  const earlier = daemons?.nodes.filter((one) => !members.some(({ name }) => name === one.name)) ?? []
+  return { sets: [...sets].slice(-MAX_RECORDED), nodes: [...earlier.slice(-KEPT_NODES), ...nodes] }
+}
+
+function isBack(facts: RunFacts, { name, lastStart = '' }: DaemonNode, pod: TrimmedPod): boolean {
+  // However a container ended with the shutdown, that was no crash.
+  const crashes = containerStatusesOf(pod).some(
+    (one) => isRecovering(one, facts.now) && (one.lastState?.terminated?.startedAt ?? '') > lastStart,
+  )
+  if (!hasReadyCondition(pod) || crashes) return false
+  const entry = facts.entries.get(name)
+  if (entry === undefined || entry.bootId === facts.byName.get(name)?.node?.bootId) return true
+  // A kubelet reports its new boot ID before it updates the statuses of its pods.
+  const stoppedAt = entry.stopRequestedAt ?? facts.batch?.startedAt ?? ''
+  return startsOf(pod).every((startedAt) => startedAt > lastStart || startedAt >= stoppedAt)
+}
+
+/** The DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. */
+export function lostDaemons(facts: RunFacts, concerns: (node: string) => boolean): { set: DaemonSet; node: string }[] {
+  const { sets = [], nodes = [] } = facts.holder.daemons ?? {}
+  const awaited = awaitedDaemonSets(facts).filter(({ metadata }) => sets.includes(metadata.uid))
+  return nodes
+    .filter(({ name }) => concerns(name) && facts.byName.get(name)?.node?.ready)
+    .flatMap((record) => {
+      const expected = awaited.filter(({ metadata }) => !record.unready?.includes(metadata.uid))
+      const absent = absentDaemons(facts, record.name, expected, (pod) => isBack(facts, record, pod))
+      return absent.map((set) => ({ set, node: record.name }))
+    })
+}
+
+/** By default, it judges the nodes of earlier batches. */
+export function daemonsProblem(
+  facts: RunFacts,
+  concerns = (node: string): boolean => !facts.entries.has(node),
+): Problem | undefined {
+  if (overridesOf(facts.observed).allowPendingPods) return undefined
+  const lost = lostDaemons(facts, concerns).map(({ set, node }) => {
+    const [pod] = podsOfSet(podsOn(facts, node), set)
+    const why =
+      pod === undefined ? 'it has no pod there' : `${podName(pod)}: ${failureOf(pod, facts.now) ?? 'not Ready'}`
+    return `${nameWithKind('DaemonSet', set)} is not Ready again on ${node} (${why})`
+  })
+  return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(lost) }
+}

@@ -1,0 +1,121 @@
+/** Keeps the claim's records of workloads current. They are stored before the step that relies on them, so a crash loses nothing. */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { MAX_EVICTED, MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
+import type { Batch, OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { sameStatus } from '../../status-equality.ts'
+import { setHolder } from '../cluster/held-cluster.ts'
+import { isDead } from '../limits/repair.ts'
+import type { Member } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { momentOf } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
+import { daemonsWith } from './daemons.ts'
+import { controllerRecords } from './evicted-pods.ts'
+import { currentGaps, jobsToEnd, unfinishedJobs } from './interruptions.ts'
+import { keptPods } from './last-replica.ts'
+import { soakProblem, strandedProblem } from './recovery.ts'
+import { newRestarts, restartActions, restartNotes } from './start-first.ts'
+import { leavingControllers, leavingNodes, leavingWorkloads, readyPods, unreadableWorkloads } from './workloads.ts'
+
+/** Returns the write that updates the records, if they have changed, and otherwise the step. */
+export function withRecords(facts: RunFacts, step: Step): Step {
+  const { holder, observed } = facts
+  if (holder.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
+  const { actions = [], notes = [], wakeAt = [] } = step
+  const evicts = actions.some(({ kind }) => kind === 'DrainNode')
+  const updated = currentRecords(facts, evicts)
+  if (!sameStatus(holder, updated)) {
+    // The notes of a write that has to wait would announce it too early.
+    const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
+    return { ...step, notes: isPostponed ? [] : notes, actions: [setHolder(observed.cluster, updated)] }
+  }
+  return {
+    ...step,
+    actions: evicts ? [...actions, ...restartActions(facts)] : actions,
+    notes: [...notes, ...restartNotes(facts)],
+    wakeAt: [...wakeAt, soakProblem(facts) && momentOf(holder.soakUntil, 0)],
+  }
+}
+
+function currentRecords(facts: RunFacts, evicts: boolean): OperationHolder {
+  const { holder } = facts
+  return omitUndefined<OperationHolder>({
+    ...holder,
+    ...(evicts && baselines(facts)),
+    interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
+    gaps: bounded(currentGaps(facts)),
+    soakUntil: holder.soakUntil ?? soakEnd(facts),
+    batch: holder.batch && batchRecords(facts, holder.batch, evicts),
+  })
+}
+
+/** A stored list is absent if it is empty. */
+export const bounded = <T>(records: T[], most = MAX_RECORDED): T[] | undefined =>
+  records.length === 0 ? undefined : records.slice(0, most)
+
+/** Of two records with the same UID, the later one is kept. */
+export const merged = <T extends { uid: string }>(earlier: readonly T[], later: readonly T[] = []): T[] => [
+  ...new Map([...earlier, ...later].map((record) => [record.uid, record])).values(),
+]
+
+/** Puts the records of the batch last, because the list is cut from the front. Its order alone causes no write. */
+function withLatest<T extends { uid: string }>(stored: T[] | undefined, records: readonly T[]): T[] | undefined {
+  const known = new Map(stored?.map((record) => [record.uid, record]))
+  const latest = records.slice(0, MAX_EVICTED)
+  if (latest.every((record) => sameStatus(record, known.get(record.uid)))) return stored
+  for (const { uid } of latest) known.delete(uid)
+  return [...known.values(), ...latest].slice(-MAX_EVICTED)
+}
+
+/** A workload's number never falls, and it rises if the workload has grown since an earlier eviction. */
+function baselines(facts: RunFacts) {
+  const { evicted, workloads } = facts.holder
+  const stored = new Map(workloads?.map(({ uid, ready }) => [uid, ready]))
+  const numbers = leavingWorkloads(facts).flatMap((workload) => {
+    const { uid, wanted } = workload
+    const ready = Math.max(stored.get(uid) ?? 0, Math.min(readyPods(facts, workload).length, wanted))
+    return ready === 0 ? [] : { uid, ready }
+  })
+  return {
+    evicted: withLatest(evicted, controllerRecords(facts, leavingControllers(facts))),
+    workloads: withLatest(workloads, numbers),
+  }
+}
+
+function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
+  const waits = (evicts || batch.awaitsSuccessors) && keptPods(facts).size > 0
+  return omitUndefined<Batch>({
+    ...batch,
+    awaitsSuccessors: waits || undefined,
+    successorsReadyAt: batch.awaitsSuccessors && !waits ? formatTimestamp(facts.now) : batch.successorsReadyAt,
+    startedFirst: bounded(merged(batch.startedFirst ?? [], evicts ? newRestarts(facts) : []), MAX_EVICTED),
+  })
+}
+
+/** The soak takes this share of the time that the first batch took, so it never makes a rollout much slower. */
+const SOAK_SHARE = 0.2
+const LONGEST_SOAK_MS = 30_000
+
+/** Undefined until the workloads and DaemonSets of the first batch have recovered. */
+function soakEnd(facts: RunFacts): string | undefined {
+  const { holder, spec, batch, now } = facts
+  if ((holder.workloads ?? holder.daemons) === undefined || spec.pace.canary === 'Off') return undefined
+  const isDrained = batch?.surge && [...leavingNodes(facts).values()].some(({ drain }) => drain?.outcome === 'Drained')
+  if ((batch !== undefined && !isDrained) || strandedProblem(facts) !== undefined) return undefined
+  return new Date(now + Math.min(LONGEST_SOAK_MS, (now - momentOf(holder.startedAt, now)) * SOAK_SHARE)).toISOString()
+}
+
+/** Returns the claim with which a batch of these nodes starts. It forgets the oldest records, to stay small in a large cluster. */
+export function beforeBatch(facts: RunFacts, members: readonly Member[]): OperationHolder {
+  const { holdSince: _over, evicted, workloads, repairs, ...holder } = facts.holder
+  return omitUndefined<OperationHolder>({
+    ...holder,
+    evicted: evicted?.slice(-MAX_RECORDED),
+    workloads: workloads?.slice(-MAX_RECORDED),
+    daemons: isReplace(facts.observed) ? undefined : daemonsWith(facts, members),
+    repairs: members.length > 0 && members.every((member) => isDead(facts, member)) ? (repairs ?? 0) + 1 : repairs,
+  })
+}

@@ -1,0 +1,193 @@
+/**
+ * A Deployment that opts in, and whose Ready pods are all in the batch, is restarted instead of evicted. Its own rolling update then
+ * stops the old pods once the new ones are Ready. Unlike a raised number of replicas, a restart leaves nothing to undo.
+ *
+ *   nodes cordoned -> restart stored in the batch -> template annotated -> the old pods go
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { resolveIntOrPercent } from '../../../api/quantity.ts'
+import type { StartFirst } from '../../../api/v1alpha1/availability-status.ts'
+import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { budgetName } from '../../drain/budgets.ts'
+import { controllerOf, lastingClaimsOf, podName, toleratesCordon } from '../../drain/pod.ts'
+import { placeAdditionalPod } from '../../placement/place-pods.ts'
+import { boundClaimOf } from '../../placement/snapshot.ts'
+import type { Note } from '../../plan.ts'
+import { placementRequest } from '../limits/room.ts'
+import type { Member } from '../model.ts'
+import type { NodeAction } from '../run/action.ts'
+import { overridesOf } from '../run/overrides.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { note } from '../run/step.ts'
+import { causeOfShortage } from './recovery.ts'
+import type { Workload } from './workloads.ts'
+import {
+  budgetsCovering,
+  creationRefusal,
+  findWorkload,
+  leavingNodes,
+  leavingWorkloads,
+  nodeNameOf,
+  readyPods,
+  selectsObject,
+} from './workloads.ts'
+
+export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
+
+/** Two pods of a pool member would be two clusters. */
+export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
+  const { annotations, labels } = workload.object.metadata
+  if (workload.kind !== 'Deployment' || labels?.[Label.managedBy] === OPERATOR_NAME) return false
+  const own = annotations?.[Annotation.startFirst]
+  if (own !== undefined) return own.toLowerCase() === 'true'
+  return spec.policy.startFirst !== undefined && selectsObject(spec.policy.startFirst, workload.object)
+}
+
+/** Why the Deployment cannot start a new pod while these nodes are drained; undefined if it can. */
+export function whyNotFirst(
+  facts: RunFacts,
+  workload: DeploymentWorkload,
+  nodes: readonly string[],
+): string | undefined {
+  const [pod] = readyPods(facts, workload)
+  if (pod === undefined) return 'it has no Ready pod'
+  return (
+    specObstacle(workload) ??
+    podObstacle(facts, workload, pod) ??
+    facts.observed.refusedRestarts?.get(workload.uid) ??
+    roomObstacle(facts, pod, nodes)
+  )
+}
+
+function specObstacle({ object: { spec }, wanted }: DeploymentWorkload): string | undefined {
+  const { maxSurge = '25%', maxUnavailable = '25%' } = spec.strategy?.rollingUpdate ?? {}
+  if (spec.paused) return 'it is paused'
+  if (spec.strategy?.type === 'Recreate') return 'its strategy is Recreate'
+  if (resolveIntOrPercent(maxUnavailable, wanted, 'down') > 0 || resolveIntOrPercent(maxSurge, wanted, 'up') === 0)
+    return 'its rolling update stops a pod first: set maxUnavailable to 0 and maxSurge to at least 1'
+  return spec.template.spec.nodeName ? 'its pod template names a node' : undefined
+}
+
+function podObstacle(facts: RunFacts, { wanted }: Workload, pod: TrimmedPod): string | undefined {
+  if (toleratesCordon(pod)) return 'its pods tolerate the cordon'
+  const exclusive = lastingClaimsOf(pod).find((claim) => {
+    const volume = facts.observed.scheduling?.volumes?.find((one) => boundClaimOf(one) === claim)
+    return !volume?.spec.accessModes?.some((mode) => mode.endsWith('Many'))
+  })
+  if (exclusive !== undefined) return `only one node at a time can mount its claim ${exclusive}`
+  // A rolling update ignores budgets, so one that an additional pod would not satisfy has to be honoured here.
+  const closed = budgetsCovering(facts, pod).find(({ spec: { maxUnavailable = 1, minAvailable = 0 }, status }) => {
+    const pods = Math.max(wanted, status?.expectedPods ?? 0) + 1
+    return (
+      resolveIntOrPercent(maxUnavailable, pods, 'up') === 0 || resolveIntOrPercent(minAvailable, pods, 'up') >= pods
+    )
+  })
+  return closed && `PodDisruptionBudget ${budgetName(closed)} allows no disruption`
+}
+
+/** The old pod still runs meanwhile, so it counts for affinities and spread constraints. */
+function roomObstacle(facts: RunFacts, pod: TrimmedPod, nodes: readonly string[]): string | undefined {
+  const { scheduling } = facts.observed
+  const going = nodes.flatMap((name) => facts.byName.get(name) ?? [])
+  const { verdict, reason } = (scheduling && placeAdditionalPod(scheduling, pod, placementRequest(facts, going))) ?? {}
+  return verdict === 'DoesNotFit' ? `no other node has room for a second pod (${reason})` : undefined
+}
+
+const recordOf = ({ batch }: RunFacts, { uid }: Workload): StartFirst | undefined =>
+  batch?.startedFirst?.find((one) => one.uid === uid)
+
+const isRestarted = ({ object }: Workload, { restartedAt }: StartFirst): boolean =>
+  object.spec.template.metadata?.annotations?.[Annotation.restartedAt] === restartedAt
+
+function isRollingOut({ object: { metadata, status = {} } }: DeploymentWorkload): boolean {
+  const { observedGeneration = 0, updatedReplicas = 0, replicas = 0 } = status
+  return observedGeneration < (metadata.generation ?? 0) || updatedReplicas < replicas
+}
+
+/** Why a stored restart will not replace the pods. The restart and its reversal are two generations. */
+function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: StartFirst): string | undefined {
+  if (isRestarted(workload, record)) return undefined
+  if ((workload.object.metadata.generation ?? 0) < record.generation + 2)
+    return specObstacle(workload) ?? facts.observed.refusedRestarts?.get(workload.uid)
+  return isRollingOut(workload) ? undefined : 'something else has reverted its restart'
+}
+
+/** The pods that a rolling update has to replace, because the drain leaves them alone. Undefined if the ordinary drain applies. */
+export function awaitingRestart(facts: RunFacts, workload: Workload): TrimmedPod[] | undefined {
+  if (!optsIn(facts, workload) || isGivenUp(facts, workload)) return undefined
+  const nodes = leavingNodes(facts)
+  const ready = readyPods(facts, workload)
+  const pods = ready.filter((pod) => nodes.has(nodeNameOf(pod)))
+  const record = recordOf(facts, workload)
+  if (record === undefined)
+    return pods.length < ready.length || whyNotFirst(facts, workload, [...nodes.keys()]) ? undefined : pods
+  const old = pods.filter((pod) => controllerOf(pod)?.uid === record.replicaSet)
+  return old.length === 0 || whyAbandoned(facts, workload, record) ? undefined : old
+}
+
+/** With `allowPendingPods`, the drain does not wait for a new pod that is refused, has no node or fails. */
+const isGivenUp = (facts: RunFacts, workload: Workload): boolean =>
+  overridesOf(facts.observed).allowPendingPods === true &&
+  (creationRefusal(facts, workload) !== undefined ||
+    causeOfShortage(facts, workload).reason !== NodeReason.PodsNotReady)
+
+/** `namespace/name` of the pods that the node's drain would evict if it did not have to keep them. */
+export const keptByDrain = ({ drain }: Member): readonly string[] =>
+  drain?.blockers?.find(({ cause }) => cause === 'AwaitsSuccessor')?.pods ?? []
+
+export const optedInWorkloads = (facts: RunFacts, among = leavingWorkloads(facts)): DeploymentWorkload[] =>
+  among.filter((workload) => optsIn(facts, workload))
+
+/** The Deployments whose restart is due. A rollout that is under way replaces their pods anyway. */
+function dueRestarts(facts: RunFacts): { workload: DeploymentWorkload; pod: TrimmedPod }[] {
+  const members = [...leavingNodes(facts).values()]
+  if (members.some(({ node }) => node?.cordon === 'none')) return []
+  // A restart must not stop a pod that the drain itself would leave running.
+  const kept = new Set(members.flatMap(keptByDrain))
+  return optedInWorkloads(facts).flatMap((workload) => {
+    const pods = awaitingRestart(facts, workload) ?? []
+    const [pod] = pods
+    return pod && pods.every((one) => kept.has(podName(one))) && !isRollingOut(workload) ? { workload, pod } : []
+  })
+}
+
+export const newRestarts = (facts: RunFacts): StartFirst[] =>
+  dueRestarts(facts)
+    .filter(({ workload }) => recordOf(facts, workload) === undefined)
+    .map(({ workload: { uid, object }, pod }) => ({
+      uid,
+      generation: object.metadata.generation ?? 0,
+      replicaSet: controllerOf(pod)?.uid ?? uid,
+      restartedAt: new Date(facts.now).toISOString(),
+    }))
+
+export function restartActions(facts: RunFacts): NodeAction[] {
+  return dueRestarts(facts).flatMap(({ workload }) => {
+    const record = recordOf(facts, workload)
+    if (record === undefined || isRestarted(workload, record)) return []
+    const { namespace = '', name, uid, resourceVersion = '' } = workload.object.metadata
+    const deployment = { namespace, name, uid, resourceVersion }
+    return { kind: 'RestartDeployment', deployment, restartedAt: record.restartedAt }
+  })
+}
+
+export const startFirstNote = ({ name }: Workload, obstacle: string | undefined): Note =>
+  obstacle === undefined
+    ? note(NodeReason.StartFirst, `${name} is restarted, so that its new pod is Ready before the old one stops`)
+    : note(NodeReason.StartFirst, `${name} cannot start its new pod first, so it is evicted: ${obstacle}`, 'Warning')
+
+export const restartNotes = (facts: RunFacts): Note[] =>
+  optedInWorkloads(facts).flatMap((workload) => {
+    const record = recordOf(facts, workload)
+    return record === undefined ? [] : startFirstNote(workload, whyAbandoned(facts, workload, record))
+  })
+
+/** Whether a drain of the pod's node would restart its Deployment, so that its budget is no obstacle. */
+export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
+  const workload = findWorkload(facts, controllerOf(pod)?.uid)
+  if (workload === undefined || !optsIn(facts, workload)) return false
+  const node = nodeNameOf(pod)
+  return readyPods(facts, workload).every((one) => nodeNameOf(one) === node) && !whyNotFirst(facts, workload, [node])
+}
