@@ -101,7 +101,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a node is stopped before it is drained',
     breaks: 'C20',
-    file: `${NODES}/run/node-step.ts`,
+    file: `${NODES}/run/drain-step.ts`,
     find: "case 'Drained':",
     replace: "case 'Drained':\n    case 'InProgress':",
     worlds: ['nodes-foreign-cordon'],

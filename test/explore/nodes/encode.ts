@@ -2,6 +2,7 @@
 
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
+import type { OperationHolder } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { SimMember } from '../../simulate/nodes/world.ts'
 import { memberNamed } from '../../simulate/nodes/world.ts'
@@ -73,6 +74,8 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     status?.state,
     metadata.deletionTimestamp === undefined ? '' : 'D',
     status?.lastError === undefined ? '' : 'E',
+    status?.failedNodes,
+    status?.damage?.map(({ uid, revision, ready, nodes }) => [uid, revision, ready, nodes]),
     status?.notRestarted?.map(({ name, bootId }) => name + bootId).join(),
     status?.lastOperation === undefined ? '' : status.lastOperation.name + status.lastOperation.phase,
   ]
@@ -104,11 +107,20 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     holder.done ?? 0,
     holder.restarted,
     holder.gone,
-    holder.evicted?.map(({ uid, pending }) => `${uid}${pending ?? ''}`).join(),
+    ...ofRecords(world, holder),
     (holder.skipped ?? []).map(({ name }) => name).join(),
     holder.outcome === undefined ? '' : holder.outcome.phase + holder.outcome.reason,
   ].join(';')
 }
+
+const ofRecords = (world: World, { batch, evicted, workloads, daemons, gaps, soakUntil, repairs }: OperationHolder) => [
+  JSON.stringify([evicted, workloads, daemons]),
+  gaps?.map(({ uid, since }) => [uid, since !== undefined]),
+  soakUntil && Date.parse(soakUntil) > world.now,
+  repairs,
+  batch?.awaitsSuccessors,
+  age(world, batch?.successorsReadyAt),
+]
 
 const ofOperations = (operations: readonly NodeOperation[]): string =>
   operations
@@ -144,7 +156,7 @@ function ofNode({ node }: SimMember): string {
   if (node === undefined) return ''
   const { ready, boot, cordon, owned, mark, pods, blocked } = node
   const guards = Object.values(node.guards ?? {}).join('')
-  return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}${node.restartId ?? ''}${guards}`
+  return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}${node.restartId ?? ''}${guards}${node.taints?.length ? 't' : ''}`
 }
 
 /** Encodes what a lagging cache shows, and whether that is up to date. */

@@ -41,7 +41,7 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
     case 'CarryOver':
       return set({ labels: { ...node.labels, ...action.labels }, taints: action.taints })
     case 'LabelNode':
-      return set({ labels: { [Label.rotation]: action.rotation! }, taints: action.taints })
+      return set({ ...(action.rotation && { labels: { [Label.rotation]: action.rotation } }), taints: action.taints })
     case 'ReleaseNode': {
       const isSafe = world.late?.node !== host.name
       return changeHost(demand(world, isSafe, 'N6: uncordoned while its termination is pending'), host.name, {

@@ -3,7 +3,6 @@
  * that changes nothing either, a person repairs the faults, deletes the freezes and, if necessary, starts another rotation.
  */
 
-import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { NodeOperationSpec } from '../../../src/api/v1alpha1/node-operation.ts'
 import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
@@ -41,6 +40,7 @@ const IGNORED = new Set([
   'lastError',
   'capacity',
   'surplus',
+  'seconds',
 ])
 const encoded = new WeakMap<RotationWorld, string>()
 
@@ -52,13 +52,12 @@ function encode(world: RotationWorld): string {
     operation: { spec, status },
     ...rest
   } = world
-  const today = formatTimestamp(now)
   const state = [rest, cluster.status, targetOf(world), spec.cancel, spec.supersededBy, status?.phase]
   const text =
     encoded.get(world) ??
     JSON.stringify(state, (key, value) => {
       if (IGNORED.has(key) || value === false) return undefined
-      return typeof value === 'string' && value.endsWith('Z') ? value === today : value
+      return typeof value === 'string' && value.endsWith('Z') ? Math.sign(Date.parse(value) - now) : value
     })
   encoded.set(world, text)
   return text

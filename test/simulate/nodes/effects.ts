@@ -37,6 +37,8 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
       }))
     case 'GuardNode':
       return held
+    case 'LabelNode':
+      return changeNode(held, action.node, (node) => ({ ...node, taints: action.taints }))
     case 'ReleaseNode':
       return release(held, action)
     case 'DrainNode':
@@ -46,7 +48,6 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'CreateMachine':
     case 'UpdateGroup':
     case 'DeleteNode':
-    case 'LabelNode':
     case 'RestartDeployment':
     case 'CarryOver':
     case 'CreateFreeze':
@@ -59,6 +60,7 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
 const ON_NODES: ReadonlySet<NodeAction['kind']> = new Set([
   'MarkNode',
   'CordonNode',
+  'LabelNode',
   'DrainNode',
   'StopMachine',
   'RebootMachine',

@@ -149,11 +149,13 @@ function checkEnd<W extends NodesWorld>(world: W, status: ManagedClusterStatus):
   const held = world.members.filter(({ node }) => node?.cordon === 'ours' || node?.mark !== undefined)
   // The scanner releases the claim of an operation that is gone, and never touches a node.
   const gone = error.startsWith('OperationGone')
+  const tainted = world.members.find(({ node }) => node?.taints?.length)
+  const checked = blame(world, gone || tainted === undefined, `N4: ${tainted?.name} stays tainted`)
   return held.reduce((before, member) => {
     const left = `N4: ${member.name} could have been given back, and is left with our cordon or mark`
     const next = blame(before, gone || !couldBeGivenBack(member), left)
     return blame(next, error.includes(member.name), `N4: ${member.name} is left behind, and lastError does not name it`)
-  }, world)
+  }, checked)
 }
 
 function couldBeGivenBack({ node, machine, claimedAt }: SimMember): boolean {

@@ -131,6 +131,7 @@ const nodeFacts = (name: string, node: NonNullable<SimMember['node']>): NodeFact
   ...(node.mark === undefined ? {} : { mark: bootId(node.mark) }),
   ...(node.doNotDisrupt === undefined ? {} : { doNotDisrupt: true }),
   ...(node.guards && { guards: node.guards }),
+  ...(node.taints && { taints: node.taints }),
 })
 
 /** Pods are read without a cache. The drain of a node ends when no pod is left or when it times out. */

@@ -3,6 +3,7 @@
  * shares the unchanged parts, so a world can be explored, replayed and compared. True state and reported state are kept apart: a machine
  * has a real boot count, while its Node shows the boot that its kubelet last reported.
  */
+import type { Taint } from '../../../src/api/builtin/node.ts'
 import type { ManagedCluster, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { Freeze, NodeGuards } from '../../../src/core/nodes/model.ts'
@@ -54,6 +55,7 @@ export interface SimNode {
   readonly blocked?: true
   readonly doNotDisrupt?: true
   readonly guards?: NodeGuards
+  readonly taints?: readonly Taint[]
 }
 
 export interface SimMember {
