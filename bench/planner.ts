@@ -1,7 +1,7 @@
 /**
  * Measures the CPU time of the planners: reconciles of a pool of 200 members (settled and in mid-upgrade), reconciles of a cluster of 5,000
- * nodes, and placing the pods of a batch among its 150,000 pods. The argument is the number of reconciles. `--baseline <commit>` compares
- * with that commit and allows at most a tenth more.
+ * nodes, with and without its 150,000 pods, and placing the pods of a batch. The argument is the number of reconciles. `--baseline <commit>`
+ * compares with that commit and allows at most a tenth more.
  */
 import { parseArgs } from 'node:util'
 
@@ -14,6 +14,7 @@ import { compareWithBaseline } from './support/beside-baseline.ts'
 import { NODES, nodePasses, PASS_LIMIT_MS } from './support/node-passes.ts'
 import { placementTimes } from './support/placement.ts'
 import { summarize } from './support/statistics.ts'
+import { wholePasses } from './support/whole-passes.ts'
 
 const { values, positionals } = parseArgs({ options: { baseline: { type: 'string' } }, allowPositionals: true })
 const RECONCILES = Number(positionals[0] ?? 100)
@@ -49,6 +50,7 @@ function measureAll(): number {
   const upgrading = measure(observedOf(true))
   const nodes = nodePasses(RECONCILES)
   const placement = placementTimes()
+  const passes = wholePasses()
   console.log(
     JSON.stringify(
       {
@@ -60,6 +62,7 @@ function measureAll(): number {
         upgrading,
         nodes: { count: NODES, ...nodes },
         placement: placement.figures,
+        wholePasses: passes.figures,
       },
       null,
       2,
@@ -74,8 +77,9 @@ function measureAll(): number {
     console.error(`a pass over ${NODES} nodes (${what}) took ${p50} ms of CPU, more than ${PASS_LIMIT_MS} ms`)
     ok = false
   }
-  for (const problem of placement.problems) console.error(problem)
-  return ok && placement.problems.length === 0 ? 0 : 1
+  const problems = [...placement.problems, ...passes.problems]
+  for (const problem of problems) console.error(problem)
+  return ok && problems.length === 0 ? 0 : 1
 }
 
 interface Printed {

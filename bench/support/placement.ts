@@ -14,13 +14,13 @@ import { summarize } from './statistics.ts'
 
 const NODES = 5_000
 const PODS_PER_NODE = 30
-const BATCH = 50
-const REPLICAS = 25
-const ROUNDS = 5
+export const BATCH = 50
+export const REPLICAS = 25
+export const ROUNDS = 5
 const ZONE = 'topology.kubernetes.io/zone'
 const HOSTNAME = 'kubernetes.io/hostname'
 
-const LIMIT_MS = 1_000
+export const LIMIT_MS = 1_000
 /** Ten times the size may cost this many times as much: a larger heap also misses the processor's caches more often. */
 const MOST_GROWTH = 15
 
@@ -41,7 +41,7 @@ function constraintsOf(workload: number, pod: string): PodInput {
   return kinds[workload % 10] ?? {}
 }
 
-function clusterOf(size: number, cpu: string): SchedulingFacts {
+export function clusterOf(size: number, cpu: string): SchedulingFacts {
   const zoneOf = (node: number): string => `zone-${node % 3}`
   const nodes = Array.from({ length: size }, (_unused, at) =>
     placementNode(`node-${at}`, { labels: { [ZONE]: zoneOf(at), os: 'linux' }, allocatable: { cpu } }),
