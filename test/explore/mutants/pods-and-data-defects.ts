@@ -3,7 +3,7 @@ import type { PlantedDefect } from './planted-defect.ts'
 
 type Row = readonly [name: string, file: string, find: string, replace: string, world: string]
 
-const breaking = (breaks: string, rows: readonly Row[]): PlantedDefect[] =>
+export const breaking = (breaks: string, rows: readonly Row[]): PlantedDefect[] =>
   rows.map(([name, file, find, replace, world]) => ({
     name,
     breaks,

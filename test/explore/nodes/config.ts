@@ -1,9 +1,11 @@
 /** Configures a small managed cluster, the possible disturbances, and how often they may occur. */
+
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../src/api/v1alpha1/node-phases.ts'
 import type { App } from '../../simulate/nodes/apps.ts'
 import type { SimRules } from '../../simulate/nodes/world.ts'
+import type { ServiceConfig } from '../services/service.ts'
 
 export type NodeKindName = 'cluster' | 'operations' | 'nodes'
 
@@ -82,6 +84,8 @@ export interface NodesConfig {
   readonly blockedForEver?: readonly string[]
   /** Each app starts on its home node. Setting this field, even to an empty list, enables `pods.ts`. */
   readonly apps?: readonly App[]
+  /** A workload, whose pods the real drain evicts. It needs `apps: []`. */
+  readonly service?: ServiceConfig
   /** The pod of an app crashes on every node but its home. */
   readonly crashElsewhere?: true
   /** Nodes that have long been NotReady, and that a restart cures. */

@@ -6,6 +6,7 @@ import type { OperationHolder } from '../../../src/api/v1alpha1/managed-cluster-
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { SimMember } from '../../simulate/nodes/world.ts'
 import { memberNamed } from '../../simulate/nodes/world.ts'
+import { encodeService } from '../services/service.ts'
 import { stillRight, writesOf } from './pass.ts'
 import { TICK_MS, type World } from './world.ts'
 
@@ -44,6 +45,7 @@ function textOf(world: World): string {
     ofLag(world),
     memory.suspended === undefined ? '' : ofSuspended(world),
     world.violations.length,
+    encodeService(world.service),
     world.apps?.map(({ node, evictedBy }) => node ?? evictedBy).join(),
   ]
   return parts.join('|')
@@ -119,6 +121,7 @@ const ofRecords = (world: World, { batch, evicted, workloads, daemons, gaps, soa
   soakUntil && Date.parse(soakUntil) > world.now,
   repairs,
   batch?.awaitsSuccessors,
+  batch?.startedFirst?.map(({ replicaSet }) => replicaSet),
   age(world, batch?.successorsReadyAt),
 ]
 

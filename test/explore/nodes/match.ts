@@ -90,7 +90,7 @@ function achieved(world: World): string[] {
     ]
   const { type } = world.config.operation ?? {}
   if (type === 'Stop' || type === 'Start') return powered(world, type)
-  if (last?.phase !== 'Succeeded' || match(world) !== 'yes') return []
+  if (last?.phase !== 'Succeeded' || world.service?.deferred || match(world) !== 'yes') return []
   const edited = world.config.budget?.edits !== undefined
   const byHand = (world.config.budget?.machinesByHand ?? 0) > 0
   const error = world.cluster.status?.lastError ?? ''
@@ -133,7 +133,7 @@ export function ending(world: World): { wish: string; end: string } {
   const cordons = world.members.map(({ node }) => (node?.cordon === 'foreign' ? 'f' : '')).join()
   const wanted = world.cluster.spec.nodeGroups.map(({ settings }) => settings.offering).join()
   const byHand = (world.config.budget?.machinesByHand ?? 0) > 0
-  const wish = `${last?.phase}/${world.cluster.status?.lastError === undefined}/${cordons}/${wanted}/${Object.values(world.budget).join('')}`
+  const wish = `${last?.phase}/${world.service?.deferred}/${world.cluster.status?.lastError === undefined}/${cordons}/${wanted}/${Object.values(world.budget).join('')}`
   const clean = last?.phase === 'Succeeded' && world.cluster.status?.lastError === undefined
   const end = clean
     ? world.members

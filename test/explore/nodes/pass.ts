@@ -9,6 +9,7 @@ import { carryOut, writeOperation } from '../../simulate/nodes/effects.ts'
 import { live, observeCluster, observeOperation, type Seen } from '../../simulate/nodes/observe.ts'
 import { memberNamed } from '../../simulate/nodes/world.ts'
 import { afterAction, withPods } from './pods.ts'
+import { actOnService } from './service.ts'
 import type { NodesPass, World } from './world.ts'
 
 export function seenBy(world: World): Seen {
@@ -73,7 +74,7 @@ export function run(world: World, pass: NodesPass, until = writesOf(pass)): { wo
     // Another write intervened, so the reconcile is planned again from the start.
     if (action === undefined || !stillRight(state, pass, action)) return { world: state }
     const done = carryOut(state, { operation: pass.operation ?? 'the scanner', uid: pass.uid }, action)
-    state = withOwnWrite(state, afterAction(state, done, action), action)
+    state = withOwnWrite(state, actOnService(state, afterAction(state, done, action), action), action)
   }
   const { status } = pass
   if (status === undefined) return { world: state }

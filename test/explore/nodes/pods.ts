@@ -1,10 +1,12 @@
 /** Pods, guards and dead nodes under a rollout in place, and N9 to N13. Worlds without `apps` are left as they are. */
+
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
 import type { App, Place } from '../../simulate/nodes/apps.ts'
 import { bindings, evictFrom, guardsAfter, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
 import { blame, changeMember, changeNode, memberNamed, serves } from '../../simulate/nodes/world.ts'
 import type { Step } from '../engine/model.ts'
+import { withService } from '../services/observe.ts'
 import type { World } from './world.ts'
 
 const placesOf = ({ members }: World): Place[] =>
@@ -16,7 +18,7 @@ const placesOf = ({ members }: World): Place[] =>
 
 export function withPods(world: World, observed: NodesObserved): NodesObserved {
   if (world.apps === undefined) return observed
-  const seen = withApps(observed, { apps: world.apps, places: placesOf(world) })
+  const seen = withService(withApps(observed, { apps: world.apps, places: placesOf(world) }), world.service, world.now)
   const crashing = new Set(crashingApps(world).map(({ name }) => name))
   if (seen.scheduling === undefined || crashing.size === 0) return seen
   const status = { phase: 'Running', containerStatuses: [{ state: { terminated: { exitCode: 1 } } }] }

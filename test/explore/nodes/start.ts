@@ -1,4 +1,5 @@
 /** Builds the initial state of a world. */
+
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
@@ -6,6 +7,7 @@ import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import { NO_GUARDS } from '../../simulate/nodes/apps.ts'
 import type { SimMember, SimNode } from '../../simulate/nodes/world.ts'
 import { T0 } from '../../support/objects/builders.ts'
+import { newService } from '../services/service.ts'
 import type { NodeBudget, NodesConfig } from './config.ts'
 import type { World } from './world.ts'
 
@@ -71,6 +73,7 @@ export function startOf(config: NodesConfig): World {
     violations: [],
     memory: {},
     apps: config.apps?.map((app) => ({ ...app, node: app.home })),
+    service: config.service && newService(config.service, PREFIX.worker),
     budget: { ...NO_BUDGET, ...config.budget },
   }
   return newOperation(world)

@@ -1,10 +1,13 @@
 /** Everything that can happen next in a world, always in the same order. */
+
 import { progress } from '../../simulate/nodes/progress.ts'
 import type { Step } from '../engine/model.ts'
+import { afterCrash, afterTick } from '../services/service.ts'
 import { disturbances } from './disturbances.ts'
 import { encode } from './encode.ts'
 import { describe, passesOf, run, writesOf } from './pass.ts'
 import { scheduling } from './pods.ts'
+import { serviceDisturbances, serviceSteps } from './service.ts'
 
 import { type NodesMemory, type NodesPass, TICK_MS, type World } from './world.ts'
 
@@ -19,6 +22,7 @@ export function* steps(world: World): Generator<Step<World>> {
   }
   yield* interrupted(world, passes)
   yield* disturbances(world)
+  yield* serviceDisturbances(world)
   yield* timePasses(world, busy)
 }
 
@@ -39,6 +43,7 @@ function* undisturbed(world: World, passes: readonly NodesPass[]): Generator<Ste
   if (fault !== undefined && fault.nextRequest === undefined && !fault.isPermanent)
     yield { label: 'the provider recovers', fair: true, next: { ...world, fault: undefined } }
   yield* scheduling(world)
+  yield* serviceSteps(world)
   const forEver = new Set(world.config.blockedForEver)
   for (const { kind, member, label, next } of progress(world)) {
     if (kind !== 'evictable' || !forEver.has(member)) yield { label, fair: true, next }
@@ -55,7 +60,11 @@ const NOTHING: NodesMemory = {}
 /** The operator dies, pauses, or loses a response between any two writes. */
 function* interrupted(world: World, passes: readonly NodesPass[]): Generator<Step<World>> {
   const { budget, memory } = world
-  const hasMemory = memory.lag !== undefined || memory.suspended !== undefined || world.attempted.size > 0
+  const hasMemory =
+    memory.lag !== undefined ||
+    memory.suspended !== undefined ||
+    world.attempted.size > 0 ||
+    world.service?.drains.length
   if (budget.crashes > 0 && hasMemory)
     yield { label: 'the operator dies', fair: false, next: spend(reborn(world), 'crashes') }
   for (const pass of passes) {
@@ -82,7 +91,12 @@ const crash = (world: World, pass: NodesPass, until: number, label: string): Ste
 })
 
 /** A new operator lists everything before it acts. */
-const reborn = (world: World): World => ({ ...world, memory: NOTHING, attempted: new Map() })
+const reborn = (world: World): World => ({
+  ...world,
+  memory: NOTHING,
+  attempted: new Map(),
+  service: world.service && afterCrash(world.service),
+})
 
 function* pause(world: World, pass: NodesPass, at: number, label: string): Generator<Step<World>> {
   const { world: next, paused } = run(world, pass, at)
@@ -93,7 +107,7 @@ function* pause(world: World, pass: NodesPass, at: number, label: string): Gener
 
 /** Time passes freely when there is nothing else to do, and otherwise only as often as the budget allows. */
 function* timePasses(world: World, busy: boolean): Generator<Step<World>> {
-  const later = { ...world, now: world.now + TICK_MS }
+  const later = { ...world, now: world.now + TICK_MS, service: world.service && afterTick(world.service) }
   if (!busy) yield { label: 'time passes', fair: true, next: later }
   else if (world.budget.slow > 0) yield { label: 'time passes meanwhile', fair: false, next: spend(later, 'slow') }
 }

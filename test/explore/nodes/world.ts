@@ -8,6 +8,7 @@ import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
 import type { App } from '../../simulate/nodes/apps.ts'
 import type { Seen } from '../../simulate/nodes/observe.ts'
 import type { NodesWorld } from '../../simulate/nodes/world.ts'
+import type { Service } from '../services/service.ts'
 import type { NodeBudget, NodeKindName, NodesConfig } from './config.ts'
 
 export const TICK_MS = 400_000
@@ -36,4 +37,5 @@ export interface World extends NodesWorld {
   readonly memory: NodesMemory
   readonly budget: NodeBudget
   readonly apps?: readonly App[] | undefined
+  readonly service?: Service | undefined
 }

@@ -1,7 +1,9 @@
 /** The worlds that `explore nodes` explores, and a small subset for a quick test. */
+
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { Need } from '../../simulate/nodes/apps.ts'
+import { SERVICE_SCENARIOS } from '../services/scenarios.ts'
 import type { NodesConfig } from './config.ts'
 import { PROVIDER_WORLDS } from './provider-worlds.ts'
 
@@ -172,6 +174,18 @@ const WITH_PODS: readonly NodesConfig[] = [
   { name: 'nodes-stopped-first', succeeds: true, control: 3, workers: 1, apps: [], stopped: ['w1'], ...CRASH },
 ]
 
+const WITH_SERVICE = Object.entries(SERVICE_SCENARIOS).map(
+  ([name, { pair, mayFail, overrides, ...service }]): NodesConfig => ({
+    name: `nodes-web-${name}`,
+    apps: [],
+    service,
+    ...(pair ? { workers: 3, upToDate: ['w3'], maxUnavailable: 2, spec: AT_ONCE } : { workers: 2 }),
+    ...(overrides && { operation: { overrides } }),
+    ...(!mayFail && { succeeds: true }),
+    ...CRASH,
+  }),
+)
+
 /** Larger worlds that combine several behaviours. */
 const LARGE: readonly NodesConfig[] = [
   { name: 'nodes-lagging', workers: 2, budget: { lags: 1, crashes: 1, pauses: 1 } },
@@ -228,5 +242,5 @@ const LARGE: readonly NodesConfig[] = [
   },
 ]
 
-export const SMALL_NODE_WORLDS: readonly NodesConfig[] = [...SMALL, ...WITH_PODS, ...PROVIDER_WORLDS]
+export const SMALL_NODE_WORLDS: readonly NodesConfig[] = [...SMALL, ...WITH_PODS, ...WITH_SERVICE, ...PROVIDER_WORLDS]
 export const NODE_WORLDS: readonly NodesConfig[] = [...SMALL_NODE_WORLDS, ...LARGE]

@@ -1,9 +1,11 @@
 /** Pods, volumes, guards and dead nodes under a rotation, and N9 to N13. Worlds without `apps` are left as they are. */
+
 import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
 import type { App, Place } from '../../simulate/nodes/apps.ts'
 import { bindings, evictFrom, guardsAfter, START_UP_TAINT, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
+import { withService } from '../services/observe.ts'
 import { applyAction } from './effects.ts'
 import { changeHost, demand, type Host, isLive, observeRotation, type RotationWorld, works } from './world.ts'
 
@@ -39,7 +41,8 @@ export function observeWithPods(world: RotationWorld): NodesObserved {
   // The check fails because of the damage.
   const health = hosts.some(isDead) ? [] : observed.health
   const idleVolumesOn = faults.includes('idleVolume') ? ['n1'] : []
-  return withApps({ ...observed, members, health }, { apps, places: placesOf(world), idleVolumesOn })
+  const seen = withApps({ ...observed, members, health }, { apps, places: placesOf(world), idleVolumesOn })
+  return withService(seen, world.service, world.now)
 }
 
 const isDead = (host: Host): boolean => isLive(host) && host.node?.ready === false
@@ -86,10 +89,12 @@ function rulesFor(world: RotationWorld, action: NodeAction): Rule[] {
   const { size, operation: { maxSurge, maxUnavailable = 1 } = {} } = world.config
   const others = world.hosts.filter((other) => other !== host && inService(world, other))
   const isNew = ({ name }: Host): boolean => !/^n\d/.test(name) && world.operation.metadata.name === 'first'
+  // Without surge, the replacement of another node of the batch may have joined a moment ago.
+  const settled = maxSurge === 0 && maxUnavailable !== 1 ? others.filter(({ node }) => node?.labels) : others
   const whileInService: Rule[] = [
     [others.length >= size - (maxSurge === 0 ? Number(maxUnavailable) : 0), 'N12: a node that takes no pods counts'],
     [host.node?.guards?.loadBalancers === 'ours', 'N12: terminated while load balancers still use it'],
-    [others.filter(isNew).every(({ node }) => node?.guards?.scaleDown === 'ours'), 'N12: a new node is unprotected'],
+    [settled.filter(isNew).every(({ node }) => node?.guards?.scaleDown === 'ours'), 'N12: a new node is unprotected'],
   ]
   return [
     [!holdsData(world, host.name), `N11: the data on ${host.name} is lost`],

@@ -11,9 +11,11 @@ import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import type { NodeOperationPlan } from '../../../src/core/nodes/run/plan-node-operation.ts'
 import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
 import type { Model, Step } from '../engine/model.ts'
+import { afterCrash, afterTick, encodeService, mended } from '../services/service.ts'
 import { callCloud, failRequest, launch } from './effects.ts'
-import { applyWithPods, observeWithPods, schedulerMoves, withoutNeeds } from './pods.ts'
-import type { Disturbance, Fault, Host, RotationConfig, RotationWorld } from './world.ts'
+import { observeWithPods, schedulerMoves, withoutNeeds } from './pods.ts'
+import { applyWithService, serviceDisturbances, workloadMoves } from './service.ts'
+import type { Disturbance, Fault, Host, Move, RotationConfig, RotationWorld } from './world.ts'
 import {
   aNode,
   changeHost,
@@ -21,13 +23,12 @@ import {
   groupsFor,
   initialWorld,
   isLive,
+  isOver,
   rotationFor,
   TICK_MS,
   typeOf,
   works,
 } from './world.ts'
-
-type Move = readonly [label: string, next: RotationWorld]
 
 /** Fields to ignore: wording, counters, and values derived from the configuration. */
 const IGNORED = new Set([
@@ -48,11 +49,21 @@ function encode(world: RotationWorld): string {
   const {
     config: _fixed,
     now,
+    service,
     cluster,
-    operation: { spec, status },
+    operation: { metadata, spec, status },
     ...rest
   } = world
-  const state = [rest, cluster.status, targetOf(world), spec.cancel, spec.supersededBy, status?.phase]
+  const state = [
+    rest,
+    encodeService(service),
+    cluster.status,
+    targetOf(world),
+    metadata.labels,
+    spec.cancel,
+    spec.supersededBy,
+    status?.phase,
+  ]
   const text =
     encoded.get(world) ??
     JSON.stringify(state, (key, value) => {
@@ -64,9 +75,16 @@ function encode(world: RotationWorld): string {
 }
 
 const targetOf = ({ cluster }: RotationWorld) => cluster.spec.nodeGroups[0]?.settings.image
-const isOver = ({ operation, cluster }: RotationWorld): boolean =>
-  hasEnded(operation) && holderOf(cluster) === undefined
-const tick = (world: RotationWorld): RotationWorld => ({ ...world, now: world.now + TICK_MS })
+const tick = (world: RotationWorld): RotationWorld => ({
+  ...world,
+  now: world.now + TICK_MS,
+  service: world.service && afterTick(world.service),
+})
+const reborn = (world: RotationWorld): RotationWorld => ({
+  ...world,
+  failures: {},
+  service: world.service && afterCrash(world.service),
+})
 const labelOf = (action: NodeAction): string => ('node' in action ? `${action.kind} ${action.node}` : action.kind)
 
 function operatorMoves(world: RotationWorld, { actions, status }: NodeOperationPlan): Move[] {
@@ -80,7 +98,7 @@ function operatorMoves(world: RotationWorld, { actions, status }: NodeOperationP
       ? [['the rollback starts', { ...world, operation: rotationFor(world.config, 'rollback') }]]
       : []
   if (actions.length === 0) return [[`${status.phase}: ${status.message}`, shown]]
-  return actions.map((action) => [`${labelOf(action)} (${status.message})`, applyWithPods(shown, action)])
+  return actions.map((action) => [`${labelOf(action)} (${status.message})`, applyWithService(shown, action)])
 }
 
 function* cloudMoves(world: RotationWorld): Generator<Move> {
@@ -138,15 +156,37 @@ function repair(world: RotationWorld): Move {
   const next = isDue ? rotationFor(config, `${operation.metadata.name}+`) : operation
   return [
     'somebody repairs and unfreezes',
-    { ...honest, apps: withoutNeeds(world), faults: [], freezes: [], troubled: false, operation: next },
+    {
+      ...honest,
+      apps: withoutNeeds(world),
+      service: world.service && mended(world.service),
+      faults: [],
+      freezes: [],
+      troubled: false,
+      operation: next,
+    },
   ]
+}
+
+/** A soak is far shorter than a tick, so it ends while the clock stands still. */
+function endOfSoak(world: RotationWorld): Move | undefined {
+  const { cluster, now } = world
+  const holder = holderOf(cluster)
+  if (holder?.soakUntil === undefined || Date.parse(holder.soakUntil) <= now) return undefined
+  const operation = { ...holder, soakUntil: new Date(now).toISOString() }
+  return ['the soak ends', { ...world, cluster: { ...cluster, status: { ...cluster.status, operation } } }]
 }
 
 function fairMoves(world: RotationWorld, plan: NodeOperationPlan): Move[] {
   const changes = ([, next]: Move): boolean => encode(next) !== encode(world)
-  const moves = [...operatorMoves(world, plan), ...cloudMoves(world), ...schedulerMoves(world)].filter(changes)
+  const moves = [
+    ...operatorMoves(world, plan),
+    ...cloudMoves(world),
+    ...schedulerMoves(world),
+    ...workloadMoves(world),
+  ].filter(changes)
   if (moves.length > 0) return moves
-  const later: Move = ['nodeTimeout passes', tick(world)]
+  const later: Move = endOfSoak(world) ?? ['nodeTimeout passes', tick(world)]
   return [changes(later) ? later : repair(world)]
 }
 
@@ -158,10 +198,7 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
   })
   const special: Partial<Record<Disturbance, () => Move[]>> = {
     crash: () =>
-      actions.map((action) => [
-        `the operator dies after ${labelOf(action)}`,
-        { ...applyWithPods(world, action), failures: {} },
-      ]),
+      actions.map((action) => [`the operator dies after ${labelOf(action)}`, reborn(applyWithService(world, action))]),
     timeout: () =>
       actions.filter(isProviderAction).map((action) => [
         `${labelOf(action)} times out`,
@@ -195,6 +232,7 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
 function* steps(world: RotationWorld): Generator<Step<RotationWorld>> {
   const plan = planNodeOperation(observeWithPods(world), world.now)
   for (const [label, next] of fairMoves(world, plan)) yield { label, next, fair: true }
+  for (const [label, next] of serviceDisturbances(world)) yield { label, next, fair: false }
   if (hasEnded(world.operation)) return
   for (const [index, what] of world.disturbances.entries()) {
     const spent = { ...world, disturbances: world.disturbances.toSpliced(index, 1) }

@@ -5,12 +5,15 @@ import type { ManagedCluster, ManagedClusterInput } from '../../../src/api/v1alp
 import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/node-group.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../../src/base/omit-undefined.ts'
+import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
 import type { DrainFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { MachineFailure, MachineState } from '../../../src/core/nodes/provider-facts.ts'
 import type { MachineAction } from '../../../src/core/nodes/run/action.ts'
+import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import { type App, NO_GUARDS } from '../../simulate/nodes/apps.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import { aManagedCluster, aNodeOperation, CAN_RESTART } from '../../support/objects/node-builders.ts'
+import { newService, type Service, type ServiceConfig } from '../services/service.ts'
 
 export type Fault =
   | 'noCapacity'
@@ -46,6 +49,8 @@ export interface RotationConfig {
   readonly ownNode?: string
   /** Each app starts on its home node. Setting this field, even to an empty list, enables `pods.ts`. */
   readonly apps?: readonly App[]
+  /** A workload, whose pods the real drain evicts. It needs `apps: []`. */
+  readonly service?: ServiceConfig
   /** Nodes that have long been NotReady. */
   readonly dead?: readonly string[]
   /** Present from the start. */
@@ -74,6 +79,7 @@ export interface RotationWorld {
   readonly operation: NodeOperation
   readonly hosts: readonly Host[]
   readonly apps?: readonly App[] | undefined
+  readonly service?: Service | undefined
   readonly group: { readonly size: number; readonly image: string; readonly launched: number }
   readonly freezes: readonly string[]
   /** The operator's memory of failed requests. */
@@ -86,6 +92,8 @@ export interface RotationWorld {
   readonly troubled: boolean
   readonly violations: readonly string[]
 }
+
+export type Move = readonly [label: string, next: RotationWorld]
 
 export const TICK_MS = 1_800_000
 
@@ -136,15 +144,22 @@ export function initialWorld(config: RotationConfig): RotationWorld {
     operation,
     hosts,
     apps: config.apps?.map((app) => ({ ...app, node: app.home })),
+    service: config.service && newService(config.service, 'n'),
     group,
     freezes: [],
     failures: {},
     faults,
     disturbances,
-    troubled: faults.length > 0 || (config.apps ?? []).some(({ need = 'large' }) => need !== 'large'),
+    troubled:
+      faults.length > 0 ||
+      config.service?.trouble !== undefined ||
+      (config.apps ?? []).some(({ need = 'large' }) => need !== 'large'),
     violations: [],
   }
 }
+
+export const isOver = ({ operation, cluster }: RotationWorld): boolean =>
+  hasEnded(operation) && holderOf(cluster) === undefined
 
 export const isLive = ({ state }: Host): boolean => state !== 'Gone' && state !== 'Terminating'
 

@@ -1,6 +1,10 @@
-/** Every scenario runs in four variants: Kobe or a scaling group (`-asg`) creates the machines, with surge or without (`-0`). */
+/**
+ * A scenario runs in four variants: Kobe or a scaling group (`-asg`) creates the machines, with surge or without (`-0`). Those in which a
+ * workload changes are large, and leave out the scaling group.
+ */
 
 import type { Need } from '../../simulate/nodes/apps.ts'
+import { SERVICE_SCENARIOS } from '../services/scenarios.ts'
 import type { RotationConfig } from './world.ts'
 
 const TWO_AT_ONCE = { size: 3, operation: { maxSurge: 2, maxUnavailable: 2 } }
@@ -48,9 +52,23 @@ const SCENARIOS: Readonly<Record<string, Partial<RotationConfig>>> = {
   'dead-data': { apps: [app('volume')], dead: ['n1'] },
 }
 
-export const ROTATION_WORLDS: readonly RotationConfig[] = Object.entries(SCENARIOS).flatMap(([scenario, config]) =>
-  [false, true].flatMap((scalingGroup) => {
-    const world = { size: 2, ...config, scalingGroup, name: `rotation-${scenario}${scalingGroup ? '-asg' : ''}` }
-    return [world, { ...world, name: `${world.name}-0`, operation: { ...config.operation, maxSurge: 0 } }]
-  }),
+const WITH_SERVICE = Object.entries(SERVICE_SCENARIOS).map(
+  ([name, { pair, mayFail: _restartsOnly, overrides, ...service }]): [string, Partial<RotationConfig>] => [
+    `web-${name}`,
+    {
+      apps: [],
+      service,
+      disturbances: ['crash'],
+      ...(pair && { ...TWO_AT_ONCE, spec: { pace: { canary: 'Off' } } }),
+      ...(overrides && { operation: { overrides } }),
+    },
+  ],
+)
+
+export const ROTATION_WORLDS: readonly RotationConfig[] = [...Object.entries(SCENARIOS), ...WITH_SERVICE].flatMap(
+  ([scenario, config]) =>
+    (config.service?.changes ? [false] : [false, true]).flatMap((scalingGroup) => {
+      const world = { size: 2, ...config, scalingGroup, name: `rotation-${scenario}${scalingGroup ? '-asg' : ''}` }
+      return [world, { ...world, name: `${world.name}-0`, operation: { ...config.operation, maxSurge: 0 } }]
+    }),
 )

@@ -36,6 +36,7 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
         owned: true,
       }))
     case 'GuardNode':
+    case 'RestartDeployment':
       return held
     case 'LabelNode':
       return changeNode(held, action.node, (node) => ({ ...node, taints: action.taints }))
@@ -48,7 +49,6 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'CreateMachine':
     case 'UpdateGroup':
     case 'DeleteNode':
-    case 'RestartDeployment':
     case 'CarryOver':
     case 'CreateFreeze':
       throw new Error(`a restart must not plan ${action.kind}`)

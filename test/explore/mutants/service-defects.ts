@@ -1,0 +1,97 @@
+/** Defects to plant in the rules that keep services up. The first of each rule is part of `npm run test:proofs`. */
+import type { PlantedDefect } from './planted-defect.ts'
+import { breaking } from './pods-and-data-defects.ts'
+
+const RECOVERY = 'availability/recovery'
+const LAST = 'availability/last-replica'
+const DAEMONS = 'availability/daemons'
+const DAMAGE = 'availability/damage'
+
+export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
+  ...breaking('N14', [
+    ['a missing successor holds nothing', RECOVERY, 'shortageProblem(facts, excused) ??', '', 'nodes-web-refused'],
+    [
+      'a drained machine goes at once',
+      'replace/old-node-step',
+      'if (!canStay ||',
+      'if (true ||',
+      'rotation-web-unready',
+    ],
+    [
+      'the end does not wait for Ready pods',
+      'run/plan-next',
+      'strandedProblem(facts) ??',
+      'pendingProblem(facts) ??',
+      'nodes-web-single',
+    ],
+    [
+      'the stored number falls',
+      'availability/records',
+      'Math.max(stored.get(uid) ?? 0,',
+      'Math.max(0,',
+      'nodes-web-budget',
+    ],
+    ['a scale-down is a loss', RECOVERY, 'Math.min(before, workload.wanted) -', 'before -', 'nodes-web-shrunk'],
+    ['a refusal is not named', RECOVERY, 'if (refusal !== undefined)', 'if (false)', 'rotation-web-refused'],
+  ]),
+  ...breaking('N15', [
+    ['the last Ready pod is not kept', LAST, '? pods.slice(-1) : []', '? [] : []', 'nodes-web-slow'],
+    ['members of a StatefulSet go together', LAST, 'pods : pods.slice(1)', 'pods : []', 'rotation-web-set'],
+    [
+      'a batch takes all nodes that a workload fits',
+      LAST,
+      'return isAtRisk ?',
+      'return false ?',
+      'nodes-web-pair-full',
+    ],
+    ['a pinned pod is waited for', LAST, '|| waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
+    ['the wait counts as drain time', 'run/drain-overrides', 'momentOf(successorsReadyAt, 0)', '0', 'nodes-web-slow'],
+    ['the new pod is not started first', LAST, 'awaitingRestart(facts, workload) ??', '', 'nodes-web-first-unready'],
+    ['gaps are not stored', 'availability/records', 'bounded(currentGaps(facts))', 'undefined', 'nodes-web-single'],
+  ]),
+  ...breaking('N16', [
+    ['a node is back without its daemons', 'run/node-step', 'awaitDaemons(facts, member) ??', '', 'nodes-web-daemon'],
+    ['a daemon is Ready from before the boot', DAEMONS, 'startedAt > lastStart ||', 'true ||', 'nodes-web-daemon'],
+    [
+      'a replacement needs no daemons',
+      'replace/ledger',
+      'return missing?.length',
+      'return false',
+      'rotation-web-daemon',
+    ],
+  ]),
+  ...breaking('N17', [
+    ['damage is not stored', 'run/release', 'damageAfter(facts, outcome)', 'undefined', 'nodes-web-damage'],
+    [
+      'a deferred operation clears the damage',
+      DAMAGE,
+      ' && !isAutomatic(observed.operation)',
+      '',
+      'rotation-web-damage-0',
+    ],
+    [
+      'a new revision does not clear the damage',
+      DAMAGE,
+      'revisionOf(workload) === revision &&',
+      '',
+      'nodes-web-damage-updated',
+    ],
+    ['a failed daemon is no damage', DAMAGE, '() => true', '() => false', 'nodes-web-daemon-damage'],
+  ]),
+  ...breaking('N18', [
+    [
+      'a closed budget is not foreseen',
+      'limits/blocked-nodes',
+      'Number(undrainable.has(name))',
+      '0',
+      'nodes-web-blocked',
+    ],
+    [
+      'a node without room goes first',
+      'limits/pick-batch',
+      'discoverNoRoom(facts, member)',
+      'false',
+      'rotation-web-huge',
+    ],
+  ]),
+]
