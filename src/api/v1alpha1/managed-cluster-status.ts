@@ -194,7 +194,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   ),
   daemonSets: optional(
     list(
-      'DaemonSets that were healthy when the rotation began. A replacement is in service once their pods are Ready on it.',
+      'DaemonSets that were healthy when the rotation began, or Ready on a node that it replaces. A replacement is in service once their pods are Ready on it.',
       name('`namespace/name`.', { maxLength: 317 }),
       { maxItems: MAX_BATCH },
     ),

@@ -3,13 +3,23 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
+import { memoize } from '../../base/memoize.ts'
+
+/** Each budget under its namespace and one label that it requires, so that a pod is not matched against all of them. */
+const byLabel = memoize((budgets: readonly DisruptionBudget[]) =>
+  Map.groupBy(
+    budgets,
+    ({ metadata, spec }) => `${metadata.namespace}/${Object.entries(spec?.selector?.matchLabels ?? {}).at(-1) ?? ''}`,
+  ),
+)
 
 /** Returns the budgets that cover the pod. The eviction API refuses to evict a pod that has more than one. */
 export function budgetsOf(pod: TrimmedPod, budgets: readonly DisruptionBudget[]): readonly DisruptionBudget[] {
   const { namespace, labels } = pod.metadata
-  return budgets.filter(
-    ({ metadata, spec }) => metadata.namespace === namespace && selectorMatches(spec?.selector, labels),
-  )
+  if (budgets.length === 0) return []
+  return ['', ...Object.entries(labels ?? {})]
+    .flatMap((label) => byLabel(budgets).get(`${namespace}/${label}`) ?? [])
+    .filter(({ spec }) => selectorMatches(spec?.selector, labels))
 }
 
 export function budgetName({ metadata }: DisruptionBudget): string {

@@ -66,7 +66,7 @@ export function ephemeralClaimsOf({ metadata, spec }: TrimmedPod): readonly stri
 export const toleratesCordon = ({ spec }: TrimmedPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)
 
 /** A Deployment names its ReplicaSets after itself and the hash of their template. */
-export function deploymentOf(pod: TrimmedPod): string | undefined {
+function deploymentOf(pod: TrimmedPod): string | undefined {
   const owner = controllerOf(pod)
   const suffix = `-${pod.metadata.labels?.['pod-template-hash']}`
   return owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix) ? owner.name.slice(0, -suffix.length) : undefined

@@ -77,14 +77,12 @@ export interface NodePreview {
 
 export function previewDrain(input: PreviewInput, now: number): readonly NodePreview[] {
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')
-  const budgetsByNamespace = Map.groupBy(input.budgets, ({ metadata }) => metadata.namespace ?? '')
-  const cluster = { ...input, budgetsByNamespace, now }
+  const cluster = { ...input, now }
   return input.nodes.map((node) => previewNode(cluster, node, byNode.get(node) ?? []))
 }
 
 /** What all nodes share. */
 interface PreviewContext extends PreviewInput {
-  readonly budgetsByNamespace: ReadonlyMap<string, readonly DisruptionBudget[]>
   readonly now: number
 }
 
@@ -109,13 +107,10 @@ function previewNode(input: PreviewContext, node: string, pods: readonly Trimmed
   return { node, evicts: evicted, stays: judged.length - evicted.length, findings }
 }
 
-const budgetsNear = ({ metadata }: TrimmedPod, { budgetsByNamespace }: PreviewContext): readonly DisruptionBudget[] =>
-  budgetsByNamespace.get(metadata.namespace ?? '') ?? []
-
 type PodsByFinding = Map<DrainFindingKind, TrimmedPod[]>
 
 function noteEviction(found: PodsByFinding, pod: TrimmedPod, input: PreviewContext): void {
-  const blocker = budgetFinding(pod, budgetsOf(pod, budgetsNear(pod, input)))
+  const blocker = budgetFinding(pod, budgetsOf(pod, input.budgets))
   if (blocker !== undefined) append(found, blocker, pod)
   if (hasEmptyDir(pod)) append(found, 'EmptyDir', pod)
   if (toleratesCordon(pod)) append(found, 'ToleratesCordon', pod)
@@ -153,7 +148,7 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
 
 function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string {
   const isHeld = kind === 'ZeroBudget' || kind === 'ClosedBudget'
-  const own = isHeld ? budgetsOf(pod, budgetsNear(pod, input)).find(isMemberBudget) : undefined
+  const own = isHeld ? budgetsOf(pod, input.budgets).find(isMemberBudget) : undefined
   return own === undefined ? WHY[kind] : describeMemberBudget(own, input.leases ?? [])
 }
 
@@ -170,7 +165,7 @@ function finding(
   { kind, node, group, why }: { kind: DrainFindingKind; node: string; why: string; group: readonly TrimmedPod[] },
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()
-  const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, budgetsNear(pod, input))).map(budgetName))].toSorted()
+  const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, input.budgets)).map(budgetName))].toSorted()
   const { policy } = input
   const blocks =
     policy.onTimeout !== 'Force' && (ALWAYS_BLOCKS.has(kind) || (kind === 'EmptyDir' && !policy.deleteEmptyDirData))

@@ -1,8 +1,10 @@
 /** The plan of a rollout: its batches in order, what is in their way, and where their pods would go. */
+
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/operations.ts'
+import { sentence } from '../sentence.ts'
 import { Icon } from './icon.tsx'
 import { List, Notice, Remarks } from './layout.tsx'
 
@@ -15,8 +17,10 @@ export function PlanPreview({ plan }: { plan: Plan }) {
   const heading = useRef<HTMLHeadingElement>(null)
   // Otherwise a second Enter would start the rollout before anybody has read its plan.
   useLayoutEffect(() => heading.current?.focus(), [])
+  // The list of remarks is folded, and these must be seen before the rollout starts.
+  const interruptions = notes.filter(({ reason }) => reason === 'Interruption')
   const remarks = [
-    ...notes.filter(({ level }) => level !== 'Debug').map(({ message }) => message),
+    ...notes.filter((note) => note.level !== 'Debug' && !interruptions.includes(note)).map(({ message }) => message),
     ...groups.flatMap(({ name, skipped }) => (skipped ? `${name}: ${skipped}` : [])),
     ...leftOut.map(({ node, message }) => `${node}: ${message}`),
   ]
@@ -27,6 +31,11 @@ export function PlanPreview({ plan }: { plan: Plan }) {
         {totalNodes === 0 ? 'No node would change' : `${size}, ${duration}`}
       </h3>
       {refused && <Notice tone="bad">The rollout cannot start now: {refused.message}</Notice>}
+      {interruptions.map(({ message }) => (
+        <Notice key={message} tone="warn">
+          {sentence(message)}
+        </Notice>
+      ))}
       <Remarks lines={remarks} />
       <Batches batches={batches} first={10} />
     </div>

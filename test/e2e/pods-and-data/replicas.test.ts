@@ -75,6 +75,8 @@ describe('two replicas', { timeout: 2 * PATIENCE_MS }, () => {
 
   test("both plan the leader's node last, and from the leader's results of a health check", async () => {
     await world.patchCluster({
+      // The replicas' pods have no controller here, which would otherwise put both of their nodes last.
+      drain: { force: true },
       healthChecks: [{ name: 'shop', type: 'http', http: { url: `${shop.url}/up?key=k3y` } }],
     })
     await untilCheck('Passing')

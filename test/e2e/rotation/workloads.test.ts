@@ -49,7 +49,7 @@ describe('workloads during a rotation', () => {
     await world.begin('jobs', request)
     await reports('jobs', 'waiting for long jobs: default/train on worker-1')
     expect(await nodeNamed('worker-2')).toBeUndefined()
-    expect((await nodeNamed('worker-1'))?.spec).not.toHaveProperty('unschedulable')
+    await world.until('it takes no new job', async () => (await nodeNamed('worker-1'))?.spec?.unschedulable)
     await world.client.delete(PODS, { name: 'train', namespace: 'default' })
     expect((await world.ended('jobs')).status?.message).toBe('3 nodes replaced')
   }, 240_000)

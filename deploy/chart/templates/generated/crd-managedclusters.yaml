@@ -2230,7 +2230,7 @@ spec:
                     maxLength: 253
                     type: string
                 daemonSets:
-                  description: DaemonSets that were healthy when the rotation began. A replacement is in service once their pods are Ready on it.
+                  description: DaemonSets that were healthy when the rotation began, or Ready on a node that it replaces. A replacement is in service once their pods are Ready on it.
                   x-kubernetes-list-type: atomic
                   maxItems: 250
                   type: array

@@ -87,6 +87,18 @@ describe('the last Ready replica', () => {
   })
 
   test.each([
+    ['OrderedReady', ['web-1'], 'w2'],
+    ['Parallel', [], 'w1'],
+  ])('behind a broken member of a StatefulSet that is %s', (podManagementPolicy, expected, first) => {
+    const member = { owner: 'web', ownerKind: 'StatefulSet' }
+    const pods = [crashing(pod('web-0', 'w2', member)), pod('web-1', 'w1', member)]
+    const objects = { deployments: [], statefulSets: [web({ podManagementPolicy })] }
+    expect(kept(pods, objects, { batch: ['w1'] })).toEqual(expected)
+    const facts = factsOf(pods, objects, {})
+    expect(pickBatch(facts, workOf(facts))?.members[0]?.name).toBe(first)
+  })
+
+  test.each([
     ['Fail', []],
     ['Force', ['Delete']],
   ] as const)('and the drain timeout with %s', (onTimeout, kinds) => {

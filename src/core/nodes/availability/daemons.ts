@@ -2,7 +2,6 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { containerStatusesOf } from '../../../api/builtin/pod.ts'
-import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import type { DaemonNode } from '../../../api/v1alpha1/availability-status.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
@@ -21,7 +20,7 @@ import type { Member } from '../model.ts'
 import { overridesOf } from '../run/overrides.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { isServing } from '../run/run-facts.ts'
-import { failureOf, isRecovering } from './pod-health.ts'
+import { failureOf, isUnready } from './pod-health.ts'
 import { isLive, isReadyPod, nameWithKind, podsOn } from './workloads.ts'
 
 /** Nodes of earlier batches whose daemons are still watched. */
@@ -74,12 +73,17 @@ export function daemonsWith(facts: RunFacts, members: readonly Member[]): Operat
   return { sets: [...sets].slice(-MAX_RECORDED), nodes: [...earlier.slice(-KEPT_NODES), ...nodes] }
 }
 
-function isBack(facts: RunFacts, { name, lastStart = '' }: DaemonNode, pod: TrimmedPod): boolean {
-  // However a container ended with the shutdown, that was no crash.
-  const crashes = containerStatusesOf(pod).some(
-    (one) => isRecovering(one, facts.now) && (one.lastState?.terminated?.startedAt ?? '') > lastStart,
+/** However a container ended with the shutdown, that was no crash. */
+function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): TrimmedPod {
+  const containerStatuses = containerStatusesOf(pod).map(({ lastState = {}, ...container }) =>
+    (lastState.terminated?.startedAt ?? '') > lastStart ? { ...container, lastState } : container,
   )
-  if (!hasReadyCondition(pod) || crashes) return false
+  return { ...pod, status: { ...pod.status, containerStatuses, initContainerStatuses: [] } }
+}
+
+function isBack(facts: RunFacts, record: DaemonNode, pod: TrimmedPod): boolean {
+  const { name, lastStart = '' } = record
+  if (isUnready(withoutShutdown(record, pod), facts.now)) return false
   const entry = facts.entries.get(name)
   if (entry === undefined || entry.bootId === facts.byName.get(name)?.node?.bootId) return true
   // A kubelet reports its new boot ID before it updates the statuses of its pods.
@@ -88,7 +92,10 @@ function isBack(facts: RunFacts, { name, lastStart = '' }: DaemonNode, pod: Trim
 }
 
 /** The DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. */
-export function lostDaemons(facts: RunFacts, concerns: (node: string) => boolean): { set: DaemonSet; node: string }[] {
+export function lostDaemons(
+  facts: RunFacts,
+  concerns: (node: string) => boolean,
+): { set: DaemonSet; node: DaemonNode }[] {
   const { sets = [], nodes = [] } = facts.holder.daemons ?? {}
   const awaited = awaitedDaemonSets(facts).filter(({ metadata }) => sets.includes(metadata.uid))
   return nodes
@@ -96,7 +103,7 @@ export function lostDaemons(facts: RunFacts, concerns: (node: string) => boolean
     .flatMap((record) => {
       const expected = awaited.filter(({ metadata }) => !record.unready?.includes(metadata.uid))
       const absent = absentDaemons(facts, record.name, expected, (pod) => isBack(facts, record, pod))
-      return absent.map((set) => ({ set, node: record.name }))
+      return absent.map((set) => ({ set, node: record }))
     })
 }
 
@@ -107,10 +114,12 @@ export function daemonsProblem(
 ): Problem | undefined {
   if (overridesOf(facts.observed).allowPendingPods) return undefined
   const lost = lostDaemons(facts, concerns).map(({ set, node }) => {
-    const [pod] = podsOfSet(podsOn(facts, node), set)
+    const [pod] = podsOfSet(podsOn(facts, node.name), set)
     const why =
-      pod === undefined ? 'it has no pod there' : `${podName(pod)}: ${failureOf(pod, facts.now) ?? 'not Ready'}`
-    return `${nameWithKind('DaemonSet', set)} is not Ready again on ${node} (${why})`
+      pod === undefined
+        ? 'it has no pod there'
+        : `${podName(pod)}: ${failureOf(withoutShutdown(node, pod), facts.now) ?? 'not Ready'}`
+    return `${nameWithKind('DaemonSet', set)} is not Ready again on ${node.name} (${why})`
   })
   return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(lost) }
 }

@@ -55,7 +55,7 @@ export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | und
       return { uid: workload.uid, name: workload.name, revision: revisionOf(workload), since, ready }
     }),
     ...[...daemons].map(([set, lost]) => {
-      const nodes = lost.map(({ node }) => node)
+      const nodes = lost.map(({ node }) => node.name)
       return { uid: set.metadata.uid, name: nameWithKind('DaemonSet', set), revision: generationOf(set), since, nodes }
     }),
     // An earlier record comes last and wins, because this operation may have started from the lower number.

@@ -57,9 +57,26 @@ function lastReplicas(facts: RunFacts, workload: Workload, before: number): Trim
     .filter((pod) => needsNewPlace(pod) && isUnbudgeted(facts, pod))
     .sort((a, b) => (podName(a) < podName(b) ? -1 : 1))
   if (pods.length === 0) return []
-  if (workload.kind === 'StatefulSet') return awaitsSuccessor(facts, workload, before) ? pods : pods.slice(1)
+  if (workload.kind === 'StatefulSet') return furtherMembers(facts, workload, pods, before)
   if (ready.length > inBatch.length) return []
   return pods.length > 1 || awaitsSuccessor(facts, workload, before) ? pods.slice(-1) : []
+}
+
+function furtherMembers(facts: RunFacts, workload: Workload, pods: TrimmedPod[], before: number): TrimmedPod[] {
+  const isStuck = irreplaceableMembers(facts, workload).some((pod) => pods.includes(pod))
+  return isStuck || awaitsSuccessor(facts, workload, before) ? pods : pods.slice(1)
+}
+
+const ordinalOf = ({ metadata }: TrimmedPod): number => Number(metadata.name.split('-').at(-1))
+
+/** The Ready members that a StatefulSet would not recreate, because an earlier member on another node is not Ready. */
+export function irreplaceableMembers(facts: RunFacts, workload: Workload): TrimmedPod[] {
+  if (workload.kind !== 'StatefulSet' || workload.object.spec.podManagementPolicy === 'Parallel') return []
+  const broken = workload.pods.filter((pod) => isUnready(pod, facts.now))
+  if (broken.length === 0 || optsOut(workload.object) || overridesOf(facts.observed).allowPendingPods) return []
+  return readyPods(facts, workload).filter((pod) =>
+    broken.some((other) => ordinalOf(other) < ordinalOf(pod) && nodeNameOf(other) !== nodeNameOf(pod)),
+  )
 }
 
 /** With `allowPendingPods`, this is how long a successor may take to be created and scheduled. */
@@ -76,7 +93,8 @@ function awaitsSuccessor(facts: RunFacts, workload: Workload, before: number): b
 /** Whether waiting for this pod is pointless, because it cannot become Ready while the batch's nodes are cordoned. */
 function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
   const { allowNoRoom, allowPendingPods } = overridesOf(facts.observed)
-  if (leavingNodes(facts).has(nodeNameOf(pod)) || excusedPods(facts).has(pod)) return true
+  const staysOnLeavingNode = leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)
+  if (staysOnLeavingNode || excusedPods(facts).has(pod)) return true
   if (allowPendingPods && failureOf(pod, facts.now) !== undefined) return true
   if (schedulingFailureOf(pod) === undefined || !displacedPods(facts).includes(pod)) return false
   return allowNoRoom || allowPendingPods || waitsForBatch(facts, pod)
@@ -93,9 +111,10 @@ function waitsForBatch({ observed: { scheduling }, holder, batch, entries }: Run
 
 /** What the node's drain waits for, if it keeps a pod. */
 export function keptProblem(facts: RunFacts, member: Member): Problem | undefined {
-  const names = keptByDrain(member)
-  const kept = names.length === 0 ? [] : [...keptPods(facts).values()]
-  const first = kept.find(({ pod }) => names.includes(podName(pod)))
+  // An operator that has just taken over has not planned the drain yet.
+  const isKept = (pod: TrimmedPod): boolean =>
+    member.drain === undefined ? nodeNameOf(pod) === member.name : keptByDrain(member).includes(podName(pod))
+  const first = [...keptPods(facts).values()].find(({ pod }) => isKept(pod))
   if (first === undefined) return undefined
   const { reason, message } = causeOfShortage(facts, first.workload)
   return {

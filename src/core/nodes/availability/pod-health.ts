@@ -34,7 +34,7 @@ type Container = Partial<ContainerStatus>
 export const hasCrashedBefore = ({ lastState }: Container): boolean =>
   ![0, NODE_RESTARTED].includes(lastState?.terminated?.exitCode ?? 0)
 
-export const isRecovering = (container: Container, now: number): boolean =>
+const isRecovering = (container: Container, now: number): boolean =>
   hasCrashedBefore(container) && now - (parseTimestamp(container.state?.running?.startedAt) ?? 0) < RECOVERY_MS
 
 /** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */

@@ -96,7 +96,7 @@ function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
 }
 
 /** The soak takes this share of the time that the first batch took, so it never makes a rollout much slower. */
-const SOAK_SHARE = 0.2
+const SOAK_SHARE = 0.1
 const LONGEST_SOAK_MS = 30_000
 
 /** Undefined until the workloads and DaemonSets of the first batch have recovered. */

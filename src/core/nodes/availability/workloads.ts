@@ -91,12 +91,8 @@ export function isReadyPod({ byName, now }: RunFacts, pod: TrimmedPod): boolean 
 export const readyPods = (facts: RunFacts, { pods }: Workload): TrimmedPod[] =>
   pods.filter((pod) => isReadyPod(facts, pod))
 
-const budgetsByNamespace = memoize((budgets: readonly DisruptionBudget[]) =>
-  Map.groupBy(budgets, ({ metadata }) => metadata.namespace),
-)
-
 export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): readonly DisruptionBudget[] =>
-  budgetsOf(pod, (scheduling && budgetsByNamespace(scheduling.budgets).get(pod.metadata.namespace)) ?? [])
+  budgetsOf(pod, scheduling?.budgets ?? [])
 
 /** The API server's reason for not creating the workload's pods, if it is known. */
 export function creationRefusal({ observed }: RunFacts, { uid, object }: Workload): string | undefined {

@@ -3,11 +3,12 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { budgetState } from '../../drain/budgets.ts'
-import { belongsToNode, hasEmptyDir } from '../../drain/pod.ts'
+import { belongsToNode, hasEmptyDir, podName } from '../../drain/pod.ts'
 import { previewDrain } from '../../drain/preview.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { irreplaceableMembers } from '../availability/last-replica.ts'
 import { startsFirst } from '../availability/start-first.ts'
-import { budgetsCovering, nodeNameOf, podsByController } from '../availability/workloads.ts'
+import { allWorkloads, budgetsCovering, nodeNameOf, podsByController } from '../availability/workloads.ts'
 import type { Member } from '../model.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { isForced } from '../run/run-facts.ts'
@@ -49,7 +50,13 @@ function findUndrainable(facts: RunFacts, { pods: all, budgets }: SchedulingFact
   const input = { nodes, pods, budgets, policy, daemonSets: undefined }
   const previews = previewDrain({ ...input, startsFirst: (pod) => startsFirst(facts, pod) }, facts.now)
   const blocking = previews.flatMap(({ findings }) => findings.filter(({ blocks }) => blocks))
-  return new Map(blocking.map(({ node, message }) => [node, message]))
+  const members = allWorkloads(facts)
+    .flatMap((workload) => irreplaceableMembers(facts, workload))
+    .map((pod) => ({
+      node: nodeNameOf(pod),
+      message: `${podName(pod)} is not recreated while an earlier member is not Ready`,
+    }))
+  return new Map([...members, ...blocking].map(({ node, message }) => [node, message]))
 }
 
 /** 0 if nothing is known against the node, 1 if its drain is expected to fail, 2 if it has failed, and 3 if it cannot even begin. */

@@ -4,6 +4,7 @@
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
@@ -68,12 +69,19 @@ function withoutLostLabels(facts: RunFacts, member: Member, node: PlacementNode)
 const isAboutToEvict = (member: Member): boolean =>
   isServing(member) && (member.drain?.outcome ?? 'InProgress') === 'InProgress' && member.drain?.actions?.length !== 0
 
+/** The choice of a batch and its preflight ask about the same nodes, one after the other. */
+const lastPlaced = memoize((_facts: RunFacts): { nodes?: string; placements: PodPlacement[] } => ({ placements: [] }))
+
 /** Where the pods would go that these nodes are about to evict. */
 export function placementsOf(facts: RunFacts, going: readonly Member[]): PodPlacement[] {
   const { scheduling } = facts.observed
   const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
   if (scheduling === undefined || evicting.size === 0) return []
-  return placePods(scheduling, placementRequest(facts, going)).filter(({ from }) => evicting.has(from))
+  const last = lastPlaced(facts)
+  const nodes = going.map(({ name }) => name).join()
+  if (last.nodes !== nodes)
+    Object.assign(last, { nodes, placements: placePods(scheduling, placementRequest(facts, going)) })
+  return last.placements.filter(({ from }) => evicting.has(from))
 }
 
 /** Returns those of the pods that must not be evicted, because they would have no place. */

@@ -12,12 +12,15 @@ import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
 import { awaitedDaemonSets } from '../availability/daemons.ts'
 import { MOST_NAMED } from '../availability/interruptions.ts'
+import { irreplaceableMembers } from '../availability/last-replica.ts'
 import { optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
 import type { Workload } from '../availability/workloads.ts'
 import {
   allWorkloads,
   budgetsCovering,
+  creationRefusal,
   findWorkload,
+  isLive,
   isReadyPod,
   nameWithKind,
   podsByController,
@@ -62,6 +65,12 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
       jobs,
       'Warning',
     ),
+    ...listing(
+      Interruption,
+      'evicted pods of these workloads would not come back, which stops the operation',
+      unrecoverable(facts, pods),
+      'Warning',
+    ),
     ...[...starts.values()].sort((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
     ...listing(DrainPreview, 'the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
     ...listing(
@@ -103,6 +112,16 @@ function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly Po
     return 'its pods fit on no other node'
   if (budget !== undefined) return `PodDisruptionBudget ${budgetName(budget)} does not prevent it`
   return optsOut(workload.object) ? `it is annotated ${Annotation.waitForReady}` : undefined
+}
+
+function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]): string[] {
+  return [...Map.groupBy(drained, (pod) => findWorkload(facts, controllerOf(pod)?.uid))].flatMap(([workload, pods]) => {
+    if (workload === undefined) return []
+    if (irreplaceableMembers(facts, workload).some((pod) => pods.includes(pod)))
+      return `${workload.name} (an earlier member is not Ready)`
+    const refusal = workload.pods.filter(isLive).length < workload.wanted && creationRefusal(facts, workload)
+    return refusal ? `${workload.name} (${refusal})` : []
+  })
 }
 
 function daemonPods(facts: RunFacts): { name: string; all: number; ready: TrimmedPod[] }[] {

@@ -51,8 +51,7 @@ export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection):
   })
 }
 
-export const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean =>
-  taints.some(({ key }) => key === Label.rotation)
+const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === Label.rotation)
 
 function forNodes(
   facts: RunFacts,

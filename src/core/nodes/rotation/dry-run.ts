@@ -6,7 +6,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { wantedNow } from '../cluster/claim-cluster.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
-import { foreseenHealth } from '../preview/foreseen-health.ts'
+import { healthAtStart } from '../preview/foreseen-health.ts'
 import { type RunFacts, runFacts } from '../run/run-facts.ts'
 import type { OperationOptions } from './rotate-request.ts'
 
@@ -18,7 +18,7 @@ export function dryRun(observed: Omit<NodesObserved, 'operation'>, options: Oper
     metadata: omitUndefined<StoredMeta>({ ...metadata, namespace }),
     spec: { ...options, clusterRef: { name } },
   })
-  const asked = { ...observed, health: foreseenHealth(observed), operation }
+  const asked = { ...observed, health: healthAtStart(observed), operation }
   const holder = {
     ...metadata,
     type: options.type,

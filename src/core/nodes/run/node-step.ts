@@ -23,7 +23,7 @@ import type { Member, NodeFacts } from '../model.ts'
 import { guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from './action.ts'
-import { drainStep, giveBack, isAbandoned, timedOut } from './drain-step.ts'
+import { drainStep, giveBack, timedOut } from './drain-step.ts'
 import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 import { completedRestart, isRestart, restartIdOf } from './restart.ts'
@@ -171,8 +171,6 @@ export function awaitDaemons(facts: RunFacts, { name, node }: Member): NextStep 
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
   if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
-  // The node is as far back as Kobe can bring it, so a cancellation does not wait for the rest.
-  if (isAbandoned(facts)) return undefined
   const waiting = { step: 'Verifying', waits: problem.message, forPods: true } as const
   if (node?.cordon !== 'ours' || !displacedPods(facts).some(schedulingFailureOf)) return waiting
   // A daemon may depend on a pod that waits for this node. The node stays out of the load balancers meanwhile.

@@ -23,6 +23,7 @@ import type { Problem } from '../limits/problem.ts'
 import type { Member } from '../model.ts'
 import { takesNodeDown } from './action.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
+import { isCancelled } from './cancellation.ts'
 import { stepOf } from './node-step.ts'
 import { notRestartedAfter } from './not-restarted.ts'
 import { fitStatus } from './outcome.ts'
@@ -46,7 +47,12 @@ export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): S
 function withDeadline(facts: RunFacts, view: StepView): StepView {
   const { entry, change, done } = view
   if (entry.failed !== undefined || entry.skipped !== undefined || done || view.gone) return view
-  if (change?.failed !== undefined || facts.now < batchDeadline(facts)) return view
+  if (
+    change?.failed !== undefined ||
+    (change?.skipped && isCancelled(facts.observed)) ||
+    facts.now < batchDeadline(facts)
+  )
+    return view
   return failed(view, notDoneInTime(facts, `${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`))
 }
 

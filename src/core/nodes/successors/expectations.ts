@@ -22,7 +22,7 @@ export function withExpectations(facts: RunFacts, members: readonly Member[], { 
     surges: surges?.map((surge) =>
       surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge) } : surge,
     ),
-    daemonSets: daemonSetsBefore(facts),
+    daemonSets: daemonSetsBefore(facts, members),
   }
 }
 
@@ -42,10 +42,14 @@ function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
  * The list outlives an operation whose ledger is still open. Otherwise the next operation would take a DaemonSet that fails on a
  * replacement for one that was unhealthy all along.
  */
-function daemonSetsBefore({ observed, holder }: RunFacts): string[] | undefined {
+function daemonSetsBefore({ observed, holder }: RunFacts, members: readonly Member[]): string[] | undefined {
   const { daemonSets: recorded, replacements, surges } = observed.cluster.status ?? {}
-  if (holder.batches !== undefined || observed.scheduling === undefined) return recorded
-  const stillAwaited = (replacements ?? surges) && recorded
-  const names = [...new Set([...(stillAwaited ?? []), ...healthyDaemonSets(observed.scheduling)])]
+  const { scheduling } = observed
+  if (scheduling === undefined) return recorded
+  const stillAwaited = (holder.batches ?? replacements ?? surges) === undefined ? [] : (recorded ?? [])
+  const everywhere = holder.batches === undefined ? healthyDaemonSets(scheduling) : []
+  // In a large cluster, a DaemonSet nearly always has a pod somewhere that is not Ready.
+  const nodes = scheduling.nodes.filter(({ metadata }) => members.some(({ name }) => name === metadata.name))
+  const names = [...new Set([...stillAwaited, ...everywhere, ...healthyDaemonSets({ ...scheduling, nodes })])]
   return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
 }
