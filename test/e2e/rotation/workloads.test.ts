@@ -51,7 +51,9 @@ describe('workloads during a rotation', () => {
     expect(await nodeNamed('worker-2')).toBeUndefined()
     await world.until('it takes no new job', async () => (await nodeNamed('worker-1'))?.spec?.unschedulable)
     await world.client.delete(PODS, { name: 'train', namespace: 'default' })
-    expect((await world.ended('jobs')).status?.message).toBe('3 nodes replaced')
+    expect((await world.ended('jobs')).status?.message).toBe(
+      '3 nodes replaced. Ended while running: Pod default/unmanaged',
+    )
   }, 240_000)
 
   test('R2: the machine stays until the successor of its stateful pod is Ready', async () => {
@@ -96,6 +98,8 @@ describe('workloads during a rotation', () => {
     })
     expect(await nodeNamed(home)).toBeDefined()
     await world.client.patch(PODS, pod, { type: 'merge', body: neverReady(null) })
-    expect((await world.ended('stateful')).status?.message).toBe('1 node replaced')
+    expect((await world.ended('stateful')).status?.message).toMatch(
+      /^1 node replaced. Without a Ready pod: StatefulSet default\/ledger for \d+s$/,
+    )
   }, 240_000)
 })
