@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { errorMessage } from '../base/error-message.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { processEnv, readWebhookAllow } from '../config.ts'
-import { ADMISSION_PLUGINS, type ControlPlaneOptions, startControlPlane } from '../control-plane/index.ts'
+import { ADMISSION_PLUGINS, type ControlPlaneOptions, createPki, startControlPlane } from '../control-plane/index.ts'
 import { askForDataDir } from './etcd.ts'
 import { type Flags, lastOf, listOf, required } from './flags.ts'
 import { unsupportedFlags } from './server-flags.ts'
@@ -17,16 +17,17 @@ export async function serveApi(flags: Flags, setup: Setup, report: Report): Prom
   const both = listOf(flags, 'enable-admission-plugins').find((name) => disabled.includes(name))
   if (both) throw new Unsupported(`${both} is in both --enable-admission-plugins and --disable-admission-plugins`)
   const options = {
-    ...optionsOf(flags, setup, await askForDataDir(flags)),
+    ...(await optionsOf(flags, setup)),
     onError: (error: unknown, context: string) => report('failed', `${context}: ${errorMessage(error)}`),
   }
   const start = setup.workloads ? (await import('./workloads.ts')).startWithWorkloads : startControlPlane
   report('started', (await start(options)).url)
 }
 
-function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup, dataDir: string): ControlPlaneOptions {
+async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup): Promise<ControlPlaneOptions> {
   const read = (path: string) => readFileSync(path, 'utf8')
   const serving = (flag: string, file: string) => read(lastOf(flags, flag) ?? join(required(flags, 'cert-dir'), file))
+  const clientCa = lastOf(flags, 'client-ca-file')
   const signingKey = lastOf(flags, 'service-account-signing-key-file')
   const disabled = [
     ...listOf(flags, 'disable-admission-plugins'),
@@ -38,9 +39,10 @@ function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup, dataDi
   return omitUndefined<ControlPlaneOptions>({
     host: lastOf(flags, 'bind-address') || undefined,
     port: Number(required(flags, 'secure-port')),
-    storage: { type: 'sqlite', path: join(dataDir, 'kobe.db') },
+    storage: { type: 'sqlite', path: join(await askForDataDir(flags), 'kobe.db') },
     tls: { cert: serving('tls-cert-file', 'apiserver.crt'), key: serving('tls-private-key-file', 'apiserver.key') },
-    clientCa: read(required(flags, 'client-ca-file')),
+    // A CA whose key is thrown away admits nobody.
+    clientCa: clientCa ? read(clientCa) : (await createPki({ hosts: [] })).caCert,
     serviceAccountKey: signingKey && read(signingKey),
     serviceAccountIssuer: flags.get('service-account-issuer')?.[0],
     serviceRange: listOf(flags, 'service-cluster-ip-range').findLast((range) => !range.includes(':')),

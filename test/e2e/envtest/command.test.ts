@@ -142,6 +142,11 @@ test("runs no controllers, and follows envtest's flags", async () => {
   expect((await json('GET', '/api/v1/namespaces/test')).status.phase).toBe('Terminating')
 })
 
+test('starts without a client CA, and then trusts no certificate', async () => {
+  await using environment = await startEnvironment(await install(), ['--client-ca-file='])
+  expect((await environment.admin('GET', DEFAULT)).status).toBe(401)
+})
+
 test('reports a client of etcd', async () => {
   const variables = await install()
   await using environment = await startEnvironment(variables)
