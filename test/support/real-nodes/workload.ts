@@ -1,11 +1,11 @@
 /** A Service with a PodDisruptionBudget, and observers that record how a rollout affects it. */
-import { get } from 'node:http'
 import type { Node } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { eventually } from '../run.ts'
 import { repeat } from './machines.ts'
+import { addressOf, request } from './request.ts'
 import type { RealNodes } from './world.ts'
 
 export const MIN_AVAILABLE = 3
@@ -41,20 +41,7 @@ spec: {minAvailable: ${MIN_AVAILABLE}, selector: {matchLabels: {app: web}}}
 const bootOf = (node: Node | undefined) => node?.status?.nodeInfo?.bootID
 const inService = (node: Node | undefined) => hasReadyCondition(node) && node?.spec?.unschedulable !== true
 
-/** Returns `200`, or a description of the failure. Each request uses a new connection. */
-const ask = ({ status }: Node) =>
-  new Promise<string>((resolve) => {
-    const host = status!.addresses!.find(({ type }) => type === 'InternalIP')!.address
-    const options = {
-      host,
-      port: NODE_PORT,
-      agent: false,
-      signal: AbortSignal.timeout(5_000),
-    }
-    get(options, (response) => resolve(String(response.resume().statusCode))).on('error', (error) =>
-      resolve(error.message),
-    )
-  })
+const ask = (node: Node) => request(addressOf(node), NODE_PORT)
 
 export async function deployWorkload({ cluster, client, nodes, node, signal }: RealNodes) {
   await cluster.kubectl(['apply', '-f', '-'], { input: MANIFESTS })
@@ -81,7 +68,7 @@ export async function deployWorkload({ cluster, client, nodes, node, signal }: R
     // As with a load balancer, a booted node gets traffic after its first successful response. The health port of kube-proxy cannot signal
     // that moment, because it returns 200 before the first rules are written. A request is never retried.
     const serving = new Set(nodes.list().map(bootOf))
-    const request = async (one: Node) => {
+    const call = async (one: Node) => {
       const answer = await ask(one)
       const now = node(one.metadata.name)
       if (!inService(now) || bootOf(now) !== bootOf(one)) return
@@ -94,7 +81,7 @@ export async function deployWorkload({ cluster, client, nodes, node, signal }: R
       pods.on(count),
       nodes.on(count),
       repeat(200, async () => {
-        await Promise.all(nodes.list().filter(inService).map(request))
+        await Promise.all(nodes.list().filter(inService).map(call))
       }),
     ]
     return {

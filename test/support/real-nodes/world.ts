@@ -6,6 +6,7 @@ import { containersDir } from '../../../scripts/assets/containers.ts'
 import { kubernetesDir } from '../../../scripts/assets/kubernetes.ts'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import type { ManagedClusterInput } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -19,6 +20,7 @@ import { requireRestartGuard, SAFE_REBOOT, superviseMachines } from './machines.
 
 export const PROVIDERS = ['webhook', 'reboot'] as const
 type ProviderName = (typeof PROVIDERS)[number]
+export type BareNodes = Awaited<ReturnType<typeof startBareNodes>>
 export type RealNodes = Awaited<ReturnType<typeof startRealNodes>>
 
 export const PATIENCE_MS = 600_000
@@ -47,7 +49,11 @@ async function restrictedKubeconfig(cluster: RealCluster): Promise<string> {
 }
 
 /** `cleanup` stops everything that was started, even if this function fails. */
-export async function startRealNodes(cleanup: AsyncDisposableStack, names: readonly string[]) {
+export const startRealNodes = async (cleanup: AsyncDisposableStack, names: readonly string[]) =>
+  await addKobe(cleanup, await startBareNodes(cleanup, names))
+
+/** The cluster and an account for Kobe, which does not run yet. */
+export async function startBareNodes(cleanup: AsyncDisposableStack, names: readonly string[]) {
   const cluster = cleanup.adopt(await startRealCluster({ nodes: names.length }), (it) => it.dispose())
   const client = cleanup.adopt(createKubeClient({ kubeconfigPath: cluster.kubeconfigPath }), (it) => it.close())
   await requireRestartGuard(client)
@@ -55,10 +61,14 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
   const { signal } = cleanup.adopt(new AbortController(), (it) => it.abort())
   const nodes = createInformer(client, NODES)
   await nodes.start(signal)
+  return { cluster, client, machines, nodes, signal, names, kubeconfig: await restrictedKubeconfig(cluster) }
+}
 
-  const kobe = cleanup.adopt(createTestKobe(), (it) => it.dispose())
+/** Starts the Kobe of the checkout at `root`, and the webhook server. */
+export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, root = ROOT) {
+  const { cluster, machines, nodes, names, kubeconfig } = bare
+  const kobe = cleanup.adopt(createTestKobe({ root }), (it) => it.dispose())
   let operator = await kobe.up(['--no-pool'])
-  const kubeconfig = await restrictedKubeconfig(cluster)
   for (const file of ['lab.yaml', 'prod.yaml']) writeFileSync(join(kobe.dir, file), kubeconfig)
   symlinkSync(cluster.kubeconfigPath, join(kobe.dir, 'admin.yaml'))
   symlinkSync(join(ROOT, 'test/support/webhook/cluster-driver.sh'), join(kobe.dir, 'driver.sh'))
@@ -97,7 +107,7 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
 
   async function cli(line: string) {
     say(`$ kobe ${line}`)
-    const { code, stdout, stderr } = await run(NODE, [join(ROOT, 'bin/kobe.js'), ...line.split(' ')], shell)
+    const { code, stdout, stderr } = await run(NODE, [join(root, 'bin/kobe.js'), ...line.split(' ')], shell)
     say(stdout + stderr)
     return { code, output: stdout + stderr }
   }
@@ -113,11 +123,7 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
     )
 
   return {
-    cluster,
-    client,
-    machines,
-    nodes,
-    signal,
+    ...bare,
     kobe,
     cli,
     node: (name: string) => nodes.get(undefined, name),
@@ -143,7 +149,7 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
       }
     },
     /** Applies the provider's example manifest under the name `lab`. */
-    async register(provider: ProviderName, spec: { nodeTimeout?: string } = {}): Promise<void> {
+    async register(provider: ProviderName, spec: Partial<ManagedClusterInput['spec']> = {}): Promise<void> {
       const manifest = parse(readFileSync(join(ROOT, `examples/managed-cluster-${provider}.yaml`), 'utf8'))
       manifest.metadata.name = 'lab'
       Object.assign(manifest.spec, BRISK, spec)
