@@ -21,7 +21,7 @@ describe('tiers', () => {
 
   test.for([
     ['test/e2e/rotation/freezes.test.ts', 'rotation', true],
-    ['test/cluster/rotation/real-workers.test.ts', 'rotation', true],
+    ['test/cluster/nodes/availability.test.ts', 'nodes', true],
     ['test/cluster/k3s-lease.test.ts', 'cluster/k3s-lease', true],
     ['test/e2e/aws/rotation.test.ts', 'rotation', false],
   ] as const)('%s is in the suite %s: %s', ([file, name, expected]) => {

@@ -60,6 +60,8 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
     stop,
     runs,
     runFile,
+    /** The path of the node's network namespace. */
+    network: (node: string) => `/proc/${read(node, 'pid')}/ns/net`,
     /** Every boot ID so far, as the machine itself recorded them. */
     boots: (node: string) => read(node, 'var/log/boots').split('\n'),
     /** The image of a machine that the webhook created. */
