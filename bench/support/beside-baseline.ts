@@ -61,7 +61,7 @@ export function compareWithBaseline(options: BesideBaseline): number {
 }
 
 /** A figure that is missing is NaN, which fails every bound. */
-function compare(earlier: readonly number[], present: readonly number[], bound: Bound) {
+export function compare(earlier: readonly number[], present: readonly number[], bound: Bound) {
   const [before, now] = [summarize(earlier).p50, summarize(present).p50]
   const ratio = Math.round((now / before) * 1000) / 1000
   const ok = (bound.ratio === undefined || ratio <= bound.ratio) && (bound.value === undefined || now <= bound.value)
