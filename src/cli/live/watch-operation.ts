@@ -57,10 +57,10 @@ const frozenError = ({ type, name, cluster, message }: OperationView): UserError
     exitCode: EXIT.stalled,
   })
 
-/** The counts do not say which nodes were removed, or left at the old version. */
+/** The counts do not say which nodes were removed or left out, nor what was interrupted. A rollout's first sentence is only its count. */
 function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
   if (ended?.phase !== 'Succeeded' || format === 'json' || format === 'yaml') return
-  if (ended.type === 'Scale' || ended.type === 'Upgrade') output.line(ended.message)
+  if (ended.type === 'Scale' || ended.type === 'Upgrade' || ended.message?.includes('. ')) output.line(ended.message)
 }
 
 /** How to watch it again, and how to end it. */
@@ -92,7 +92,7 @@ function judged(operation: OperationView): ExitCode {
   const again = howToResume(operation)
   if (phase === 'Failed') {
     throw new UserError(`${type} ${name} of ${cluster} failed`, {
-      why: lastError ?? message,
+      why: message?.startsWith(lastError ?? '') ? message : (lastError ?? message),
       fix: `\`kobe node explain ${name}\` and docs/guides/runbook-rollout-stopped.md say more; then ${again}`,
       exitCode: EXIT.operationFailed,
     })

@@ -161,7 +161,7 @@ const WORKLOAD_FIELDS: Fields = {
     annotations: each([Annotation.waitForReady, Annotation.startFirst, Annotation.deploymentRevision]),
   },
   spec: {
-    ...each(['replicas', 'paused', 'strategy', 'podManagementPolicy']),
+    ...each(['replicas', 'paused', 'strategy', 'podManagementPolicy', 'minReadySeconds']),
     template: { metadata: { annotations: each([Annotation.restartedAt]) }, spec: { nodeName: true } },
   },
   status: {

@@ -132,7 +132,7 @@ function allowsUnready({ spec, status }: DisruptionBudget): boolean {
 }
 
 const WHY: Readonly<Record<DrainFindingKind, string>> = {
-  ZeroBudget: 'never allows an eviction: raise the replicas or relax it',
+  ZeroBudget: 'never allows an eviction: raise the replicas or relax it, or let a Deployment start its new pod first',
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
   Unmanaged: 'no controller would recreate it: allow it with drain.force',

@@ -46,7 +46,10 @@ describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
       nodeTimeout: '60s',
       healthChecks: [{ name: 'apps', type: 'workloads', workloads: { matchLabels: { app: 'pinned' } } }],
     })
-    expect(await demo.cli('node rollout demo --restart --node worker-1')).toMatchObject({ code: 0 })
+    expect(await demo.cli('node rollout demo --restart --node worker-1')).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('Without a Ready pod: StatefulSet default/pinned'),
+    })
     await untilReady(demo, 'pinned')
     await demo.patchSpec({ healthChecks: [] })
     await removePinned()

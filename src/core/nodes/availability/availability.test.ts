@@ -15,6 +15,7 @@ import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
 import { planDrain } from '../../drain/plan-drain.ts'
 import { pickBatch, workOf } from '../limits/pick-batch.ts'
 import { workloadOf } from '../limits/workload.ts'
+import { workloadNotes } from '../preview/planned-workloads.ts'
 import { successorWait } from '../run/drain-overrides.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'
 import { runFacts } from '../run/run-facts.ts'
@@ -68,6 +69,9 @@ const kept = (...input: Parameters<typeof factsOf>) =>
 
 describe('the last Ready replica', () => {
   const last = pod('b', 'w1')
+  const available = (availableReplicas: number) => ({
+    deployments: [{ ...web({ minReadySeconds: 10 }), status: { availableReplicas } }],
+  })
   const allowed = { ...DRAINING, operation: { overrides: { allowPendingPods: true } } }
 
   test.each<[string, string[], ...Parameters<typeof factsOf>]>([
@@ -75,6 +79,8 @@ describe('the last Ready replica', () => {
     ['stays while the successor is missing', ['b'], [last]],
     ['stays while the successor crashes', ['b'], [last, crashing(pod('c', 'w2'))]],
     ['stays if the successor would not fit on its node either', ['b'], [last, pod('c', undefined, pinned('w9'))]],
+    ['stays for the minReadySeconds of the successor', ['b'], [last, pod('c', 'w2')], available(1)],
+    ['goes after them', [], [last, pod('c', 'w2')], available(2)],
     ['goes once the successor is Ready', [], [last, pod('c', 'w2')]],
     ['goes if the successor waits for its node', [], [last, pod('c', undefined, pinned())]],
     ['goes if its sibling was broken before', [], [last, crashing(pod('c', 'w2'))], {}, { batch: ['w1'] }],
@@ -168,6 +174,13 @@ test.each([
   const options = { batch: [{ name: 'w1', bootId: 'earlier' }], holder: { daemons } }
   const facts = factsOf([{ ...daemon, status }], { daemonSets: [{ metadata: { uid: 'agent' } }] }, options)
   expect(daemonsProblem(facts, () => true)?.reason).toBe(reason)
+})
+
+test('a plan names a replica that the drain leaves on its node', () => {
+  const labels = { 'pod-template-hash': '1', 'kobe.kunobi.ninja/drain': 'skip' }
+  const facts = factsOf([pod('a', 'w1', { labels })], {}, {})
+  const [gap] = workloadNotes(facts, [{ members: facts.observed.members, placements: [] }])
+  expect(gap?.message).toContain('Deployment default/web (the drain does not move its pods)')
 })
 
 describe('starting the new pod first', () => {

@@ -19,7 +19,7 @@ import { drainStart } from '../run/run-facts.ts'
 import { awaitedDaemonSets } from './daemons.ts'
 import { displacedPods, excusedPods } from './evicted-pods.ts'
 import { failureOf, isUnready } from './pod-health.ts'
-import { causeOfShortage, shortfall } from './recovery.ts'
+import { causeOfShortage, isWarmingUp, shortfall } from './recovery.ts'
 import { awaitingRestart, keptByDrain } from './start-first.ts'
 import type { Workload } from './workloads.ts'
 import {
@@ -58,6 +58,7 @@ function lastReplicas(facts: RunFacts, workload: Workload, before: number): Trim
     .sort((a, b) => (podName(a) < podName(b) ? -1 : 1))
   if (pods.length === 0) return []
   if (workload.kind === 'StatefulSet') return furtherMembers(facts, workload, pods, before)
+  if (isWarmingUp(facts, workload, Math.min(before, inBatch.length + 1))) return pods.slice(-1)
   if (ready.length > inBatch.length) return []
   return pods.length > 1 || awaitsSuccessor(facts, workload, before) ? pods.slice(-1) : []
 }
@@ -117,9 +118,10 @@ export function keptProblem(facts: RunFacts, member: Member): Problem | undefine
   const first = [...keptPods(facts).values()].find(({ pod }) => isKept(pod))
   if (first === undefined) return undefined
   const { reason, message } = causeOfShortage(facts, first.workload)
+  const rollout = awaitingRestart(facts, first.workload) ? '; its rollout is unfinished' : ''
   return {
     reason,
-    message: `${podName(first.pod)} stays until ${first.workload.name} has a Ready successor (${message})`,
+    message: `${podName(first.pod)} stays until ${first.workload.name} has a Ready successor (${message})${rollout}`,
   }
 }
 

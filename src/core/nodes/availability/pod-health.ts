@@ -42,6 +42,7 @@ function containerFailure(container: Container, now: number): string | undefined
   const { ready, state, lastState } = container
   if (FAILURES.has(state?.waiting?.reason)) return state?.waiting?.reason
   const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {}
+  if (exitCode === NODE_RESTARTED && state?.running !== undefined) return undefined
   return exitCode === 0 || (ready && !isRecovering(container, now)) ? undefined : `exit code ${exitCode}`
 }
 

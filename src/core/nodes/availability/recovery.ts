@@ -50,6 +50,7 @@ export function shortfall(
   isExcused: (pod: TrimmedPod) => boolean = () => false,
 ): number {
   if (optsOut(workload.object)) return 0
+  if (isWarmingUp(facts, workload, before)) return 1
   const live = workload.pods.filter(isLive)
   const unready = live.filter((pod) => !isReadyPod(facts, pod))
   const excused = unready.filter(isExcused).length
@@ -82,6 +83,7 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   const live = workload.pods.filter(isLive)
   const unready = live.filter((pod) => !isReadyPod(facts, pod))
   const notReady = (message: string): Problem => ({ reason: NodeReason.PodsNotReady, message })
+  if (isWarmingUp(facts, workload, workload.wanted)) return notReady('its minReadySeconds have not passed')
   const refusal = unready.length === 0 || live.length < workload.wanted ? creationRefusal(facts, workload) : undefined
   if (refusal !== undefined) return notReady(`its pods cannot be created: ${refusal}`)
   for (const pod of unready) {
@@ -93,4 +95,11 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   return notReady(
     unready.length === 0 ? 'a successor has yet to be created' : `not Ready: ${someOf(unready.map(podName))}`,
   )
+}
+
+/** Whether a Ready pod has yet to stay so for the workload's `minReadySeconds`, which load balancers often need to add it. */
+export function isWarmingUp(facts: RunFacts, workload: Workload, needed: number): boolean {
+  const { spec, status } = workload.object
+  const ready = Math.min(needed, workload.wanted, spec.minReadySeconds ? readyPods(facts, workload).length : 0)
+  return (status?.availableReplicas ?? 0) < ready
 }

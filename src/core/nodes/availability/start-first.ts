@@ -175,7 +175,10 @@ export function restartActions(facts: RunFacts): NodeAction[] {
 
 export const startFirstNote = ({ name }: Workload, obstacle: string | undefined): Note =>
   obstacle === undefined
-    ? note(NodeReason.StartFirst, `${name} is restarted, so that its new pod is Ready before the old one stops`)
+    ? note(
+        NodeReason.StartFirst,
+        `${name} is restarted, so that its new pod is Ready before the old one stops; its quota must allow an additional pod`,
+      )
     : note(NodeReason.StartFirst, `${name} cannot start its new pod first, so it is evicted: ${obstacle}`, 'Warning')
 
 export const restartNotes = (facts: RunFacts): Note[] =>

@@ -55,13 +55,13 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
       (pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !findWorkload(facts, controllerOf(pod)?.uid),
     )
     .map(ownerName)
-  const gaps = [...forecasts.flatMap(({ gap }) => gap ?? []), ...soleDaemons(facts, pods)]
+  const gaps = [...forecasts.flatMap(({ gap }) => gap ?? []), ...undrained(facts, pods), ...soleDaemons(facts, pods)]
   const { Interruption, DrainPreview } = NodeReason
   return [
     ...listing(Interruption, 'these workloads will be without a Ready pod for a while', gaps, 'Warning'),
     ...listing(
       Interruption,
-      `these will be ended while running, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
+      `these will be ended while running, and fail if they have no retry left, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
       jobs,
       'Warning',
     ),
@@ -111,7 +111,18 @@ function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly Po
   if (placements.every(({ verdict }) => verdict === 'Waits' || verdict === 'DoesNotFit'))
     return 'its pods fit on no other node'
   if (budget !== undefined) return `PodDisruptionBudget ${budgetName(budget)} does not prevent it`
-  return optsOut(workload.object) ? `it is annotated ${Annotation.waitForReady}` : undefined
+  return optsOut(workload.object) ? `it is annotated ${Annotation.waitForReady}=false` : undefined
+}
+
+/** Pods that the drain does not move go down with their node. */
+function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): string[] {
+  return drained
+    .filter((pod) => !needsNewPlace(pod) && isReadyPod(facts, pod))
+    .flatMap((pod) => {
+      const workload = findWorkload(facts, controllerOf(pod)?.uid)
+      const isAlone = workload && readyPods(facts, workload).every((one) => one.spec?.nodeName === pod.spec?.nodeName)
+      return isAlone ? `${workload.name} (the drain does not move its pods)` : []
+    })
 }
 
 function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]): string[] {

@@ -170,7 +170,8 @@ function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
 export function awaitDaemons(facts: RunFacts, { name, node }: Member): NextStep | undefined {
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
-  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
+  if (facts.now >= batchDeadline(facts))
+    return timedOut(facts, { ...problem, message: `${problem.message}; the node takes pods and traffic again` })
   const waiting = { step: 'Verifying', waits: problem.message, forPods: true } as const
   if (node?.cordon !== 'ours' || !displacedPods(facts).some(schedulingFailureOf)) return waiting
   // A daemon may depend on a pod that waits for this node. The node stays out of the load balancers meanwhile.
