@@ -60,6 +60,7 @@ export async function startServicesWorld(through?: (client: KubeClient) => KubeC
   const ready = (app: string) => podsOf(app).filter(hasReadyCondition).length
   /** By app: the fewest Ready pods that it has had since it was up. */
   const fewest: Record<string, number> = {}
+  const scripted: Promise<unknown>[] = []
   const seen = new Map<string, Pod>()
   /** The nodes that Kobe has cordoned, in order. */
   const touched = new Set<string>()
@@ -108,10 +109,10 @@ export async function startServicesWorld(through?: (client: KubeClient) => KubeC
     /** Annotates every pod that is created from now on, until the returned function is called. */
     scriptNewPods(annotations: object) {
       const old = new Set(seen.keys())
-      return pods.on(
-        ({ type, object: { metadata } }) =>
-          type === 'ADDED' && !old.has(metadata.uid) && ignoreNotFound(annotate(PODS, metadata.name, annotations)),
-      )
+      return pods.on(({ type, object: { metadata } }) => {
+        if (type === 'ADDED' && !old.has(metadata.uid))
+          scripted.push(ignoreNotFound(annotate(PODS, metadata.name, annotations)))
+      })
     },
     plan: async (request: RolloutRequest = RESTART) => operator.insight.plan(await world.cluster(), request),
     async replaceOperator() {
@@ -132,6 +133,7 @@ export async function startServicesWorld(through?: (client: KubeClient) => KubeC
     },
     async [Symbol.asyncDispose]() {
       stopping.abort()
+      await Promise.all(scripted)
       await world[Symbol.asyncDispose]()
     },
   }

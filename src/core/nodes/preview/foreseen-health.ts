@@ -32,6 +32,6 @@ export const toleratesUnavailable = ({ type, workloads = {} }: NodeHealthCheck):
 export function healthAtStart(observed: Pick<NodesObserved, 'cluster' | 'health'>): NodesObserved['health'] {
   const tolerant = observed.cluster.spec.healthChecks.filter(toleratesUnavailable).map(({ name }) => name)
   return foreseenHealth(observed).map((one) =>
-    tolerant.includes(one.name) ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one,
+    tolerant.includes(one.name) && !one.pending ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one,
   )
 }
