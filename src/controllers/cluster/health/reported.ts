@@ -65,6 +65,7 @@ function leaderSince(lease: CoordinationLease | undefined, now: number): number 
 /** A check without a result does not pass. */
 export function reportedFacts(name: string, reported: readonly HealthCheckStatus[]): HealthFacts {
   const found = reported.find((one) => one.name === name)
-  if (found === undefined) return { name, passes: 0, message: 'the leader has reported no current result' }
+  if (found === undefined)
+    return { name, passes: 0, pending: true, message: 'the leader has reported no current result' }
   return { name, passes: found.result === 'Passing' ? 1 : 0, message: found.message ?? 'well' }
 }

@@ -82,9 +82,11 @@ export const nodeNameOf = ({ spec }: TrimmedPod): string => spec?.nodeName ?? ''
 export const isLive = (pod: TrimmedPod): boolean => !isFinished(pod) && !isDeleting(pod)
 
 /** A pod keeps its Ready condition for a while after its machine has gone down. */
-export function isReadyPod({ byName, now }: RunFacts, pod: TrimmedPod): boolean {
+export function isReadyPod({ byName, entries, now }: RunFacts, pod: TrimmedPod): boolean {
   const { node, machine } = byName.get(nodeNameOf(pod)) ?? {}
-  const isDown = node?.ready === false || (machine !== undefined && machine.state !== 'Running')
+  const entry = entries.get(nodeNameOf(pod))
+  const isBooting = entry?.stopped === true && entry.bootId === node?.bootId
+  const isDown = isBooting || node?.ready === false || (machine !== undefined && machine.state !== 'Running')
   return isLive(pod) && hasReadyCondition(pod) && !isUnready(pod, now) && !isDown
 }
 
