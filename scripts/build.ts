@@ -16,5 +16,5 @@ execFileSync(process.execPath, [TSC, '-p', 'tsconfig.build.json', '--outDir', DI
 cpSync(join(ROOT, 'src', 'control-plane', 'generated'), join(DIST, 'control-plane', 'generated'), { recursive: true })
 await vendorPackages(ROOT, DIST)
 await bundleLocal(ROOT, DIST)
-for (const entry of ['guest-server/main.js', 'envtest/main.js']) await bundleServer(ROOT, DIST, entry)
+for (const entry of ['vkobe/server/main.js', 'envtest/main.js']) await bundleServer(ROOT, DIST, entry)
 await bundlePage(ROOT, DIST)

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { memberNodes } from '../backends/embedded/programs/member-nodes.ts'
 import { runWorkloadsOnDemand } from '../backends/embedded/programs/workloads-on-demand.ts'
 import { type ControlPlane, type ControlPlaneOptions, createPki, startControlPlane } from '../control-plane/index.ts'
-import { initialObjects } from '../simulated-world/initial-objects.ts'
+import { initialObjects } from '../simulation/initial-objects.ts'
 
 const NODES = 3
 

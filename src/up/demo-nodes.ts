@@ -11,7 +11,7 @@ import type { Records } from '../providers/simulated/cloud-state.ts'
 import type { MachineRecord } from '../providers/simulated/machine-life.ts'
 import { CLUSTER_RECORD, dataOf, recordsOf } from '../providers/simulated/machine-map.ts'
 import { nodeSpecOf } from '../providers/simulated/node-power.ts'
-import type { NodeSpec } from '../simulated-world/node-spec.ts'
+import type { NodeSpec } from '../simulation/node-spec.ts'
 import { createIfMissing } from './seed.ts'
 
 export const DEMO_CLUSTER = 'demo'

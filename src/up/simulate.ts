@@ -2,8 +2,8 @@
 import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
-import type { NodeSpec } from '../simulated-world/node-spec.ts'
-import type { WorldControllerName } from '../simulated-world/world.ts'
+import type { NodeSpec } from '../simulation/node-spec.ts'
+import type { WorldControllerName } from '../simulation/world.ts'
 import type { UpOptions } from './up-options.ts'
 
 interface Simulation {
@@ -33,8 +33,8 @@ async function startWorld(
   log: Log,
   extra: readonly WorldControllerName[] = [],
 ): Promise<Simulation> {
-  const { startSimulatedWorld } = await import('../simulated-world/world.ts')
-  const { missingControllers } = await import('../simulated-world/missing-controllers.ts')
+  const { startSimulatedWorld } = await import('../simulation/world.ts')
+  const { missingControllers } = await import('../simulation/missing-controllers.ts')
   const controllers = [...(await missingControllers(client, systemClock.now())), ...extra]
   return await startSimulatedWorld({ client, nodes, controllers, log: log.child({ part: 'simulated-world' }) })
 }

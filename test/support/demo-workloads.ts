@@ -8,8 +8,8 @@ import type { KubeClient } from '../../src/kube/client/client.ts'
 import { recordsOf } from '../../src/providers/simulated/machine-map.ts'
 import { nodeSpecOf } from '../../src/providers/simulated/node-power.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
-import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../src/simulated-world/annotations.ts'
-import { renderNode } from '../../src/simulated-world/node-spec.ts'
+import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../src/simulation/annotations.ts'
+import { renderNode } from '../../src/simulation/node-spec.ts'
 import { type BriskDemo, MACHINES, until } from './brisk-demo.ts'
 
 interface Host {

@@ -19,7 +19,7 @@ import { createCaches, startCaches } from '../../src/operator/caches.ts'
 import { type ControllerDepsOptions, createControllerDeps, runControllers } from '../../src/operator/controllers.ts'
 import { startSimulatedCloud } from '../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
-import { startSimulatedWorld, type Timings } from '../../src/simulated-world/world.ts'
+import { startSimulatedWorld, type Timings } from '../../src/simulation/world.ts'
 import {
   DEMO_CLUSTER,
   DEMO_CONFIG_MAP,

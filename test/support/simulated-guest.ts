@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NODES } from '../../src/api/builtin/node.ts'
-import { startSimulatedWorld } from '../../src/simulated-world/world.ts'
+import { startSimulatedWorld } from '../../src/simulation/world.ts'
 import { EMBEDDED_HOST } from './host-under-test.ts'
 import { createTestKobe } from './kobe.ts'
 import { kubectl, NODE, ROOT, run } from './run.ts'

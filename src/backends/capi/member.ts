@@ -1,11 +1,11 @@
 /** One Cluster API member, as every step of the backend sees it. */
 import type { CapiCluster, ClusterApiKinds } from '../../api/cluster-api.ts'
 import type { KubeObject } from '../../api/resource.ts'
+import { instanceUidOf } from '../../backend-parts/pods/host-namespace.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { MemberProblem, MemberTarget } from '../backend.ts'
-import { instanceUidOf } from '../host/host-namespace.ts'
 import { refusalCause } from './causes.ts'
 import { clusterNameOf, renderCluster } from './render.ts'
 

@@ -7,9 +7,9 @@ import {
 } from '../../api/cluster-api.ts'
 import type { Draft } from '../../api/resource.ts'
 import type { CapiSettings } from '../../api/v1alpha1/backend-capi.ts'
+import { type Manifest, metadataOf, type RenderTarget } from '../../backend-parts/render/manifest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { MemberTarget } from '../backend.ts'
-import { type Manifest, metadataOf, type RenderTarget } from '../render/manifest.ts'
 
 export type CapiTemplate = Pick<MemberTarget, 'backend' | 'cluster'>
 type CapiInput = RenderTarget & CapiTemplate

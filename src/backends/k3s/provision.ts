@@ -3,10 +3,16 @@ import { BlockList, isIPv4 } from 'node:net'
 import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { SERVICES } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { failed } from '../host/causes.ts'
-import { findOwn, type HostMember, MemberProblemError, secretValue } from '../host/member.ts'
-import { applyIfMissing, ensureAnchor, ensureSecret, requireOwnClaims, updateBudget } from '../host/provision.ts'
-import { claimNames } from '../render/claim.ts'
+import { failed } from '../../backend-parts/pods/causes.ts'
+import { findOwn, type HostMember, MemberProblemError, secretValue } from '../../backend-parts/pods/member.ts'
+import {
+  applyIfMissing,
+  ensureAnchor,
+  ensureSecret,
+  requireOwnClaims,
+  updateBudget,
+} from '../../backend-parts/pods/provision.ts'
+import { claimNames } from '../../backend-parts/render/claim.ts'
 import { newAuthorities, newTokens } from './credentials.ts'
 import { createDatabase, newConnection } from './datastore.ts'
 import { registryFiles } from './registries.ts'

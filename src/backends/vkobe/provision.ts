@@ -5,12 +5,18 @@ import type { Service } from '../../api/builtin/core.ts'
 import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
 import { type KubeObject, kindsOf } from '../../api/resource.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { held } from '../../backend-parts/pods/causes.ts'
+import { typeOf } from '../../backend-parts/pods/kinds.ts'
+import { findOwn, type HostMember, MemberProblemError } from '../../backend-parts/pods/member.ts'
+import {
+  applyIfMissing,
+  ensureAnchor,
+  ensureSecret,
+  requireOwnClaims,
+  updateBudget,
+} from '../../backend-parts/pods/provision.ts'
+import { claimNames } from '../../backend-parts/render/claim.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { held } from '../host/causes.ts'
-import { typeOf } from '../host/kinds.ts'
-import { findOwn, type HostMember, MemberProblemError } from '../host/member.ts'
-import { applyIfMissing, ensureAnchor, ensureSecret, requireOwnClaims, updateBudget } from '../host/provision.ts'
-import { claimNames } from '../render/claim.ts'
 import { newAuthorities } from './credentials.ts'
 import { createGuestNamespace, sweepGuestNamespaces } from './guest-namespace.ts'
 import {

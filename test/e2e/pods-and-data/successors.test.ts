@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DAEMON_SETS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
+import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { type BriskDemo, PATIENCE_MS, startBriskDemo, until } from '../../support/brisk-demo.ts'
 import { nodeNames, podOf, runApp, timeOut, untilReady, wasCordoned } from '../../support/demo-workloads.ts'
 

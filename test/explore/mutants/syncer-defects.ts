@@ -2,7 +2,7 @@
 import type { PlantedDefect } from './planted-defect.ts'
 
 const PLAN = 'src/core/sync/plan-pod.ts'
-const PASS = 'src/syncer/pair-controller.ts'
+const PASS = 'src/vkobe/syncer/pair-controller.ts'
 
 export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   {
@@ -32,7 +32,7 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a delete is not fenced by UID',
     breaks: 'S3',
-    file: 'src/syncer/execute.ts',
+    file: 'src/vkobe/syncer/execute.ts',
     find: '{ uid: object.metadata.uid }',
     replace: '{}',
     worlds: ['syncer-late'],
@@ -64,7 +64,7 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an empty store is believed',
     breaks: 'S8',
-    file: 'src/syncer/frame.ts',
+    file: 'src/vkobe/syncer/frame.ts',
     find: 'if (found !== storeUid) throw dataLost(storeUid, found)',
     replace: '',
     worlds: ['syncer-empty-store'],

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { type CapiMachine, CLUSTER_NAME_LABEL } from '../../../src/api/cluster-api.ts'
 import { createInformer, type Informer } from '../../../src/kube/cache/informer.ts'
-import { HOOK } from '../../../src/providers/cluster-api/hooks.ts'
+import { HOOK } from '../../../src/providers/capi/hooks.ts'
 import { CAPI, type ManagementCluster } from '../../support/cluster-api/management-cluster.ts'
 import { type PoolWorld, startPoolWorld } from '../../support/cluster-api/pool-world.ts'
 import {

@@ -21,7 +21,7 @@ import { refOf } from '../../../src/kube/client/request-path.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { encodeSecretData } from '../../../src/kube/secret-data.ts'
-import { startSimulatedWorld } from '../../../src/simulated-world/world.ts'
+import { startSimulatedWorld } from '../../../src/simulation/world.ts'
 import { FAST } from '../simulated-world/sim.ts'
 import { IMAGE_LABEL, STAND_IN, type StandInObject, VERSION } from './stand-in-kinds.ts'
 

@@ -4,8 +4,8 @@ import type { Node } from '../../../src/api/builtin/node.ts'
 import type { Pod, PodSpec, PodTemplate } from '../../../src/api/builtin/pod.ts'
 import type { KubeObject, ObjectMeta, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
-import type { Action, Plan } from '../../../src/simulated-world/engine/plan.ts'
-import { ownerReferenceTo } from '../../../src/simulated-world/objects/pods.ts'
+import type { Action, Plan } from '../../../src/workload-controllers/engine/plan.ts'
+import { ownerReferenceTo } from '../../../src/workload-controllers/objects/pods.ts'
 
 export const NOW = Date.UTC(2026, 0, 1, 12)
 

@@ -10,7 +10,7 @@ import {
   type SimulatedWorldOptions,
   startSimulatedWorld,
   type Timings,
-} from '../../../src/simulated-world/world.ts'
+} from '../../../src/simulation/world.ts'
 import type { HostUnderTest } from '../host-under-test.ts'
 import { eventually, KUBECTL, kubectl, type Result, run } from '../run.ts'
 

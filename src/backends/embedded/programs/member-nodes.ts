@@ -1,5 +1,5 @@
 /** The simulated nodes of a member. */
-import type { NodeSpec } from '../../../simulated-world/node-spec.ts'
+import type { NodeSpec } from '../../../simulation/node-spec.ts'
 
 export const MAX_PODS = 1000
 /** Large, so that a chart with production-sized requests is scheduled. */

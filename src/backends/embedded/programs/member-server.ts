@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
 import { renderKubeconfig, startControlPlane } from '../../../control-plane/index.ts'
-import { initialObjects } from '../../../simulated-world/initial-objects.ts'
+import { initialObjects } from '../../../simulation/initial-objects.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
   type MemberRecord,

@@ -18,9 +18,9 @@ import {
   NEW_CLUSTER_CONTROLLERS,
   startSimulatedWorld,
   WORLD_CONTROLLERS,
-} from '../../../simulated-world/world.ts'
+} from '../../../simulation/world.ts'
+import { type Authority, runSigner } from '../../../workload-controllers/signer.ts'
 import { MAX_PODS, memberNodes } from './member-nodes.ts'
-import { type Authority, runSigner } from './signer.ts'
 
 export interface WorkloadsOptions {
   /** The kubeconfig of the member's administrator. */

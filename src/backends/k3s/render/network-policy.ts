@@ -1,7 +1,7 @@
 /** A member may reach its own pods, DNS, public addresses and what its pool names. Others may reach only its API port. */
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import { type Manifest, metadataOf } from '../../render/manifest.ts'
-import { DNS, egress, PUBLIC, ruleFor } from '../../render/network-rules.ts'
+import { type Manifest, metadataOf } from '../../../backend-parts/render/manifest.ts'
+import { DNS, egress, PUBLIC, ruleFor } from '../../../backend-parts/render/network-rules.ts'
 import { API_PORT, type K3sInput, settingsOf } from './input.ts'
 
 export function networkPolicy(input: K3sInput): Manifest | undefined {

@@ -1,6 +1,6 @@
 /** What servers and agents share: each is a node of the guest, in a pod of a StatefulSet so that it keeps its name. */
 import { quantityOf } from '../../../api/quantity.ts'
-import { type Block, labelsOf, type Manifest, metadataOf, selectorOf } from '../../render/manifest.ts'
+import { type Block, labelsOf, type Manifest, metadataOf, selectorOf } from '../../../backend-parts/render/manifest.ts'
 import { isEphemeral, isUpstreamImage, type K3sInput, type K3sRole, settingsOf } from './input.ts'
 import { startScript } from './start-script.ts'
 import { podVolumes, TOKEN_DIR } from './volumes.ts'

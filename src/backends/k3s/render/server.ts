@@ -1,8 +1,14 @@
 /** The servers of a k3s member: StatefulSet, Service, disruption budget. */
 
-import { dataClaim, usesClaim } from '../../render/claim.ts'
-import { type Block, disruptionBudget, type Manifest, metadataOf, selectorOf } from '../../render/manifest.ts'
-import { serverPlacement } from '../../render/placement.ts'
+import { dataClaim, usesClaim } from '../../../backend-parts/render/claim.ts'
+import {
+  type Block,
+  disruptionBudget,
+  type Manifest,
+  metadataOf,
+  selectorOf,
+} from '../../../backend-parts/render/manifest.ts'
+import { serverPlacement } from '../../../backend-parts/render/placement.ts'
 import {
   API_PORT,
   isEphemeral,

@@ -5,9 +5,16 @@
 
 import { quantityOf } from '../../../api/quantity.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import {
+  type Block,
+  labelsOf,
+  type Manifest,
+  metadataOf,
+  SERVER_ROLE,
+  selectorOf,
+} from '../../../backend-parts/render/manifest.ts'
+import { DNS, egress, namespaceNamed, PUBLIC, rangeOf, ruleFor } from '../../../backend-parts/render/network-rules.ts'
 import type { SyncPolicy } from '../../../core/sync/settings.ts'
-import { type Block, labelsOf, type Manifest, metadataOf, SERVER_ROLE, selectorOf } from '../../render/manifest.ts'
-import { DNS, egress, namespaceNamed, PUBLIC, rangeOf, ruleFor } from '../../render/network-rules.ts'
 import { settingsOf, type VkobeInput } from './input.ts'
 
 /** The pool's `quota` overrides these one by one. Each pod also takes a Secret, for its token. */

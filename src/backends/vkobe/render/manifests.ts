@@ -8,7 +8,7 @@ import {
   metadataOf,
   SERVER_ROLE,
   selectorOf,
-} from '../../render/manifest.ts'
+} from '../../../backend-parts/render/manifest.ts'
 import { isEphemeral, PORTS, settingsOf, type VkobeInput } from './input.ts'
 import { guestIsolation, memberPolicy } from './isolation.ts'
 import { serverStatefulSet, syncerAccountOf, syncerConfigMap } from './server.ts'

@@ -3,13 +3,20 @@
  * would exit if it had to wait for them. The embedded control plane runs in the syncer's process.
  */
 import { quantityOf } from '../../../api/quantity.ts'
+import { CONTROL_PLANE_CONTAINER } from '../../../backend-parts/pods/observe.ts'
+import { dataClaim, usesClaim } from '../../../backend-parts/render/claim.ts'
+import {
+  type Block,
+  labelsOf,
+  type Manifest,
+  metadataOf,
+  SERVER_ROLE,
+  selectorOf,
+} from '../../../backend-parts/render/manifest.ts'
+import { serverPlacement } from '../../../backend-parts/render/placement.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { SERVER_FILES, type ServerSettings } from '../../../core/sync/server-settings.ts'
 import type { SyncerSettings } from '../../../core/sync/settings.ts'
-import { CONTROL_PLANE_CONTAINER } from '../../host/observe.ts'
-import { dataClaim, usesClaim } from '../../render/claim.ts'
-import { type Block, labelsOf, type Manifest, metadataOf, SERVER_ROLE, selectorOf } from '../../render/manifest.ts'
-import { serverPlacement } from '../../render/placement.ts'
 import { releaseOf, versionOf } from '../versions.ts'
 import {
   apiServerCommand,

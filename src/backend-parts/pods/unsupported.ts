@@ -1,0 +1,27 @@
+/** Settings that the schema accepts and no member in pods of the host can have. */
+import type { MemberTarget, UnsupportedSetting } from '../../backends/backend.ts'
+
+/** Pods of a StatefulSet carry a label `<name>-server-<10 characters>`, and labels end at 63. */
+const MAX_NAME_LENGTH = 45
+const SERVICE_TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer']
+
+export function unsupportedForPods({
+  name,
+  cluster: { expose },
+}: Pick<MemberTarget, 'name' | 'cluster'>): UnsupportedSetting[] {
+  const settings: UnsupportedSetting[] = []
+  if (name.length > MAX_NAME_LENGTH) {
+    settings.push({
+      path: 'metadata.name',
+      what: `a name this long; it must be ${name.length - MAX_NAME_LENGTH} shorter`,
+    })
+  }
+  if (expose !== undefined && !SERVICE_TYPES.includes(expose.exposeType)) {
+    const what = `exposure by ${expose.exposeType}, only by ${SERVICE_TYPES.join(', ')}`
+    settings.push({ path: 'spec.cluster.expose.exposeType', what })
+  }
+  return settings
+}
+
+export const ignoredForPods = ({ cluster }: Pick<MemberTarget, 'cluster'>): string[] =>
+  cluster.expose?.ingressClassName ? ['spec.cluster.expose.ingressClassName has no effect: no Ingress is made'] : []

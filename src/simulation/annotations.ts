@@ -1,0 +1,53 @@
+/**
+ * Annotations that script the simulated world; see docs/reference/simulated-nodes.md and docs/guides/workloads.md.
+ * A value that cannot be parsed counts as absent.
+ */
+import type { KubeObject } from '../api/resource.ts'
+
+const PREFIX = 'sim.kobe.kunobi.ninja'
+
+export const NODE_ANNOTATIONS = {
+  /** `simulated`: this Node is run by the simulated kubelet. */
+  kubelet: `${PREFIX}/kubelet`,
+  /** `on` (default) or `off`. */
+  power: `${PREFIX}/power`,
+  /** The duration from power-on until the kubelet runs. */
+  bootDelay: `${PREFIX}/boot-delay`,
+  /** The duration from the kubelet's start until the node is Ready. */
+  readyDelay: `${PREFIX}/ready-delay`,
+  /** `true`: the kubelet runs, and the node never becomes Ready. */
+  neverReady: `${PREFIX}/never-ready`,
+  /** Names of static pods, separated by commas. */
+  staticPods: `${PREFIX}/static-pods`,
+  /** Written by the simulation: `running`, `stopped` or `booting`. */
+  machine: `${PREFIX}/machine`,
+  /** Written by the simulation: when that state began, in RFC 3339 with milliseconds. */
+  machineSince: `${PREFIX}/machine-since`,
+} as const
+
+export const POD_ANNOTATIONS = {
+  /** From the pod's start on its node until its containers run. Duration. */
+  startDelay: `${PREFIX}/start-delay`,
+  /** From running to Ready. Duration. */
+  readyDelay: `${PREFIX}/ready-delay`,
+  /** The duration from deletion until the containers have stopped, at most the grace period. */
+  stopDelay: `${PREFIX}/stop-delay`,
+  /** `true`: the containers run and never become ready. */
+  neverReady: `${PREFIX}/never-ready`,
+  /** `true`: the containers only end when the grace period is over. */
+  ignoreTermination: `${PREFIX}/ignore-termination`,
+  /** The containers exit with code 0 after this duration. */
+  runFor: `${PREFIX}/run-for`,
+  /** The containers exit with code 1 after this duration. */
+  crashAfter: `${PREFIX}/crash-after`,
+  /** Overrides the exit code. */
+  exitCode: `${PREFIX}/exit-code`,
+} as const
+
+export function annotationOf({ metadata }: KubeObject, name: string): string | undefined {
+  return metadata.annotations?.[name]
+}
+
+export function isSet(object: KubeObject, name: string): boolean {
+  return annotationOf(object, name) === 'true'
+}

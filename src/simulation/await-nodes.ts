@@ -1,0 +1,25 @@
+import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
+import { isWorking } from './kubelet/plan-node.ts'
+import type { NodeSpec } from './node-spec.ts'
+
+const POLL_MS = 20
+/** Somebody may have switched a node off, and the workloads must not wait for it. */
+const LONGEST_WAIT_MS = 5_000
+
+/** Resolves when these nodes take pods. */
+export async function awaitNodes(
+  { caches, clock }: ManagerDeps,
+  specs: readonly NodeSpec[],
+  signal: AbortSignal,
+): Promise<void> {
+  const takesPods = ({ name }: NodeSpec): boolean => {
+    const node = caches.nodes.get(undefined, name)
+    return (
+      node !== undefined &&
+      isWorking(node) &&
+      !node.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready')
+    )
+  }
+  const deadline = clock.monotonic() + LONGEST_WAIT_MS
+  while (!specs.every(takesPods) && clock.monotonic() < deadline && !signal.aborted) await clock.after(POLL_MS)
+}

@@ -1,0 +1,110 @@
+/**
+ * A cluster's world without machines: the controllers, the scheduler and the kubelets that a Kubernetes API server needs
+ * so that workloads run. Pods are only objects that change as if something ran: there are no containers and no logs.
+ * Knows nothing but a client, so it also runs, as scheduler and kubelet alone, beside real controllers.
+ */
+
+import { randomUUID } from 'node:crypto'
+import { NODES } from '../api/builtin/node.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { isKubeError } from '../kube/errors.ts'
+import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
+import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
+import { awaitNodes } from './await-nodes.ts'
+import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
+import { createLoadBalancerController } from './load-balancer/controller.ts'
+import { createNodeLifecycleController, createPodCollector } from './node-lifecycle/controller.ts'
+import { type NodeSpec, nodeSpecs, renderNode } from './node-spec.ts'
+import { createScheduler } from './scheduler/controller.ts'
+import { resolveTimings, type Timings } from './timings.ts'
+import { createClaimController, createVolumeController } from './volumes/controllers.ts'
+
+export type { NodeSpec } from './node-spec.ts'
+export type { Timings } from './timings.ts'
+
+const CONTROLLERS = {
+  ...WORKLOAD_CONTROLLERS,
+  nodelifecycle: createNodeLifecycleController,
+  podgc: createPodCollector,
+  scheduler: createScheduler,
+  machine: createMachineController,
+  kubelet: createKubelet,
+  claim: createClaimController,
+  volume: createVolumeController,
+  loadbalancer: createLoadBalancerController,
+} as const satisfies Readonly<Record<string, (deps: KubeletDeps) => ManagedController>>
+
+export type WorldControllerName = keyof typeof CONTROLLERS
+
+/** What a cloud would provide. Off by default: a host may have real volumes and load balancers. */
+export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer']
+
+/** Off by default: in a cluster of an earlier release, they would add objects for those that exist. */
+export const NEW_CLUSTER_CONTROLLERS: readonly WorldControllerName[] = [
+  'endpoints',
+  'ephemeralvolume',
+  'replicationcontroller',
+]
+
+/** Off by default: they matter only where Services carry traffic and volumes hold data. */
+const REAL_POD_CONTROLLERS: readonly WorldControllerName[] = ['endpointmirror', 'claimprotection', 'volumeprotection']
+
+export const WORLD_CONTROLLERS = (Object.keys(CONTROLLERS) as WorldControllerName[]).filter(
+  (name) => ![...CLOUD_CONTROLLERS, ...NEW_CLUSTER_CONTROLLERS, ...REAL_POD_CONTROLLERS].includes(name),
+)
+
+/** What a real API server with a real kube-controller-manager lacks. */
+export const NODES_ONLY: readonly WorldControllerName[] = ['scheduler', 'machine', 'kubelet']
+
+export interface SimulatedWorldOptions extends ManagerOptions {
+  /** How many nodes `sim-1` to `sim-N`, or which. Present Nodes of these names stay as they are. */
+  readonly nodes: number | readonly NodeSpec[]
+  /** Default: `WORLD_CONTROLLERS`. */
+  readonly controllers?: readonly WorldControllerName[]
+  readonly timings?: Partial<Timings>
+  /**
+   * Holds workloads back until the nodes are Ready. Otherwise those that already exist crowd on the first node, and a DaemonSet
+   * reports that it has rolled out to none. Default false.
+   */
+  readonly nodesFirst?: boolean
+}
+
+export interface SimulatedWorld {
+  /** Makes one more node, at any time; a Node of that name stays as it is. To take one away, delete the Node. */
+  addNode(spec: NodeSpec): Promise<void>
+  /** Ends all controllers. Nodes and pods stay as they are, and go on with the next start. */
+  stop(): Promise<void>
+}
+
+/**
+ * Resolves when all controllers run and the nodes are made.
+ * @throws KubeError when the API server refuses the nodes; RangeError for timings or a number of nodes that make no sense.
+ */
+export async function startSimulatedWorld(options: SimulatedWorldOptions): Promise<SimulatedWorld> {
+  const specs = nodeSpecs(options.nodes)
+  const timings = resolveTimings(options.timings)
+  const { deps: shared, signal, start, stop } = createManager(options)
+  const deps = { ...shared, timings, uuid: randomUUID }
+  const controllers = (options.controllers ?? WORLD_CONTROLLERS).map((name) => ({ name, ...CONTROLLERS[name](deps) }))
+  let nodesUp: Promise<void> | undefined
+  await start(controllers, async ({ name }) => {
+    if (!options.nodesFirst || name === 'machine' || name === 'nodelifecycle') return
+    nodesUp ??= awaitNodes(deps, specs, signal)
+    await nodesUp
+  })
+  try {
+    for (const spec of specs) await addNode(options.client, spec)
+  } catch (error) {
+    await stop()
+    throw error
+  }
+  return { addNode: (spec) => addNode(options.client, spec), stop }
+}
+
+async function addNode(client: KubeClient, spec: NodeSpec): Promise<void> {
+  try {
+    await client.create(NODES, renderNode(spec))
+  } catch (error) {
+    if (!isKubeError(error, 'AlreadyExists')) throw error
+  }
+}

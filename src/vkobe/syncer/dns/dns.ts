@@ -1,0 +1,20 @@
+/** The part of the syncer that is the guest's DNS server. */
+import { readFileSync } from 'node:fs'
+import { SERVICE_SLICES, SERVICES } from '../../../api/builtin/service.ts'
+import { clusterDomainOf } from '../../../core/sync/settings.ts'
+import type { Frame, Part } from '../frame.ts'
+import { createResponder } from './responder.ts'
+import { serveDns } from './server.ts'
+import { type HostDns, parseResolvConf } from './upstream.ts'
+import { zoneOf } from './zone.ts'
+
+export function createDnsPart(
+  { guest, settings, log }: Frame,
+  host: HostDns = parseResolvConf(readFileSync('/etc/resolv.conf', 'utf8')),
+  address = settings.dnsIp.includes(':') ? '::' : '0.0.0.0',
+): Part {
+  const zone = zoneOf(clusterDomainOf(settings), guest.cache(SERVICES), guest.cache(SERVICE_SLICES))
+  return {
+    start: (signal) => serveDns(createResponder(zone, host, log), { address, port: settings.ports.dns }, log, signal),
+  }
+}

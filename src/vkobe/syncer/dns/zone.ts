@@ -1,0 +1,28 @@
+/** The guest's zone as a view of the caches, so that a name resolves as soon as its Service is seen. */
+import { type Service, type ServiceSlice, serviceNameOf } from '../../../api/builtin/service.ts'
+import { reverseName } from '../../../core/sync/dns/addresses.ts'
+import type { Zone } from '../../../core/sync/dns/records.ts'
+import type { Informer } from '../../../kube/cache/informer.ts'
+import { keyOf } from '../../../kube/object-key.ts'
+
+export function zoneOf(domain: string, services: Informer<Service>, slices: Informer<ServiceSlice>): Zone {
+  const reversed = (addresses: readonly string[]): string[] => addresses.flatMap((one) => reverseName(one) ?? [])
+  services.addIndex('namespace', ({ metadata }) => [metadata.namespace ?? ''])
+  services.addIndex('reverse', ({ spec }) => reversed([spec?.clusterIP ?? '']))
+  slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
+  slices.addIndex('reverse', ({ endpoints }) => reversed((endpoints ?? []).flatMap(({ addresses }) => addresses)))
+  return {
+    domain,
+    service: (namespace, name) => services.get(namespace, name),
+    hasServices: (namespace) => services.byIndex('namespace', namespace).length > 0,
+    slicesOf: (namespace, name) => slices.byIndex('service', keyOf(namespace, name)),
+    servicesAt: (name) => [
+      ...new Set([
+        ...services.byIndex('reverse', name),
+        ...slices
+          .byIndex('reverse', name)
+          .flatMap((slice) => services.get(slice.metadata.namespace, serviceNameOf(slice)) ?? []),
+      ]),
+    ],
+  }
+}

@@ -1,0 +1,31 @@
+/** The EndpointSlice controller. */
+
+import type { Service } from '../../api/builtin/core.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
+import { BY_CONTROLLER } from '../engine/caches.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
+import { type ObservedService, planEndpointSlices } from './plan-endpoint-slices.ts'
+import { podsOf, servicesOf } from './selection.ts'
+
+export function createEndpointSliceController(deps: ManagerDeps): ManagedController {
+  const { services, slices, pods } = deps.caches
+
+  return createPlannedController<Service, ObservedService>(
+    deps,
+    {
+      name: 'endpointslice',
+      component: 'endpoint-slice-controller',
+      subjects: services,
+      observe: (service) => ({
+        service,
+        pods: podsOf(deps.caches, service),
+        slices: slices.byIndex(BY_CONTROLLER, service.metadata.uid),
+      }),
+      plan: planEndpointSlices,
+      dependents: [slices],
+      sources: [onChange(pods, (pod) => servicesOf(deps.caches, pod)), onChange(slices, ownerKeys('Service'))],
+    },
+    [pods],
+  )
+}

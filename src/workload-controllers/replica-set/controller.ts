@@ -1,0 +1,40 @@
+/** The controllers of ReplicaSets and of ReplicationControllers, which differ only in the form of their selector. */
+
+import type { ReplicationController } from '../../api/builtin/apps.ts'
+import type { LabelSelector } from '../../api/label-selector.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
+import { BY_CONTROLLER } from '../engine/caches.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
+import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts'
+
+export function createReplicaSetController(deps: ManagerDeps): ManagedController {
+  return keepReplicas(deps, deps.caches.replicaSets, 'replicaset-controller', ({ spec }) => spec.selector)
+}
+
+export function createReplicationManager(deps: ManagerDeps): ManagedController {
+  return keepReplicas(deps, deps.caches.replicationControllers, 'replication-controller', ({ spec }) => ({
+    matchLabels: { ...(spec.selector ?? spec.template.metadata?.labels) },
+  }))
+}
+
+function keepReplicas<T extends ReplicationController>(
+  deps: ManagerDeps,
+  subjects: Informer<T>,
+  component: string,
+  selectorOf: (subject: T) => LabelSelector,
+): ManagedController {
+  const { pods } = deps.caches
+  const { type } = subjects
+  return createPlannedController<T, ObservedReplicaSet>(deps, {
+    name: type.kind.toLowerCase(),
+    component,
+    subjects,
+    observe: (replicaSet) => ({ type, replicaSet, pods: pods.byIndex(BY_CONTROLLER, replicaSet.metadata.uid) }),
+    plan: planReplicaSet,
+    dependents: [pods],
+    adopts: { caches: [pods], claim: (subject) => ({ selector: selectorOf(subject) }) },
+    sources: [onChange(pods, ownerKeys(type.kind))],
+  })
+}

@@ -1,0 +1,46 @@
+/** The StatefulSet controller. */
+
+import type { StatefulSet } from '../../api/builtin/apps.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
+import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/caches.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { createPlannedController, type ManagedController, onChange, wakeAll } from '../engine/planned-controller.ts'
+import { type ObservedStatefulSet, planStatefulSet } from './plan-stateful-set.ts'
+
+const mayOwn = ({ metadata: claim }: KubeObject, { metadata }: StatefulSet): boolean =>
+  claim.namespace === metadata.namespace && claim.name.includes(`-${metadata.name}-`)
+
+export function createStatefulSetController(deps: ManagerDeps): ManagedController {
+  const { statefulSets, pods, revisions, claims } = deps.caches
+  return createPlannedController<StatefulSet, ObservedStatefulSet>(deps, {
+    name: 'statefulset',
+    component: 'statefulset-controller',
+    subjects: statefulSets,
+    observe(statefulSet) {
+      const { uid, namespace = '' } = statefulSet.metadata
+      const claimed = statefulSet.spec.volumeClaimTemplates === undefined ? [] : claims.byIndex(BY_NAMESPACE, namespace)
+      return {
+        statefulSet,
+        pods: pods.byIndex(BY_CONTROLLER, uid),
+        revisions: revisions.byIndex(BY_CONTROLLER, uid),
+        claims: claimed,
+      }
+    },
+    plan: planStatefulSet,
+    dependents: [pods, revisions, claims],
+    adopts: {
+      caches: [pods, revisions],
+      claim: ({ metadata, spec }) => ({
+        selector: spec.selector,
+        // Both a pod and a revision are named after their set, with one more part.
+        fits: (object) => object.metadata.name.replace(/-[^-]+$/, '') === metadata.name,
+      }),
+    },
+    sources: [
+      onChange(pods, ownerKeys('StatefulSet')),
+      onChange(revisions, ownerKeys('StatefulSet')),
+      wakeAll(claims, statefulSets, mayOwn),
+    ],
+  })
+}

@@ -1,0 +1,56 @@
+/** Creates the claims of ephemeral volumes, and protects claims and volumes. */
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
+import { isDeleting } from '../../api/resource.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
+import { BY_NAMESPACE } from '../engine/caches.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
+import { claimNamesOf, type ObservedPodClaims, planEphemeralClaims } from './pod-claims.ts'
+import { type ClaimWithPods, planDeletedClaim, unprotectVolume } from './protection.ts'
+
+export const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`)
+
+export function createEphemeralVolumeController(deps: ManagerDeps): ManagedController {
+  const { claims, pods } = deps.caches
+  return createPlannedController<Pod, ObservedPodClaims>(deps, {
+    name: 'ephemeralvolume',
+    component: 'ephemeral-volume-controller',
+    subjects: pods,
+    observe: (pod) => ({ pod, claimNamed: (name) => claims.get(pod.metadata.namespace, name) }),
+    plan: planEphemeralClaims,
+    dependents: [claims],
+    // By name, so that a pod also learns when the claim of its predecessor has gone.
+    sources: [onChange(claims, ownerKeys('Pod'))],
+  })
+}
+
+/** For claims that somebody else binds. A pod without a node holds none: it cannot start with a deleted claim, and would wait for ever. */
+export function createClaimProtection(deps: ManagerDeps): ManagedController {
+  const { claims, pods } = deps.caches
+  const scheduledIn = (namespace = ''): Pod[] =>
+    pods.byIndex(BY_NAMESPACE, namespace).filter(({ spec }) => spec.nodeName)
+  return createPlannedController<PersistentVolumeClaim, ClaimWithPods>(
+    deps,
+    {
+      name: 'claimprotection',
+      component: 'pvc-protection-controller',
+      subjects: claims,
+      observe: (claim) => (isDeleting(claim) ? { claim, pods: scheduledIn(claim.metadata.namespace) } : undefined),
+      plan: planDeletedClaim,
+      sources: [onChange(pods, claimKeysOf)],
+    },
+    [pods],
+  )
+}
+
+/** For volumes whose phase somebody else sets. */
+export function createVolumeProtection(deps: ManagerDeps): ManagedController {
+  return createPlannedController<PersistentVolume, PersistentVolume>(deps, {
+    name: 'volumeprotection',
+    component: 'pv-protection-controller',
+    subjects: deps.caches.volumes,
+    observe: (volume) => (isDeleting(volume) && volume.status?.phase !== 'Bound' ? volume : undefined),
+    plan: unprotectVolume,
+  })
+}
