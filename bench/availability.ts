@@ -12,8 +12,8 @@ import {
   restartCommand,
   type Service,
   startServiceNodes,
-} from '../test/support/real-nodes/services.ts'
-import { addKobe, PATIENCE_MS } from '../test/support/real-nodes/world.ts'
+} from '../test/support/harness/real-nodes/services.ts'
+import { addKobe, PATIENCE_MS } from '../test/support/harness/real-nodes/world.ts'
 import { eventually, NODE, ok, ROOT } from '../test/support/run.ts'
 import { openBaseline } from './support/baseline.ts'
 import { compare } from './support/beside-baseline.ts'

@@ -2,9 +2,9 @@
 import { DISRUPTION_BUDGETS } from '../src/api/builtin/policy.ts'
 import { systemClock } from '../src/kube/clock.ts'
 import { createSimulatedProvider } from '../src/providers/simulated/simulated-provider.ts'
-import { startNodesWorld } from '../test/support/nodes-world.ts'
-import type { RequestCounts } from '../test/support/request-counts.ts'
-import { countProviderReads, countRequests } from '../test/support/request-counts.ts'
+import type { RequestCounts } from '../test/support/checks/request-counts.ts'
+import { countProviderReads, countRequests } from '../test/support/checks/request-counts.ts'
+import { startNodesWorld } from '../test/support/harness/nodes-world.ts'
 
 const MINUTES = Number(process.argv[2] ?? 10)
 const DRAINS = 5

@@ -5,9 +5,9 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { systemClock } from '../src/kube/clock.ts'
+import { syntheticNode, syntheticPod } from '../test/support/fixtures/synthetic-objects.ts'
+import { startSyntheticCluster } from '../test/support/harness/synthetic-cluster.ts'
 import { eventually } from '../test/support/run.ts'
-import { startSyntheticCluster } from '../test/support/synthetic-cluster.ts'
-import { syntheticNode, syntheticPod } from '../test/support/synthetic-objects.ts'
 
 const [nodes = 5_000, podsPerNode = 30, batch = 250] = process.argv.slice(2).map(Number)
 /** The memory limit that docs/reference/large-clusters.md recommends. */

@@ -4,7 +4,7 @@ import { Agent, request } from 'node:https'
 import { join } from 'node:path'
 import { parse } from 'yaml'
 import { createApi, type LeaseDetail } from '../src/client/api.ts'
-import { createTestKobe } from '../test/support/kobe.ts'
+import { createTestKobe } from '../test/support/harness/kobe.ts'
 import { eventually } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
 

@@ -8,7 +8,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { startRealPair } from '../test/support/real-pair.ts'
+import { startRealPair } from '../test/support/harness/real-pair.ts'
 import { KUBECTL, kubectl, ROOT } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
 

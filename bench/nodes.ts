@@ -3,7 +3,7 @@
  * many workers (default 200), and how many at a time (default 20).
  */
 import type { KubeClient } from '../src/kube/client/client.ts'
-import { startNodesWorld } from '../test/support/nodes-world.ts'
+import { startNodesWorld } from '../test/support/harness/nodes-world.ts'
 
 const WORKERS = Number(process.argv[2] ?? 200)
 const AT_A_TIME = Number(process.argv[3] ?? 20)

@@ -15,10 +15,10 @@ import { refOf } from '../src/kube/client/request-path.ts'
 import { systemClock } from '../src/kube/clock.ts'
 import { silentLog } from '../src/kube/log.ts'
 import { readPage } from '../src/operator/read-page.ts'
-import { launchBrowser } from '../test/support/browser.ts'
-import { createHttpWorld, TOKEN } from '../test/support/http-world.ts'
+import { launchBrowser } from '../test/support/harness/browser.ts'
+import { createHttpWorld, TOKEN } from '../test/support/harness/http-world.ts'
+import { startSyntheticCluster } from '../test/support/harness/synthetic-cluster.ts'
 import { eventually } from '../test/support/run.ts'
-import { startSyntheticCluster } from '../test/support/synthetic-cluster.ts'
 import { summarize } from './support/statistics.ts'
 
 const idleSeconds = Number(process.argv[2] ?? 60)

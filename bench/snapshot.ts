@@ -15,9 +15,9 @@ import { leaseWith } from '../src/client/lease-cluster.ts'
 import { createInformer } from '../src/kube/cache/informer.ts'
 import { systemClock } from '../src/kube/clock.ts'
 import { silentLog } from '../src/kube/log.ts'
-import { createTestKobe } from '../test/support/kobe.ts'
+import { connect, manyAddons } from '../test/support/fixtures/snapshots.ts'
+import { createTestKobe } from '../test/support/harness/kobe.ts'
 import { eventually } from '../test/support/run.ts'
-import { connect, manyAddons } from '../test/support/snapshots.ts'
 import { summarize } from './support/statistics.ts'
 
 const RUNS = Number(process.argv[2] ?? 5)

@@ -12,7 +12,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { bundleFolder } from '../src/backends/embedded/processes/program-bundle.ts'
-import { createTestKobe, type TestKobe } from '../test/support/kobe.ts'
+import { createTestKobe, type TestKobe } from '../test/support/harness/kobe.ts'
 import { compareWithBaseline } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
 

@@ -1,7 +1,7 @@
 /** `npm run pictures` takes the README's pictures of the web page. It needs Debian's packages chromium and fonts-inter. */
 import { join, resolve } from 'node:path'
-import { launchBrowser, openTab } from '../test/support/browser.ts'
-import { startPageStage } from '../test/support/page-stage.ts'
+import { launchBrowser, openTab } from '../test/support/harness/browser.ts'
+import { startPageStage } from '../test/support/harness/page-stage.ts'
 
 const folder = resolve(process.argv[2] ?? join(import.meta.dirname, '..', 'docs', 'pictures'))
 

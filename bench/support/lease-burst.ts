@@ -3,7 +3,7 @@
  * an operator that has bound nothing yet (`first`), whose code is not compiled yet, and on one that has.
  */
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
-import { measureShare } from '../../test/support/processor-share.ts'
+import { measureShare } from '../../test/support/harness/processor-share.ts'
 import { summarize } from './statistics.ts'
 
 const BURST = 300

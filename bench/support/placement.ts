@@ -9,7 +9,7 @@ import {
   placementPod,
   requiring,
   schedulingFacts,
-} from '../../test/support/placement.ts'
+} from '../../test/support/fixtures/placement.ts'
 import { summarize } from './statistics.ts'
 
 const NODES = 5_000

@@ -4,7 +4,7 @@ import { PODS, type Pod } from '../../src/api/builtin/pod.ts'
 import { isReady } from '../../src/backend-parts/pods/causes.ts'
 import { createInformer } from '../../src/kube/cache/informer.ts'
 import { processesOf } from '../../test/contract/pod-servers.ts'
-import { CONTROL_NODE, type ControlPlane, NAMESPACE, type VkobeWorld } from '../../test/support/vkobe/world.ts'
+import { CONTROL_NODE, type ControlPlane, NAMESPACE, type VkobeWorld } from '../../test/support/harness/vkobe/world.ts'
 
 /** The process of the pod's first container. Node.js names its process after its main thread. */
 const FIRST_PROGRAM = { upstream: 'etcd', embedded: 'MainThread' }

@@ -1,5 +1,5 @@
 # What the operator needs to run k3s members, and a namespace for them. To use another namespace, bind the ClusterRole
-# kobe-members there. `test/release/k3s-contract.test.ts` runs the backend with these rights.
+# kobe-members there. `test/release/backends/k3s/contract.test.ts` runs the backend with these rights.
 apiVersion: v1
 kind: Namespace
 metadata:

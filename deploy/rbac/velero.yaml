@@ -1,5 +1,5 @@
 # What the operator needs for the snapshots of k3s and vkobe pools, in the namespace KOBE_VELERO_NAMESPACE. Whoever may create
-# pods in a namespace has its Secrets and ServiceAccounts. `test/release/velero/` runs the operator with these rights.
+# pods in a namespace has its Secrets and ServiceAccounts. `test/release/backends/velero/` runs the operator with these rights.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

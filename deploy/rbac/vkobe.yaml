@@ -1,5 +1,5 @@
 # What the operator needs to run vkobe members, and the fixed roles that it binds for each. RBAC cannot limit a right to names
-# with a prefix, so the admission policy at the end does. `test/release/vkobe/` runs the backend with these rights.
+# with a prefix, so the admission policy at the end does. `test/release/backends/vkobe/` runs the backend with these rights.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -84,7 +84,7 @@ export const TOOLS = {
     fetch: () => whyNoCluster() ?? ensureControlPlaneImages(),
   },
   'previous-kubelet': {
-    whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-upgrade` fetches it'),
+    whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-and-upgrade` fetches it'),
     fetch: installPreviousKubelet,
   },
   /** The managers of Cluster API. The test commands run such a file in a network namespace. */

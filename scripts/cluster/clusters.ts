@@ -1,5 +1,5 @@
 /**
- * Real Kubernetes clusters whose nodes run containers, on this one Linux machine: for suites (test/support/real-cluster.ts) and by hand
+ * Real Kubernetes clusters whose nodes run containers, on this one Linux machine: for suites (test/support/harness/real-cluster.ts) and by hand
  * (`npm run cluster`). Each has a folder in `.cache/clusters`; cluster.sh does the work.
  */
 import { spawn } from 'node:child_process'

@@ -20,10 +20,10 @@ describe('tiers', () => {
   })
 
   test.for([
-    ['test/e2e/rotation/freezes.test.ts', 'rotation', true],
+    ['test/e2e/nodes/rotation/freezes.test.ts', 'rotation', true],
     ['test/cluster/nodes/availability.test.ts', 'nodes', true],
-    ['test/cluster/k3s-lease.test.ts', 'cluster/k3s-lease', true],
-    ['test/e2e/aws/rotation.test.ts', 'rotation', false],
+    ['test/cluster/backends/k3s/lease.test.ts', 'k3s/lease', true],
+    ['test/e2e/providers/aws/rotation.test.ts', 'nodes/rotation', false],
   ] as const)('%s is in the suite %s: %s', ([file, name, expected]) => {
     expect(isInSuite(file, name)).toBe(expected)
   })

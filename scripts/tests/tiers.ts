@@ -41,29 +41,29 @@ export const SUITE_TIERS: readonly TierName[] = ['smoke', 'e2e', 'serial', 'clus
 
 /** These files start first, so that no worker is left with a long file when the others have finished. */
 export const LONGEST_FIRST: readonly string[] = [
-  'nodes',
-  'docs',
-  'leases',
-  'no-loss/in-use',
-  'nodes-cli',
-  'no-harm/certificates',
-  'windows',
-  'restart',
-  'proxy',
-  'no-harm/lost-cluster',
-  'simulated-world/drain',
-  'no-harm/job-verdict',
-  'pods-and-data/neighbours',
-  'pods-and-data/room',
+  'nodes/settings',
+  'docs/commands',
+  'leases/bursts',
+  'leases/in-use',
+  'nodes/cli',
+  'access/certificates',
+  'nodes/windows',
+  'up/restart',
+  'leases/proxy',
+  'leases/lost-cluster',
+  'simulation/drain',
+  'leases/job-verdict',
+  'nodes/neighbours',
+  'nodes/room',
   'install/replicas',
-  'rotation/triggers',
-  'cloudstack/lifecycle',
-  'first-hour/pool-causes',
-  'lifecycle',
-  'no-loss/previous-release',
-  'aws/rotation',
-  'first-hour/examples',
-  'rotation/freezes',
+  'nodes/rotation/triggers',
+  'providers/cloudstack/lifecycle',
+  'pools/causes',
+  'pools/lifecycle',
+  'upgrading/previous-release',
+  'providers/aws/rotation',
+  'docs/examples',
+  'nodes/rotation/freezes',
   'kubectl/parity',
 ].map((name) => `test/e2e/${name}.test.ts`)
 
@@ -71,6 +71,5 @@ export const patternsOf = (tier: TierName): string[] => TIERS[tier].folders.map(
 
 export const filesOf = (tier: TierName): string[] => globSync(patternsOf(tier), { cwd: ROOT }).sort()
 
-/** A suite is named by the start of a path below `test/` or below a tier's folder, so one name may span several tiers. */
-export const isInSuite = (file: string, name: string): boolean =>
-  [file, file.replace(/^test\//, ''), file.replace(/^test\/[^/]+\//, '')].some((path) => path.startsWith(name))
+/** A name may begin at any folder, so one name spans tiers and survives a move. */
+export const isInSuite = (file: string, name: string): boolean => `/${file}`.includes(`/${name}`)

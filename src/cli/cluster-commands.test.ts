@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { type CliBench, inTurn, json, startCliBench } from '../../test/support/cli-bench.ts'
 import {
   CANCELLED,
   CLUSTER,
@@ -13,7 +12,8 @@ import {
   OPERATION_NAME,
   PLAN,
   stream,
-} from '../../test/support/nodes-api.ts'
+} from '../../test/support/fakes/nodes-api.ts'
+import { type CliBench, inTurn, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 
 let bench: CliBench
 beforeEach(async () => {

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { type CliBench, inTurn, json, startCliBench } from '../../test/support/cli-bench.ts'
+import { type CliBench, inTurn, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 import type { CliIo } from './cli-io.ts'
 import { Interrupt } from './interrupt.ts'
 

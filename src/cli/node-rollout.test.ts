@@ -1,6 +1,5 @@
 /** `kobe node rollout` against a server whose answers each test writes. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { type CliBench, json, startCliBench } from '../../test/support/cli-bench.ts'
 import {
   DONE,
   EVENTS_PATH,
@@ -12,7 +11,8 @@ import {
   OPERATION_NAME,
   sendEvent,
   stream,
-} from '../../test/support/nodes-api.ts'
+} from '../../test/support/fakes/nodes-api.ts'
+import { type CliBench, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 import { Interrupt } from './interrupt.ts'
 
 const ALL_EVENTS = ['plan', 'operation', 'note', 'operation', 'operation', 'end']

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { ClientClock } from '../../test/support/client-clock.ts'
+import { ClientClock } from '../../test/support/fakes/client-clock.ts'
 import { COMMANDS } from './command-table.ts'
 import { runCli } from './program.ts'
 

@@ -1,6 +1,6 @@
 /** Names and durations as people type them. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type CliBench, json, startCliBench } from '../../test/support/cli-bench.ts'
+import { type CliBench, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 
 const LEASE = { id: 'lease-aabbccddeeff', phase: 'Pending', profile: 'ci' }
 const CREATE = 'POST /v1/leases'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { ClientClock } from '../../test/support/client-clock.ts'
-import { type ScriptedServer, sendJson, startScriptedServer } from '../../test/support/scripted-server.ts'
+import { ClientClock } from '../../test/support/fakes/client-clock.ts'
+import { type ScriptedServer, sendJson, startScriptedServer } from '../../test/support/fakes/scripted-server.ts'
 import { createApi } from './api.ts'
 import type { KobeError } from './errors.ts'
 import { followOperation } from './follow-operation.ts'

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { inTurn, json } from '../../test/support/cli-bench.ts'
-import { ClientClock } from '../../test/support/client-clock.ts'
+import { ClientClock } from '../../test/support/fakes/client-clock.ts'
 import {
   type ScriptedAnswer,
   type ScriptedServer,
   sendJson,
   startScriptedServer,
-} from '../../test/support/scripted-server.ts'
+} from '../../test/support/fakes/scripted-server.ts'
+import { inTurn, json } from '../../test/support/harness/cli-bench.ts'
 import { createApi } from './api.ts'
 import { KobeError } from './errors.ts'
 import { type LeaseClusterOptions, leaseCluster, leaseWith } from './lease-cluster.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { createTestCertificates } from '../../test/support/certificates.ts'
-import { ClientClock } from '../../test/support/client-clock.ts'
-import { sendJson, startScriptedServer } from '../../test/support/scripted-server.ts'
+import { ClientClock } from '../../test/support/fakes/client-clock.ts'
+import { sendJson, startScriptedServer } from '../../test/support/fakes/scripted-server.ts'
+import { createTestCertificates } from '../../test/support/fixtures/certificates.ts'
 import { createApi } from './api.ts'
 
 const valid = await createTestCertificates()

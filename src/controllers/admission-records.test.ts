@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { FakeClock } from '../../test/support/fake-clock.ts'
-import { createHttpWorld, NAMESPACE } from '../../test/support/http-world.ts'
+import { FakeClock } from '../../test/support/fakes/fake-clock.ts'
+import { createHttpWorld, NAMESPACE } from '../../test/support/harness/http-world.ts'
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { silentLog } from '../kube/log.ts'

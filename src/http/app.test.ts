@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { createHttpWorld, type HttpWorld, TOKEN } from '../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld, TOKEN } from '../../test/support/harness/http-world.ts'
 import { SECRETS } from '../api/builtin/core.ts'
 import { KubeError } from '../kube/errors.ts'
 

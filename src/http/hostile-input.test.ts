@@ -1,6 +1,6 @@
 /** Malformed, oversized or malicious input gets a 4xx that names the offending part, on every route. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createHttpWorld, type HttpWorld } from '../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld } from '../../test/support/harness/http-world.ts'
 
 let world: HttpWorld
 beforeAll(async () => {

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import { createMemoryKube } from '../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
 import { SECRETS } from '../api/builtin/core.ts'
 import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'
 import { readClusterSecret } from './cluster-secret.ts'

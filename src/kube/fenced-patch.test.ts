@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createMemoryKube } from '../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { fencedPatch, fencedStatusPatch } from './fenced-patch.ts'
 import { addFinalizer, addFinalizerPatch, removeFinalizer, removeFinalizerPatch } from './finalizers.ts'

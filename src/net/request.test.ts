@@ -3,8 +3,8 @@ import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { pipeline } from 'node:stream'
 import { expect, test } from 'vitest'
-import { createTestCertificates } from '../../test/support/certificates.ts'
-import { startScriptedServer } from '../../test/support/scripted-server.ts'
+import { startScriptedServer } from '../../test/support/fakes/scripted-server.ts'
+import { createTestCertificates } from '../../test/support/fixtures/certificates.ts'
 import { request } from './request.ts'
 
 test('a request through a proxy authenticates there, and still verifies the server', async () => {

@@ -1,8 +1,8 @@
 /** Two replicas on one managed cluster, on a virtual clock. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { FakeClock } from '../../test/support/fake-clock.ts'
-import { NAMESPACE } from '../../test/support/nodes-world.ts'
-import { type SyntheticOptions, startSyntheticCluster } from '../../test/support/synthetic-cluster.ts'
+import { FakeClock } from '../../test/support/fakes/fake-clock.ts'
+import { NAMESPACE } from '../../test/support/harness/nodes-world.ts'
+import { type SyntheticOptions, startSyntheticCluster } from '../../test/support/harness/synthetic-cluster.ts'
 import { LEASES } from '../api/builtin/coordination.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createMemoryKube } from '../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
 import { type ContainerStatus, PODS } from '../api/builtin/pod.ts'
 import { hasReplicaExited, replicaIdentity } from './replica-identity.ts'
 

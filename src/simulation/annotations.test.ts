@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { template } from '../../test/support/objects/workloads.ts'
+import { template } from '../../test/support/fixtures/workloads.ts'
 import { selectorMatches } from '../api/label-selector.ts'
 import { quantityOf, resolveIntOrPercent } from '../api/quantity.ts'
 import { tolerates } from '../core/placement/taints.ts'

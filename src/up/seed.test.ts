@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createMemoryKube } from '../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
 import { CLUSTER_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'
 import { KubeError } from '../kube/errors.ts'

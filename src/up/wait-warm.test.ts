@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aPool } from '../../test/support/objects/builders.ts'
+import { aPool } from '../../test/support/fixtures/builders.ts'
 import type { PoolStatus } from '../api/v1alpha1/pool-status.ts'
 import { isSettled, summarize } from './wait-warm.ts'
 

@@ -1,8 +1,8 @@
 /** Kobe with a real cluster as its host: real nodes, controllers and garbage collection beside what the operator keeps there. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createTestKobe, type TestKobe } from '../support/kobe.ts'
+import { createTestKobe, type TestKobe } from '../support/harness/kobe.ts'
+import { type RealCluster, startRealCluster } from '../support/harness/real-cluster.ts'
 import { needs } from '../support/needs.ts'
-import { type RealCluster, startRealCluster } from '../support/real-cluster.ts'
 import { eventually, kubectl } from '../support/run.ts'
 import { say } from '../support/say.ts'
 

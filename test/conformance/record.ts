@@ -1,5 +1,5 @@
 /** Sends all scenarios to the real server and records its responses. */
-import { recordedDigest } from '../support/real-pair.ts'
+import { recordedDigest } from '../support/harness/real-pair.ts'
 import { type Recording, writeRecording } from './recordings.ts'
 import { runScenario } from './run-scenario.ts'
 import type { Scenario } from './scenario.ts'

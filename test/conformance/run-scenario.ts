@@ -1,8 +1,8 @@
 /** Sends a scenario to a server and records the normalised responses. */
 
 import { parse } from 'yaml'
-import { startWebhookServer, type WebhookServer } from '../support/admission-server.ts'
-import { judgeStream, type SeenEvent, scopeOfPath } from '../support/watch-law.ts'
+import { judgeStream, type SeenEvent, scopeOfPath } from '../support/checks/watch-law.ts'
+import { startWebhookServer, type WebhookServer } from '../support/fakes/admission-server.ts'
 import { Placeholders } from './placeholders.ts'
 import type { CloseWatch, OpenWatch, RequestStep, Reviews, Scenario, Step } from './scenario.ts'
 import { type Answer, type Endpoint, type OpenedWatch, Transport } from './transport.ts'

@@ -5,7 +5,7 @@ import { MUTATING_WEBHOOKS, SERVICE_NAME_LABEL, SERVICE_SLICES, SERVICES } from 
 import { hostLabels } from '../../src/core/sync/labels.ts'
 import { WEBHOOK_NAME } from '../../src/core/sync/services/admission.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
-import { SOON, type SyncerNetwork, twinRef } from '../support/syncer-network.ts'
+import { SOON, type SyncerNetwork, twinRef } from '../support/harness/syncer-network.ts'
 
 const ref = (name: string) => ({ namespace: 'default', name })
 

@@ -10,10 +10,10 @@ import { RENEW_AT, tokenSecretName } from '../../src/core/sync/tokens.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { KubeError } from '../../src/kube/errors.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
-import { EMBEDDED_HOST } from '../support/host-under-test.ts'
-import { PLACE } from '../support/objects/sync.ts'
-import { SOON } from '../support/syncer-network.ts'
-import { type SyncerWorkloads, twinRef } from '../support/syncer-workloads.ts'
+import { PLACE } from '../support/fixtures/sync.ts'
+import { EMBEDDED_HOST } from '../support/harness/host-under-test.ts'
+import { SOON } from '../support/harness/syncer-network.ts'
+import { type SyncerWorkloads, twinRef } from '../support/harness/syncer-workloads.ts'
 
 const named = (name: string) => ({ namespace: 'default', name })
 const merge = (body: object) => ({ type: 'merge', body }) as const

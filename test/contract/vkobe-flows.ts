@@ -1,7 +1,7 @@
 /** The table of flows that the network policies of a vkobe member allow and block. It is evaluated, and nothing is sent. */
 import type { DraftObject } from '../../src/api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../src/api/v1alpha1/labels.ts'
-import { isAllowed, type Party } from '../support/network-flows.ts'
+import { isAllowed, type Party } from '../support/checks/network-flows.ts'
 
 /** Only what the member under test has rendered is evaluated, so no row depends on the policy of a neighbour. */
 export interface FlowParties {

@@ -3,7 +3,7 @@ import { existsSync, globSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { KOBE_VERSION } from '../../src/version.ts'
-import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/manual.ts'
+import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/harness/manual.ts'
 import { ROOT } from '../support/run.ts'
 
 const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
@@ -11,20 +11,20 @@ const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
 /** These tests read a guide and run all its blocks. */
 const RUN_WHOLE: Readonly<Record<string, string>> = {
   'envtest.md': 'test/e2e/envtest/command.test.ts',
-  'own-cluster.md': 'test/e2e/first-hour/own-cluster.test.ts',
-  'k3s-pools.md': 'test/cluster/k3s-lease.test.ts',
+  'own-cluster.md': 'test/e2e/docs/own-cluster.test.ts',
+  'k3s-pools.md': 'test/cluster/backends/k3s/lease.test.ts',
   'cluster-api.md': 'test/release/capi/pools.test.ts',
-  'vkobe.md': 'test/release/vkobe/guide.ts',
-  'aws.md': 'test/e2e/aws/rotation.test.ts',
+  'vkobe.md': 'test/release/backends/vkobe/guide.ts',
+  'aws.md': 'test/e2e/providers/aws/rotation.test.ts',
 }
-const REAL_NODES = ['test/release/real-nodes.test.ts', 'test/support/real-nodes/world.ts']
-const HELM = ['test/release/install/guide.test.ts', 'test/e2e/no-harm/upgrades.test.ts']
+const REAL_NODES = ['test/release/nodes/workers.test.ts', 'test/support/harness/real-nodes/world.ts']
+const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.test.ts']
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
-  'getting-started.md': ['test/release/first-hour/install.test.ts'],
-  'libraries.md': ['test/release/first-minutes/controller-runtime.test.ts'],
+  'getting-started.md': ['test/release/install/package.test.ts'],
+  'libraries.md': ['test/release/envtest/leased-cluster.test.ts'],
   'helm.md': HELM,
-  'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts', 'test/e2e/no-loss/previous-release.test.ts'],
+  'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts', 'test/e2e/upgrading/previous-release.test.ts'],
   'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
 }

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { tellWithEveryFault } from '../explore/crash/crash-run.ts'
 import { crashScenario } from '../explore/crash/scenarios.ts'
-import { startWorldHost, type WorldHost } from '../support/operator-world.ts'
+import { startWorldHost, type WorldHost } from '../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 /** A third of `npm run conformance -- updates`. */
 import { expect, it } from 'vitest'
 import { compareUpdates, KNOWN_UPDATE_DIFFERENCES } from '../conformance/updates/compare-updates.ts'
-import { readFromRoot } from '../support/manual.ts'
+import { readFromRoot } from '../support/harness/manual.ts'
 
 it('accepts, refuses and stores updates as a real server does', async () => {
   const { total, differences } = await compareUpdates(3)

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CLUSTER_INSTANCES } from '../../src/api/v1alpha1/resources.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client/kube-client.ts'
-import { createTestKobe, type TestKobe } from '../support/kobe.ts'
+import { createTestKobe, type TestKobe } from '../support/harness/kobe.ts'
 import { needs } from '../support/needs.ts'
 import { eventually, KUBECTL, kubectl, NODE, ROOT, type Running, start } from '../support/run.ts'
 import { say } from '../support/say.ts'

@@ -11,8 +11,8 @@ import {
   VALIDATING,
   type WebhookServer,
   webhookAt,
-} from '../support/admission-server.ts'
-import { seededRandom } from '../support/seeded-random.ts'
+} from '../support/fakes/admission-server.ts'
+import { seededRandom } from '../support/fixtures/seeded-random.ts'
 import { StormClient } from './client.ts'
 
 const SECRETS = '/api/v1/namespaces/default/secrets'

@@ -17,7 +17,7 @@ export interface Rule {
 const here = (file: string): RuleHome => ({ test: `src/core/nodes/${file}.test.ts` })
 const drain: RuleHome = { test: 'src/core/drain/plan-drain.test.ts' }
 const API: RuleHome = { test: 'test/integration/nodes/cloudstack-api.test.ts' }
-const PROVIDER: RuleHome = { test: 'test/e2e/cloudstack/guests.test.ts' }
+const PROVIDER: RuleHome = { test: 'test/e2e/providers/cloudstack/guests.test.ts' }
 const SCALE: RuleHome = here('scale/scale')
 const UPGRADE: RuleHome = here('upgrade/upgrade')
 

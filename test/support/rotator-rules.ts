@@ -26,7 +26,7 @@ export const ROTATOR_RULES = [
   ['R2', 'stateful pods move one at a time', 'src/core/drain/successors.test.ts'],
   ['R3', 'the target is stated once', POLICY],
   ['R4', 'clusters go in waves', POLICY],
-  ['R5', 'disruption budgets always hold', 'test/e2e/rotation/triggers.test.ts'],
+  ['R5', 'disruption budgets always hold', 'test/e2e/nodes/rotation/triggers.test.ts'],
   ['R6', 'health checks are plug-ins', 'src/controllers/cluster/health/plug-ins.test.ts'],
   ['R7', 'the order follows service tiers', REPLACE],
 ] as const

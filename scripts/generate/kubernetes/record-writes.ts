@@ -9,7 +9,7 @@ import { request } from 'node:https'
 import path from 'node:path'
 import { parse } from 'yaml'
 import { builtinResources } from '../../../src/control-plane/builtin/index.ts'
-import { type RealPair, startRealPair } from '../../../test/support/real-pair.ts'
+import { type RealPair, startRealPair } from '../../../test/support/harness/real-pair.ts'
 
 const FOLDER = path.resolve(import.meta.dirname, '../../../src/control-plane/builtin')
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aPool } from '../../../test/support/objects/builders.ts'
+import { aPool } from '../../../test/support/fixtures/builders.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { silentLog } from '../../kube/log.ts'
 import { createEmbeddedBackend } from './embedded-backend.ts'

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type CliBench, json, startCliBench } from '../../../test/support/cli-bench.ts'
+import { type CliBench, json, startCliBench } from '../../../test/support/harness/cli-bench.ts'
 import { renderLeaseKubeconfig } from '../../http/leases/lease-kubeconfig.ts'
 import { openStateDir } from '../../operator/start/state-dir.ts'
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type CliBench, json, startCliBench } from '../../../test/support/cli-bench.ts'
+import { type CliBench, json, startCliBench } from '../../../test/support/harness/cli-bench.ts'
 
 const ID = 'lease-aabbccddeeff'
 const BOUND = { id: ID, phase: 'Bound', profile: 'ci', cluster_name: 'c-1', kubeconfig: 'kind: Config\n' }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { widgetCrd, widgetVersion } from '../../../test/support/objects/widget-crd.ts'
+import { widgetCrd, widgetVersion } from '../../../test/support/fixtures/widget-crd.ts'
 import { definitionsOfCrd } from './definitions.ts'
 
 describe('definitionsOfCrd', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Widget, widgetCrd, widgetVersion } from '../../../test/support/objects/widget-crd.ts'
+import { type Widget, widgetCrd, widgetVersion } from '../../../test/support/fixtures/widget-crd.ts'
 import { validateCrd } from './validate-crd.ts'
 
 const texts = (crd: unknown, old?: unknown): string[] =>

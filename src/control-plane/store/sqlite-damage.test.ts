@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, beforeEach, describe, expect, it } from 'vitest'
-import { seededRandom } from '../../../test/support/seeded-random.ts'
+import { seededRandom } from '../../../test/support/fixtures/seeded-random.ts'
 import type { PersistedRow } from './persistence.ts'
 import { openSqlitePersistence } from './sqlite-persistence.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { createMemoryKube } from '../../../test/support/memory-kube.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { withNodeOperationDefaults } from '../../api/v1alpha1/defaults.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { createMemoryKube } from '../../../test/support/memory-kube.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import { KubeError } from '../../kube/errors.ts'

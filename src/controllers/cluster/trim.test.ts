@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type PodInput, placementPod, requiring } from '../../../test/support/placement.ts'
+import { type PodInput, placementPod, requiring } from '../../../test/support/fixtures/placement.ts'
 import { isProtected } from '../../core/drain/do-not-disrupt.ts'
 import { schedulingFailureOf } from '../../core/placement/pending-pods.ts'
 import { createPodTrimmer } from './trim.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { aLease, SECOND } from '../../../test/support/objects/builders.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { aLease, SECOND } from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { InformerListener } from '../../kube/cache/informer.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { aBinding, aLease, aReady } from '../../../test/support/objects/builders.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { aBinding, aLease, aReady } from '../../../test/support/fixtures/builders.ts'
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { createQueueStatusThrottle } from './queue-status-throttle.ts'
 

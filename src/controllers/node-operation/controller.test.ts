@@ -1,7 +1,7 @@
 /** Runs the real controllers on a virtual clock, and checks their requests to a provider and a cluster over several minutes. */
 import { expect, test } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { type SyntheticOptions, startSyntheticCluster } from '../../../test/support/synthetic-cluster.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { type SyntheticOptions, startSyntheticCluster } from '../../../test/support/harness/synthetic-cluster.ts'
 import { ProviderError } from '../../providers/provider.ts'
 
 const MINUTE = 60_000

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { examplePolicy } from '../../../test/support/login-policies.ts'
+import { examplePolicy } from '../../../test/support/fixtures/login-policies.ts'
 import { openRules } from './public-issuers.ts'
 
 const GITHUB = 'https://token.actions.githubusercontent.com'

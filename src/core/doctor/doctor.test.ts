@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../test/support/objects/builders.ts'
-import { aManagedCluster } from '../../../test/support/objects/node-builders.ts'
+import { T0 } from '../../../test/support/fixtures/builders.ts'
+import { aManagedCluster } from '../../../test/support/fixtures/node-builders.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { judgeCertificates } from './certificates.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type PodInput, placementPod } from '../../../test/support/placement.ts'
+import { type PodInput, placementPod } from '../../../test/support/fixtures/placement.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { isProtected } from './do-not-disrupt.ts'
 import { verdictOf } from './filters.ts'

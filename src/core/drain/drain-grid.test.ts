@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { allCells, type Cell, expectedEnd, POD_KINDS, play, UID } from '../../../test/support/drain-grid.ts'
+import { allCells, type Cell, expectedEnd, POD_KINDS, play, UID } from '../../../test/support/fixtures/drain-grid.ts'
 
 const titleOf = ({ kind, budget, first, clock, namesake }: Cell) =>
   `${kind}, budgets: ${budget}, first answer ${first}, ${clock}, ${namesake}`

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { aBinding, aLease, aReady } from '../../../test/support/objects/builders.ts'
-import { placementPod } from '../../../test/support/placement.ts'
+import { aBinding, aLease, aReady } from '../../../test/support/fixtures/builders.ts'
+import { placementPod } from '../../../test/support/fixtures/placement.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { DEFAULT_DRAIN_POLICY } from './model.ts'
 import { type PreviewInput, previewDrain } from './preview.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { podOf } from '../../../test/support/drain-grid.ts'
+import { podOf } from '../../../test/support/fixtures/drain-grid.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { keepOnly, recordAnswer } from './memory.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { podOf } from '../../../test/support/drain-grid.ts'
+import { podOf } from '../../../test/support/fixtures/drain-grid.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { DEFAULT_DRAIN_POLICY } from './model.ts'

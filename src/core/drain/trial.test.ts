@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { podOf } from '../../../test/support/drain-grid.ts'
+import { podOf } from '../../../test/support/fixtures/drain-grid.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { Answer, EvictionAnswer } from './model.ts'
 import type { Finding, NodePreview } from './preview.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aBinding, aLease, aLeased, aPool, aReady, MINUTE, T0 } from '../../../test/support/objects/builders.ts'
+import { aBinding, aLease, aLeased, aPool, aReady, MINUTE, T0 } from '../../../test/support/fixtures/builders.ts'
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'

@@ -9,7 +9,7 @@ import {
   MINUTE,
   SECOND,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'

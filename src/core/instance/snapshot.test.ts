@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { anInstance, aPool, type InstanceOptions, SNAPSHOTS_ON } from '../../../test/support/objects/builders.ts'
+import { anInstance, aPool, type InstanceOptions, SNAPSHOTS_ON } from '../../../test/support/fixtures/builders.ts'
 import { installsOf } from './snapshot.ts'
 
 const settings = SNAPSHOTS_ON

@@ -7,7 +7,7 @@ import {
   type LeaseOptions,
   SECOND,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp as at } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createHttpWorld, NAMESPACE } from '../../../test/support/http-world.ts'
+import { createHttpWorld, NAMESPACE } from '../../../test/support/harness/http-world.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'

@@ -7,7 +7,7 @@ import {
   type LeaseOptions,
   MINUTE,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import type { InstanceObserved } from '../instance/observed.ts'

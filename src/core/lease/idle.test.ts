@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aLease, MINUTE, SECOND, T0 } from '../../../test/support/objects/builders.ts'
+import { aLease, MINUTE, SECOND, T0 } from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp as at } from '../../api/timestamp.ts'
 import { idleDeadline, recordPauseMs, usedStatus } from './idle.ts'
 

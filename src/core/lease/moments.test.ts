@@ -7,7 +7,7 @@ import {
   MINUTE,
   scaling,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp as at } from '../../api/timestamp.ts'
 import { endedStatus } from './lease-status.ts'
 import { leaseMoments } from './moments.ts'

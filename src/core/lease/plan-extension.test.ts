@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aLease, type LeaseOptions, MINUTE, T0 } from '../../../test/support/objects/builders.ts'
+import { aLease, type LeaseOptions, MINUTE, T0 } from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { LeasePolicy } from '../access/lease-grant.ts'
 import { planExtension } from './plan-extension.ts'

@@ -13,7 +13,7 @@ import {
   SECOND,
   scaling,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp as at } from '../../api/timestamp.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aLease, aPool, aReady, HASH_A, SECOND, T0 } from '../../../test/support/objects/builders.ts'
+import { aLease, aPool, aReady, HASH_A, SECOND, T0 } from '../../../test/support/fixtures/builders.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { type QueueInput, viewQueue } from './queue-view.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aLease, SECOND, T0 } from '../../../test/support/objects/builders.ts'
+import { aLease, SECOND, T0 } from '../../../test/support/fixtures/builders.ts'
 import { ownerOf } from '../access/owner.ts'
 import { positionToRecord, queueOrder } from './queue.ts'
 

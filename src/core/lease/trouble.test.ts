@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aBinding, aLease, aLeased, aPool, aReady, MINUTE, T0 } from '../../../test/support/objects/builders.ts'
+import { aBinding, aLease, aLeased, aPool, aReady, MINUTE, T0 } from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp as at } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'

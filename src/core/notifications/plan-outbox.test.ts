@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { T0 } from '../../../test/support/objects/builders.ts'
-import { aManagedCluster, aNodeOperation } from '../../../test/support/objects/node-builders.ts'
+import { T0 } from '../../../test/support/fixtures/builders.ts'
+import { aManagedCluster, aNodeOperation } from '../../../test/support/fixtures/node-builders.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { type Outbox, planOutbox, type SendResult } from './plan-outbox.ts'

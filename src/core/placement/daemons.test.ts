@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { placementNode, placementPod, schedulingFacts } from '../../../test/support/placement.ts'
+import { placementNode, placementPod, schedulingFacts } from '../../../test/support/fixtures/placement.ts'
 import type { NodeConstraints } from '../../api/builtin/pod.ts'
 import { healthyDaemonSets, missingDaemons } from './daemons.ts'
 

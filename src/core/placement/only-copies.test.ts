@@ -6,7 +6,7 @@ import {
   placementPod,
   requiring,
   schedulingFacts,
-} from '../../../test/support/placement.ts'
+} from '../../../test/support/fixtures/placement.ts'
 import type { NodeSelectorTerms } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import type { SchedulingFacts } from './model.ts'

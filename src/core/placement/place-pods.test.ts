@@ -7,7 +7,7 @@ import {
   placementPod as pod,
   requiring,
   schedulingFacts,
-} from '../../../test/support/placement.ts'
+} from '../../../test/support/fixtures/placement.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { podName } from '../drain/pod.ts'
 import { nodeOf, restartedNode, successorOf } from './future-nodes.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { aPool, aReady, DIGEST, HASH_A, HASH_B } from '../../../test/support/objects/builders.ts'
+import { aPool, aReady, DIGEST, HASH_A, HASH_B } from '../../../test/support/fixtures/builders.ts'
 import { explainMembers } from './explain-members.ts'
 
 const sources = (spec: string) => ({ version: 1, spec, operator: HASH_A, bootstraps: HASH_A, workload: HASH_A })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aLeased, anInstance, aReady, observedPool, T0 } from '../../../test/support/objects/builders.ts'
+import { aLeased, anInstance, aReady, observedPool, T0 } from '../../../test/support/fixtures/builders.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { brokenInvariants } from './invariants.ts'
 import { planPool } from './plan-pool.ts'

@@ -14,7 +14,7 @@ import {
   SECOND,
   scaling,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Condition } from '../../api/v1alpha1/conditions.ts'
 import type { PoolObserved } from './observed.ts'

@@ -5,8 +5,8 @@ import { leasePass } from '../../../test/simulate/lease-pass.ts'
 import { poolPass } from '../../../test/simulate/pool-pass.ts'
 import { advance, editPool, passAll, release } from '../../../test/simulate/run-world.ts'
 import { Crash, catchUp, lag, restart, type World } from '../../../test/simulate/world.ts'
-import { addLease, aWorld, lease, status, upgradeTo, versions } from '../../../test/support/objects/a-world.ts'
-import { MINUTE, POOL_NAME, SECOND, scaling, T0 } from '../../../test/support/objects/builders.ts'
+import { addLease, aWorld, lease, status, upgradeTo, versions } from '../../../test/support/fixtures/a-world.ts'
+import { MINUTE, POOL_NAME, SECOND, scaling, T0 } from '../../../test/support/fixtures/builders.ts'
 
 /** Rare probes keep long stretches of virtual time cheap. */
 const healthCheck = { intervalSeconds: 300, failureThreshold: 3 }

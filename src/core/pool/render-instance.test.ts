@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { aPool } from '../../../test/support/objects/builders.ts'
+import { aPool } from '../../../test/support/fixtures/builders.ts'
 import { renderInstance } from './render-instance.ts'
 
 describe('a new member', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aPool, scaling } from '../../../test/support/objects/builders.ts'
+import { aPool, scaling } from '../../../test/support/fixtures/builders.ts'
 import { type PoolOptions, resolvePoolOptions } from './resolve-options.ts'
 
 describe('resolvePoolOptions', () => {

@@ -9,8 +9,8 @@ import {
   status,
   upgradeTo,
   versions,
-} from '../../../test/support/objects/a-world.ts'
-import { MINUTE, POOL_NAME, SECOND, scaling, T0 } from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/a-world.ts'
+import { MINUTE, POOL_NAME, SECOND, scaling, T0 } from '../../../test/support/fixtures/builders.ts'
 
 /** The lowest number of Ready members, and every phase, seen while time passes. */
 function watch(world: World, ms: number, step = SECOND): { leastReady: number; phases: Set<string>; most: number } {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { aPool, HASH_A, HASH_B, observedPool } from '../../../test/support/objects/builders.ts'
+import { aPool, HASH_A, HASH_B, observedPool } from '../../../test/support/fixtures/builders.ts'
 import { changedSources, describeChange, specChangedNotes } from './spec-change.ts'
 import { explainDrift, type SpecHashInputs, specHashInputs, specHashSources } from './spec-hash.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { aPool, scaling } from '../../../test/support/objects/builders.ts'
+import { aPool, scaling } from '../../../test/support/fixtures/builders.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { explainDrift, type SpecHashFacts, specHash, specHashInputs, specHashText } from './spec-hash.ts'

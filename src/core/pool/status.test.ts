@@ -12,7 +12,7 @@ import {
   SECOND,
   scaling,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { PoolObserved } from './observed.ts'
 import { planPool } from './plan-pool.ts'

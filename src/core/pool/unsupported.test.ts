@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { aPool, CAPABILITIES, observedPool } from '../../../test/support/objects/builders.ts'
+import { aPool, CAPABILITIES, observedPool } from '../../../test/support/fixtures/builders.ts'
 import { planPool } from './plan-pool.ts'
 import { unsupportedMessage, unsupportedParts } from './unsupported.ts'
 

@@ -8,7 +8,7 @@ import {
   observedPool,
   scaling,
   T0,
-} from '../../../test/support/objects/builders.ts'
+} from '../../../test/support/fixtures/builders.ts'
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { planPool } from './plan-pool.ts'
 

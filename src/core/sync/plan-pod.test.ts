@@ -7,8 +7,8 @@ import {
   SETTINGS,
   translate,
   twinMeta,
-} from '../../../test/support/objects/sync.ts'
-import { at, meta, NOW } from '../../../test/support/objects/workloads.ts'
+} from '../../../test/support/fixtures/sync.ts'
+import { at, meta, NOW } from '../../../test/support/fixtures/workloads.ts'
 import type { Pod, PodStatus } from '../../api/builtin/pod.ts'
 import { hostName } from './names.ts'
 import type { Plan } from './plan.ts'

@@ -1,7 +1,7 @@
 /** The planners of everything but pods. */
 import { describe, expect, test } from 'vitest'
-import { actionLines, guestPod, PLACE, SETTINGS, twinMeta } from '../../../test/support/objects/sync.ts'
-import { meta, node } from '../../../test/support/objects/workloads.ts'
+import { actionLines, guestPod, PLACE, SETTINGS, twinMeta } from '../../../test/support/fixtures/sync.ts'
+import { meta, node } from '../../../test/support/fixtures/workloads.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../test/support/harness/http-world.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 import { ACCESS_POLICIES } from '../../api/v1alpha1/resources.ts'
 

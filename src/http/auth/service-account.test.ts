@@ -1,6 +1,6 @@
 import type { FastifyRequest } from 'fastify'
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { KubeError } from '../../kube/errors.ts'
 import { createServiceAccountVerifier } from './service-account.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createHttpWorld, NAMESPACE } from '../../../test/support/http-world.ts'
+import { createHttpWorld, NAMESPACE } from '../../../test/support/harness/http-world.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 
 const VALID = { url: 'https://cloud.test/client/api', clusterId: 'c1', secretRef: { name: 'keys' } }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../test/support/harness/http-world.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 import type { StructuralSchema } from '../../api/structural.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'

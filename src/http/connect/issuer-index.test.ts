@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aLease } from '../../../test/support/objects/builders.ts'
+import { aLease } from '../../../test/support/fixtures/builders.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { createIssuerIndex } from './issuer-index.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createMemoryKube } from '../../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { EVENTS } from '../../api/builtin/core.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { systemClock } from '../../kube/clock.ts'

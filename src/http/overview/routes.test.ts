@@ -1,13 +1,13 @@
 import type { FastifyInstance } from 'fastify'
 import { afterEach, describe, expect, it } from 'vitest'
-import { makeCluster } from '../../../test/support/http-clusters.ts'
+import { makeCluster } from '../../../test/support/fixtures/http-clusters.ts'
 import {
   createHttpWorld,
   NAMESPACE,
   QUIET_INSIGHT,
   TOKEN,
   type WorldOptions,
-} from '../../../test/support/http-world.ts'
+} from '../../../test/support/harness/http-world.ts'
 import { EVENTS } from '../../api/builtin/core.ts'
 import { ACCESS_POLICIES, CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { createEventParser } from '../../client/event-parser.ts'

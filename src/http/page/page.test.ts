@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { createHttpWorld, TOKEN } from '../../../test/support/http-world.ts'
+import { createHttpWorld, TOKEN } from '../../../test/support/harness/http-world.ts'
 import { createLoginLinks } from './login-links.ts'
 
 const HTML = '<style>a{}</style><script type="module">run("<style>")</script>'

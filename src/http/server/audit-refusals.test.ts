@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createHttpWorld, type HttpWorld } from '../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld } from '../../../test/support/harness/http-world.ts'
 
 const TEAM = { authorization: 'Bearer team-token' }
 const refusals = ({ logs }: HttpWorld) =>

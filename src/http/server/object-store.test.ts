@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { createMemoryKube, type MemoryKube } from '../../../test/support/memory-kube.ts'
-import { type ScriptedInformer, startScriptedInformer } from '../../../test/support/scripted-informer.ts'
+import { createMemoryKube, type MemoryKube } from '../../../test/support/fakes/memory-kube.ts'
+import { type ScriptedInformer, startScriptedInformer } from '../../../test/support/fakes/scripted-informer.ts'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createObjectStore, type ObjectStore } from './object-store.ts'
 

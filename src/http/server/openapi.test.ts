@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { createHttpWorld } from '../../../test/support/http-world.ts'
+import { createHttpWorld } from '../../../test/support/harness/http-world.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import { describeApi } from '../describe-api.ts'
 import { API_ERRORS } from '../errors.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { createHttpWorld } from '../../../test/support/http-world.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { createHttpWorld } from '../../../test/support/harness/http-world.ts'
 import { ApiError } from '../errors.ts'
 import { createRateLimit } from './rate-limit.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { silentLog } from '../../kube/log.ts'
 import { createRefusalLog } from './refusal-log.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createHttpWorld } from '../../../test/support/http-world.ts'
+import { createHttpWorld } from '../../../test/support/harness/http-world.ts'
 
 test('large bodies that arrive together are parsed in different turns of the event loop', async () => {
   await using world = await createHttpWorld()

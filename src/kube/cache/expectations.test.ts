@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import type { KubeObject, ObjectMeta } from '../../api/resource.ts'
 import { createExpectations } from './expectations.ts'
 

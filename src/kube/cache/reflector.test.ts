@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import type { KubeClient, ListOptions, WatchEvent, WatchOptions } from '../client/client.ts'
 import { WatchEventError } from '../client/response-error.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { KubeError } from '../errors.ts'
 import type { WatchOptions } from './client.ts'

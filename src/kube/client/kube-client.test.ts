@@ -2,13 +2,13 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, describe, expect, it } from 'vitest'
-import { kubeconfigText } from '../../../test/support/kubeconfig.ts'
 import {
   type ScriptedServer,
   sendJson,
   sendStatus,
   startScriptedServer,
-} from '../../../test/support/scripted-server.ts'
+} from '../../../test/support/fakes/scripted-server.ts'
+import { kubeconfigText } from '../../../test/support/fixtures/kubeconfig.ts'
 import { LEASES } from '../../api/builtin/coordination.ts'
 import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'
 import type { KubeErrorCode } from '../errors.ts'

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { KubeError } from '../errors.ts'
 import type { Log } from '../log.ts'
 import { type LoopOptions, type Reconcile, ReconcileLoop } from './reconcile-loop.ts'

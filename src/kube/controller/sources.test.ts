@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createMemoryKube } from '../../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createInformer } from '../cache/informer.ts'
 import { enqueueOnChange, ownerKeys } from './sources.ts'

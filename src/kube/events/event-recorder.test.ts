@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { createMemoryKube, type MemoryKube } from '../../../test/support/memory-kube.ts'
+import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
+import { createMemoryKube, type MemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { EVENTS } from '../../api/builtin/core.ts'
 import { KubeError, type KubeErrorCode } from '../errors.ts'
 import { type Log, silentLog } from '../log.ts'

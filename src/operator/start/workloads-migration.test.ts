@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createMemoryKube } from '../../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../api/builtin/extensions.ts'
 import type { Backend } from '../../api/v1alpha1/cluster-pool.ts'
 import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'

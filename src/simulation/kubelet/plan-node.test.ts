@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { conditionIn, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
+import { conditionIn, NOW, node, pod, summary } from '../../../test/support/fixtures/workloads.ts'
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'

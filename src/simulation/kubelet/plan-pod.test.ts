@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, conditionIn, NOW, pod, summary } from '../../../test/support/objects/workloads.ts'
+import { at, conditionIn, NOW, pod, summary } from '../../../test/support/fixtures/workloads.ts'
 import type { ContainerState, Pod, PodSpec, PodStatus } from '../../api/builtin/pod.ts'
 import { POD_ANNOTATIONS } from '../annotations.ts'
 import { resolveTimings } from '../timings.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, conditionIn, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
+import { at, conditionIn, NOW, node, pod, summary } from '../../../test/support/fixtures/workloads.ts'
 import type { Node, Taint } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { planNodeLifecycle } from './plan-node-lifecycle.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { conditionIn, meta, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
+import { conditionIn, meta, NOW, node, pod, summary } from '../../../test/support/fixtures/workloads.ts'
 import { REPLICA_SETS } from '../../api/builtin/apps.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Affinity, Pod, PodSpec } from '../../api/builtin/pod.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { at, meta, pod } from '../../../test/support/objects/workloads.ts'
+import { at, meta, pod } from '../../../test/support/fixtures/workloads.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { DEFAULT_CLASS_ANNOTATION } from '../initial-objects.ts'
 import { planClaim, planVolume } from './plan-volumes.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { meta, summary, template } from '../../../test/support/objects/workloads.ts'
+import { meta, summary, template } from '../../../test/support/fixtures/workloads.ts'
 import type { CronJob, Job } from '../../api/builtin/batch.ts'
 import { planCronJob } from './plan-cron-job.ts'
 import { runsOf } from './schedule.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { meta, NOW, node, type PodInput, pod, summary, template } from '../../../test/support/objects/workloads.ts'
+import { meta, NOW, node, type PodInput, pod, summary, template } from '../../../test/support/fixtures/workloads.ts'
 import type { DaemonSet } from '../../api/builtin/apps.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, conditionIn, meta, NOW, summary, template } from '../../../test/support/objects/workloads.ts'
+import { at, conditionIn, meta, NOW, summary, template } from '../../../test/support/fixtures/workloads.ts'
 import { DEPLOYMENTS, type Deployment, type ReplicaSet } from '../../api/builtin/apps.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 import { planDeployment } from './plan-deployment.ts'

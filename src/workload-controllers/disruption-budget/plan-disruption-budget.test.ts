@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, conditionIn, meta, NOW, pod } from '../../../test/support/objects/workloads.ts'
+import { at, conditionIn, meta, NOW, pod } from '../../../test/support/fixtures/workloads.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { planDisruptionBudget } from './plan-disruption-budget.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { meta } from '../../../test/support/objects/workloads.ts'
+import { meta } from '../../../test/support/fixtures/workloads.ts'
 import type { Endpoints } from '../../api/builtin/core.ts'
 import type { ServiceSlice } from '../../api/builtin/service.ts'
 import { type ObservedMirror, planMirror } from './plan-mirror.ts'

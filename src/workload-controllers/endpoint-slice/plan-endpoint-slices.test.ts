@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { meta, pod, summary } from '../../../test/support/objects/workloads.ts'
+import { meta, pod, summary } from '../../../test/support/fixtures/workloads.ts'
 import type { Service } from '../../api/builtin/core.ts'
 import type { EndpointSlice } from '../../api/builtin/networking.ts'
 import type { Pod } from '../../api/builtin/pod.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { meta, pod } from '../../../test/support/objects/workloads.ts'
+import { meta, pod } from '../../../test/support/fixtures/workloads.ts'
 import type { Endpoints, Service } from '../../api/builtin/core.ts'
 import { planEndpoints } from './plan-endpoints.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, conditionIn, meta, NOW, pod, summary, template } from '../../../test/support/objects/workloads.ts'
+import { at, conditionIn, meta, NOW, pod, summary, template } from '../../../test/support/fixtures/workloads.ts'
 import type { Job } from '../../api/builtin/batch.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { planJob } from './plan-job.ts'

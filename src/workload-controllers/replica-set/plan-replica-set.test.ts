@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, meta, NOW, pod, summary, template } from '../../../test/support/objects/workloads.ts'
+import { at, meta, NOW, pod, summary, template } from '../../../test/support/fixtures/workloads.ts'
 import { REPLICATION_CONTROLLERS, type ReplicaSet } from '../../api/builtin/apps.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { planReplicaSet } from './plan-replica-set.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { at, meta, NOW, type PodInput, pod, summary, template } from '../../../test/support/objects/workloads.ts'
+import { at, meta, NOW, type PodInput, pod, summary, template } from '../../../test/support/fixtures/workloads.ts'
 import type { ControllerRevision, StatefulSet } from '../../api/builtin/apps.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { planStatefulSet } from './plan-stateful-set.ts'

@@ -7,7 +7,6 @@ import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import type { ManagedClusterStatus } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../../src/api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
-import { needs } from '../../support/needs.ts'
 import {
   CLIENT_NODE,
   type Deployed,
@@ -17,8 +16,9 @@ import {
   registerWithDefaults,
   restartCommand,
   startServiceNodes,
-} from '../../support/real-nodes/services.ts'
-import { addKobe, PATIENCE_MS, type RealNodes } from '../../support/real-nodes/world.ts'
+} from '../../support/harness/real-nodes/services.ts'
+import { addKobe, PATIENCE_MS, type RealNodes } from '../../support/harness/real-nodes/world.ts'
+import { needs } from '../../support/needs.ts'
 import { eventually } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 

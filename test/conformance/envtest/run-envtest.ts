@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { ENVTEST_PACKAGES, ensureEnvtestSuites, suiteProgram } from '../../../scripts/assets/controller-runtime.ts'
 import { assetsDir } from '../../../scripts/assets/kubernetes.ts'
-import { installPackage } from '../../support/built-package.ts'
+import { installPackage } from '../../support/harness/built-package.ts'
 import { NODE, ok, run } from '../../support/run.ts'
 
 const STARTS = 5

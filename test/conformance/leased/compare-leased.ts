@@ -1,8 +1,8 @@
 /** The scenario `leased`: the real kubectl on a lease of `kobe up`, against what it printed on a real cluster with one node. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { startRealCluster } from '../../support/real-cluster.ts'
+import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { startRealCluster } from '../../support/harness/real-cluster.ts'
 import { KUBECTL, run, start } from '../../support/run.ts'
 import type { Verdict } from '../compare.ts'
 import { type Kubectl, STEPS } from './steps.ts'

@@ -1,5 +1,12 @@
 /** Admission and conversion webhooks. Each webhook selects only the namespace of its scenario, and most only objects with their label. */
-import { configuration, MUTATING, machinesCrd, rule, VALIDATING, webhookAt } from '../../support/admission-server.ts'
+import {
+  configuration,
+  MUTATING,
+  machinesCrd,
+  rule,
+  VALIDATING,
+  webhookAt,
+} from '../../support/fakes/admission-server.ts'
 import {
   applyPatch,
   close,

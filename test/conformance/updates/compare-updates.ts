@@ -1,7 +1,7 @@
 /** Compares the survey of updates with its recording. Both servers run as under envtest: with its flags, and without controllers. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { recordedDigest, startRealPair } from '../../support/real-pair.ts'
+import { recordedDigest, startRealPair } from '../../support/harness/real-pair.ts'
 import { identify } from '../record.ts'
 import { startOurs } from '../servers.ts'
 import { type Outcomes, surveyUpdates } from './survey.ts'

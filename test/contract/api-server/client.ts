@@ -4,7 +4,7 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { fencedPatch, fencedStatusPatch } from '../../../src/kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../../src/kube/finalizers.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 export function clientContract({ start }: HostKind): void {
   let host: HostUnderTest

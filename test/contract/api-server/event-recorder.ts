@@ -7,7 +7,7 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { createEventRecorder, type EventRecorder } from '../../../src/kube/events/event-recorder.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 import { kubectl } from '../../support/run.ts'
 
 export function eventRecorderContract({ start }: HostKind): void {

@@ -3,8 +3,8 @@ import { CONFIG_MAPS, type ConfigMap, NAMESPACES } from '../../../src/api/builti
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
-import { seededRandom } from '../../support/seeded-random.ts'
+import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 const WRITES = 2_000
 const WRITERS = 8

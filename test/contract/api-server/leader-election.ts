@@ -4,7 +4,7 @@ import { NAMESPACES } from '../../../src/api/builtin/core.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { runLeaderElection } from '../../../src/kube/election/leader-election.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 /** Short enough to wait for an expiry. */
 const SHORT = { leaseDurationMs: 4_000, renewDeadlineMs: 3_000, retryPeriodMs: 200 }

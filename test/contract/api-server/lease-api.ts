@@ -8,8 +8,8 @@ import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
-import { createHttpWorldOver, type HttpWorldOver, NAMESPACE, TOKEN } from '../../support/http-world.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
+import { createHttpWorldOver, type HttpWorldOver, NAMESPACE, TOKEN } from '../../support/harness/http-world.ts'
 
 export function leaseApiContract({ start }: HostKind): void {
   let host: HostUnderTest

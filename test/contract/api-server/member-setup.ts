@@ -17,7 +17,7 @@ import {
   WIDGET_DEFINITION,
   widget,
 } from '../../integration/setup/setup-requests.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 const WIDGETS: ResourceType = {
   group: 'example.com',

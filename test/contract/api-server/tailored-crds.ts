@@ -6,7 +6,7 @@ import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
 import { readHostFeatures } from '../../../src/operator/host-features.ts'
 import { tailoredCrds } from '../../../src/operator/tailored-crds.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 import { eventually } from '../../support/run.ts'
 
 export function tailoredCrdsContract({ start, isReal }: HostKind): void {

@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { KubeClient, WatchEvent, WatchOptions } from '../../../src/kube/client/client.ts'
-import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
 import {
   judgeAgainstHistory,
   judgeResumable,
   type SeenEvent,
   type WatchScope,
   type Write,
-} from '../../support/watch-law.ts'
+} from '../../support/checks/watch-law.ts'
+import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 const SECRETS: ResourceType<KubeObject> = {
   group: '',

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parse } from 'yaml'
-import { readFromRoot } from '../../support/manual.ts'
+import { readFromRoot } from '../../support/harness/manual.ts'
 import { KUBECTL, NODE, ROOT, type Running, start } from '../../support/run.ts'
 
 type Values = Record<string, string>

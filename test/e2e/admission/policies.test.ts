@@ -1,10 +1,10 @@
 /** The examples of docs/reference/admission-policies.md on a leased cluster. The exact answers are compared by `npm run conformance`. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { blocksOf } from '../../support/manual.ts'
+import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
+import { shell } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { kubectl } from '../../support/run.ts'
-import { shell } from '../first-hour/shell.ts'
 
 function example(heading: string, language: string): string {
   const blocks = blocksOf('docs/reference/admission-policies.md')

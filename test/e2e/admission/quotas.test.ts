@@ -1,6 +1,6 @@
 /** Quotas and limit ranges on a leased cluster, as kubectl shows them. The exact answers are compared by `npm run conformance`. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
+import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { needs } from '../../support/needs.ts'
 import { kubectl } from '../../support/run.ts'
 

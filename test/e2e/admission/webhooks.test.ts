@@ -8,9 +8,9 @@ import {
   startWebhookServer,
   type WebhookServer,
   webhookAt,
-} from '../../support/admission-server.ts'
-import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { blocksOf } from '../../support/manual.ts'
+} from '../../support/fakes/admission-server.ts'
+import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { KUBECTL, kubectl, run } from '../../support/run.ts'
 

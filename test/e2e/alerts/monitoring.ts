@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
-import { CHART } from '../../support/helm.ts'
+import { CHART } from '../../support/harness/helm.ts'
 
 export interface Rule {
   readonly alert: string

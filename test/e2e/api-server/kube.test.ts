@@ -4,7 +4,7 @@ import { eventRecorderContract } from '../../contract/api-server/event-recorder.
 import { informerContract } from '../../contract/api-server/informer.ts'
 import { leaderElectionContract } from '../../contract/api-server/leader-election.ts'
 import { watchLawContract } from '../../contract/api-server/watch-law.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
 
 describe.runIf(needs('kubectl'))('on the embedded control plane', () => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Agent, request } from 'undici'
 import { createPki, issueClientCertificate } from '../../../src/pki/index.ts'
-import { freePorts } from '../../support/real-pair.ts'
+import { freePorts } from '../../support/harness/real-pair.ts'
 import { eventually, ok } from '../../support/run.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>

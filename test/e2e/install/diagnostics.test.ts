@@ -8,9 +8,9 @@ import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/cli
 import { silentLog } from '../../../src/kube/log.ts'
 import { openDiagnostics } from '../../../src/operator/diagnostics/open-diagnostics.ts'
 import { readServing } from '../../../src/operator/start/serving-config.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/fakes/fake-clock.ts'
+import { startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { startRealPair } from '../../support/real-pair.ts'
 import { BUCKET as Bucket, S3_ENVIRONMENT, startMinio } from './neighbors.ts'
 
 const namespace = 'default'

@@ -3,9 +3,9 @@ import { expect, onTestFinished, test } from 'vitest'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
-import { createTestCertificates } from '../../support/certificates.ts'
-import { createFaultyClient } from '../../support/faulty-client.ts'
-import { createOperatorWorld, startWorldHost } from '../../support/operator-world.ts'
+import { createFaultyClient } from '../../support/fakes/faulty-client.ts'
+import { createTestCertificates } from '../../support/fixtures/certificates.ts'
+import { createOperatorWorld, startWorldHost } from '../../support/harness/operator-world.ts'
 
 test('a leader that was frozen past its renewal deadline writes nothing more, not even Events', async () => {
   const host = await startWorldHost()

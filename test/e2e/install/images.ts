@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { digestOfFiles } from '../../../scripts/assets/cache.ts'
 import { buildImage } from '../../../scripts/image/build-image.ts'
 import { KOBE_VERSION } from '../../../src/version.ts'
-import type { RealCluster } from '../../support/real-cluster.ts'
+import type { RealCluster } from '../../support/harness/real-cluster.ts'
 import { ok, ROOT } from '../../support/run.ts'
 
 const CACHE = join(ROOT, '.cache', 'image', 'e2e')

@@ -1,8 +1,8 @@
 /** What a new administrator reads when a step of the installation or of its upkeep does not go as planned. */
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { json, startCliBench } from '../../support/cli-bench.ts'
-import { readFromRoot } from '../../support/manual.ts'
+import { json, startCliBench } from '../../support/harness/cli-bench.ts'
+import { readFromRoot } from '../../support/harness/manual.ts'
 import { NODE, ROOT, run } from '../../support/run.ts'
 import { commandsUnder } from './support.ts'
 

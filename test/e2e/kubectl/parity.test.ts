@@ -3,9 +3,9 @@
  * recordings of a real one hold (record.ts), but for what the reference of differences tells.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ON_REAL_HOST } from '../../support/kobe.ts'
+import { ON_REAL_HOST } from '../../support/harness/kobe.ts'
+import { hasRecordedPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { hasRecordedPair } from '../../support/real-pair.ts'
 import { type Outcome, openStage, type Stage } from './play.ts'
 import { readRecording } from './recording.ts'
 import { RECORDED_KIND, SERVER_KINDS, type Server } from './servers.ts'

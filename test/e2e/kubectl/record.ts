@@ -3,7 +3,7 @@
  * `npm run assets -- source` and kubectl; never asks our own server.
  */
 import { RECORDED_VERSION } from '../../../scripts/assets/kubernetes-from-source.ts'
-import { recordedDigest } from '../../support/real-pair.ts'
+import { recordedDigest } from '../../support/harness/real-pair.ts'
 import { KUBECTL, ok } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 import { openStage } from './play.ts'

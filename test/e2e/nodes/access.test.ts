@@ -9,7 +9,7 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { ACCOUNT, isOfAccount } from '../../../src/core/access/cluster-account.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/brisk-demo.ts'
+import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
 import { needs } from '../../support/needs.ts'
 import { kubectl } from '../../support/run.ts'
 

@@ -5,9 +5,9 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { addToFleet } from '../../support/fleet.ts'
-import { type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
-import { startScriptedServer } from '../../support/scripted-server.ts'
+import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
+import { addToFleet } from '../../support/harness/fleet.ts'
+import { type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 const size = { control: 0, workers: 2, etcd: 0 }
 const restarts = { enabled: true }

@@ -1,8 +1,8 @@
 /** The HTTP API of two replicas over a real API server, and the operator that carries out what they are asked for. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
-import { createHttpWorldOver, type HttpAnswer, type HttpWorldOver, TOKEN } from '../../support/http-world.ts'
-import { type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
+import { createHttpWorldOver, type HttpAnswer, type HttpWorldOver, TOKEN } from '../../support/harness/http-world.ts'
+import { type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 /** On a machine that is busy with others. */
 const SLOW_MS = 240_000

@@ -8,10 +8,10 @@ import { getOutboxMap, parseOutbox } from '../../../src/controllers/notification
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { signatureHeaders } from '../../../src/net/webhook-signature.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
+import { type ScriptedServer, startScriptedServer } from '../../support/fakes/scripted-server.ts'
+import { SkippingClock } from '../../support/fakes/skipping-clock.ts'
+import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 import { ROOT } from '../../support/run.ts'
-import { type ScriptedServer, startScriptedServer } from '../../support/scripted-server.ts'
-import { SkippingClock } from '../../support/skipping-clock.ts'
 
 const ROUTING_KEY = 'r'.repeat(32)
 const SIGNING_KEY = Buffer.alloc(32, 7).toString('base64')

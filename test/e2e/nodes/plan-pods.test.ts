@@ -11,14 +11,14 @@ import { KubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { replicaIdentity } from '../../../src/operator/replica-identity.ts'
 import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { localVolume } from '../../support/fixtures/placement.ts'
 import {
   NAMESPACE,
   type NodesWorld,
   type OperatorFacts,
   startNodesOperator,
   startNodesWorld,
-} from '../../support/nodes-world.ts'
-import { localVolume } from '../../support/placement.ts'
+} from '../../support/harness/nodes-world.ts'
 
 const ROTATION: RolloutRequest = { strategy: 'Replace', settings: { workers: { image: 'v2' } }, groups: ['workers'] }
 

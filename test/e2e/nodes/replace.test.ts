@@ -6,8 +6,8 @@ import { refOf } from '../../../src/kube/client/request-path.ts'
 import { listTriggers } from '../../../src/kube/triggers.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { DEMO_SIZE } from '../../../src/up/demo-nodes.ts'
-import type { NodesOperator, NodesWorld } from '../../support/nodes-world.ts'
-import { startNodesWorld } from '../../support/nodes-world.ts'
+import type { NodesOperator, NodesWorld } from '../../support/harness/nodes-world.ts'
+import { startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 let world: NodesWorld
 let operator: NodesOperator

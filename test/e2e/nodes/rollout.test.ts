@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { startNodeLaws } from '../../support/node-laws.ts'
-import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
-import { startScriptedServer } from '../../support/scripted-server.ts'
+import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
+import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 const JOB = { every: '1s', template: { template: { spec: { containers: [{ name: 'smoke', image: 'smoke' }] } } } }
 /** By its name it would go first. */

@@ -7,8 +7,8 @@ import type { EventRecorder } from '../../../src/kube/events/event-recorder.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { objectKey } from '../../../src/kube/object-key.ts'
 import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
-import { startNodesWorld } from '../../support/nodes-world.ts'
-import { dropStatusField, upgradeCrds } from '../../support/older-crd.ts'
+import { dropStatusField, upgradeCrds } from '../../support/fixtures/older-crd.ts'
+import { startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 test.concurrent.for([
   { type: MANAGED_CLUSTERS, field: 'operation' },

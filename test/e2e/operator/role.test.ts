@@ -14,12 +14,12 @@ import { isKubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { type RunningOperator, startOperator } from '../../../src/operator/operator.ts'
 import { ensureLocalAdmin } from '../../../src/up/seed.ts'
-import { createTestCertificates } from '../../support/certificates.ts'
-import { createFakeBackend } from '../../support/fake-backend.ts'
-import { HOST_KINDS } from '../../support/host-under-test.ts'
-import { ON_REAL_HOST } from '../../support/kobe.ts'
-import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
-import { type AskedFor, createRequestRecorder, type RequestRecorder, rightsOf } from '../../support/rights.ts'
+import { type AskedFor, createRequestRecorder, type RequestRecorder, rightsOf } from '../../support/checks/rights.ts'
+import { createFakeBackend } from '../../support/fakes/fake-backend.ts'
+import { createTestCertificates } from '../../support/fixtures/certificates.ts'
+import { HOST_KINDS } from '../../support/harness/host-under-test.ts'
+import { ON_REAL_HOST } from '../../support/harness/kobe.ts'
+import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 import { eventually, ROOT } from '../../support/run.ts'
 
 const RBAC = join(ROOT, 'deploy', 'rbac')
@@ -78,9 +78,9 @@ type Any = any
 
 const documents = (): Any[] =>
   readdirSync(RBAC)
-    // Members and restarts need a real cluster: test/release/k3s-contract.test.ts and real-nodes.test.ts use those rights.
+    // Members and restarts need a real cluster: test/release/backends/k3s/contract.test.ts and real-nodes.test.ts use those rights.
     .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml', 'start-first.yaml'].includes(name))
-    // test/release/capi, test/release/velero and test/cluster/vkobe.test.ts use these.
+    // test/release/capi, test/release/backends/velero and test/cluster/backends/vkobe/lease.test.ts use these.
     .filter((name) => !/^(cluster-api|velero|vkobe)/.test(name))
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))
 

@@ -6,7 +6,7 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
+import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 let world: NodesWorld
 let operator: NodesOperator

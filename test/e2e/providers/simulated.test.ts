@@ -11,9 +11,9 @@ import { createSimulatedProvider } from '../../../src/providers/simulated/simula
 import { type SimulatedWorld, startSimulatedWorld } from '../../../src/simulation/world.ts'
 import { type ProviderHarness, providerContract } from '../../contract/provider-contract.ts'
 import { scalingGroupContract, withScalingGroups } from '../../contract/scaling-group-contract.ts'
-import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST, type HostUnderTest } from '../../support/harness/host-under-test.ts'
+import { FAST } from '../../support/harness/simulation/sim.ts'
 import { eventually } from '../../support/run.ts'
-import { FAST } from '../../support/simulated-world/sim.ts'
 
 interface World {
   readonly client: ClosableKubeClient

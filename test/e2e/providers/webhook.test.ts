@@ -9,11 +9,11 @@ import { signatureHeaders } from '../../../src/net/webhook-signature.ts'
 import type { ClusterTarget } from '../../../src/providers/provider.ts'
 import { createWebhookProvider } from '../../../src/providers/webhook/webhook-provider.ts'
 import { providerContract } from '../../contract/provider-contract.ts'
-import { createTestCertificates } from '../../support/certificates.ts'
-import { createMemoryKube } from '../../support/memory-kube.ts'
-import { createPlayedCluster } from '../../support/played-cluster.ts'
-import { type ScriptedAnswer, sendJson, startScriptedServer } from '../../support/scripted-server.ts'
-import { newWebhookSecret, startReferenceServer } from '../../support/webhook/reference-server.ts'
+import { createMemoryKube } from '../../support/fakes/memory-kube.ts'
+import { createPlayedCluster } from '../../support/fakes/played-cluster.ts'
+import { type ScriptedAnswer, sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
+import { createTestCertificates } from '../../support/fixtures/certificates.ts'
+import { newWebhookSecret, startReferenceServer } from '../../support/harness/webhook/reference-server.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'kobe-webhook-'))
 const client = createMemoryKube()

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { APPLY_CASES, type Golden, prepare, senderTo } from '../../integration/control-plane/apply-cases.ts'
 import { runCase, type Send } from '../../integration/control-plane/apply-steps.ts'
+import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 
 const RECORD = new URL('../../integration/control-plane/apply.fixture.json', import.meta.url)
 const golden: Golden = JSON.parse(readFileSync(RECORD, 'utf8'))

@@ -5,8 +5,8 @@ import type { ClusterPoolInput } from '../../../src/api/v1alpha1/cluster-pool.ts
 import { customResourceDefinitions } from '../../../src/api/v1alpha1/crds.ts'
 import { withClusterPoolDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { API_VERSION } from '../../../src/api/v1alpha1/resources.ts'
+import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { KUBECTL, ok, type Result, ROOT, run } from '../../support/run.ts'
 
 const CRDS = join(ROOT, 'deploy', 'crds')

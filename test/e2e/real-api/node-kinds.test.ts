@@ -4,8 +4,8 @@ import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../
 import type { ManagedClusterInput } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { API_VERSION } from '../../../src/api/v1alpha1/resources.ts'
+import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { KUBECTL, ok, type Result, ROOT, run } from '../../support/run.ts'
 
 const group = (over: object = {}): object => ({ name: 'workers', type: 'worker', ...over })

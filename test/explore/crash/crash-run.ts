@@ -1,6 +1,6 @@
 /** Runs a scenario once, with the operator crashing (or losing a response) at one of its writes. A new operator then continues. */
-import type { Fault } from '../../support/faulty-client.ts'
-import { createOperatorWorld, type OperatorWorld, type WorldHost } from '../../support/operator-world.ts'
+import type { Fault } from '../../support/fakes/faulty-client.ts'
+import { createOperatorWorld, type OperatorWorld, type WorldHost } from '../../support/harness/operator-world.ts'
 import { endState } from './end-state.ts'
 import type { CrashScenario } from './scenarios.ts'
 

@@ -1,7 +1,7 @@
 /** Runs one scenario once for each of its writes, against its own API server. */
 import { parentPort, workerData } from 'node:worker_threads'
-import type { Fault } from '../../support/faulty-client.ts'
-import { startWorldHost } from '../../support/operator-world.ts'
+import type { Fault } from '../../support/fakes/faulty-client.ts'
+import { startWorldHost } from '../../support/harness/operator-world.ts'
 import { tellWithEveryFault } from './crash-run.ts'
 import { crashScenario } from './scenarios.ts'
 

@@ -1,6 +1,6 @@
 /** The world as it stands at the end of a scenario, without names, UIDs, versions of objects and times. */
 import { Finalizer } from '../../../src/api/v1alpha1/labels.ts'
-import type { OperatorWorld } from '../../support/operator-world.ts'
+import type { OperatorWorld } from '../../support/harness/operator-world.ts'
 
 export function endState(world: OperatorWorld): string {
   const members = world.members('a').map(({ metadata, status }) => {

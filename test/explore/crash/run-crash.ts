@@ -1,5 +1,5 @@
 /** `npm run explore -- crash` crashes the operator after each write of each scenario. The final state must be the same (I13). */
-import type { Fault } from '../../support/faulty-client.ts'
+import type { Fault } from '../../support/fakes/faulty-client.ts'
 import { inParallel, workerAnswer } from '../run-worlds.ts'
 import type { EveryWrite } from './crash-run.ts'
 import { CRASH_SCENARIOS } from './scenarios.ts'

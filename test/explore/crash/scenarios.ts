@@ -2,7 +2,12 @@
  * Pool scenarios against a real API server, to test the effect of a crash in the middle of them. Each waits for states and never for a
  * fixed time, so it can run while the operator crashes and restarts.
  */
-import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS, type OperatorWorld } from '../../support/operator-world.ts'
+import {
+  CLUSTER_INSTANCES,
+  CLUSTER_LEASES,
+  CLUSTER_POOLS,
+  type OperatorWorld,
+} from '../../support/harness/operator-world.ts'
 
 export interface CrashScenario {
   readonly name: string

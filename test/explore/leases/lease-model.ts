@@ -2,7 +2,7 @@
 
 import type { AccessPolicy } from '../../../src/api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
-import { aPool, HASH_A, scaling } from '../../support/objects/builders.ts'
+import { aPool, HASH_A, scaling } from '../../support/fixtures/builders.ts'
 import type { WaitingModel } from '../engine/model.ts'
 import { START } from '../pools/world.ts'
 import { create } from './api-server.ts'

@@ -1,6 +1,6 @@
 /** Everything that can happen next in a world, always in the same order. */
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
-import { aReady } from '../../support/objects/builders.ts'
+import { aReady } from '../../support/fixtures/builders.ts'
 import type { Step } from '../engine/model.ts'
 import { TICK_MS } from '../pools/world.ts'
 import { create, remove } from './api-server.ts'

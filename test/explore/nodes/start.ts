@@ -6,7 +6,7 @@ import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/managed-clus
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import { NO_GUARDS } from '../../simulate/nodes/apps.ts'
 import type { SimMember, SimNode } from '../../simulate/nodes/world.ts'
-import { T0 } from '../../support/objects/builders.ts'
+import { T0 } from '../../support/fixtures/builders.ts'
 import { newService } from '../services/service.ts'
 import type { NodeBudget, NodesConfig } from './config.ts'
 import type { World } from './world.ts'

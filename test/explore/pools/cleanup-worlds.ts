@@ -1,6 +1,6 @@
 /** Worlds whose first lease asks for a verified cleanup. With room for one member, a quarantine blocks the whole pool. */
 
-import { scaling } from '../../support/objects/builders.ts'
+import { scaling } from '../../support/fixtures/builders.ts'
 import type { WorldConfig } from './config.ts'
 
 const world = (name: string, { budget, ...rest }: Partial<WorldConfig>): WorldConfig => ({

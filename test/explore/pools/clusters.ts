@@ -3,7 +3,7 @@
 import type { DestroyState, MemberTarget, ProbeResult } from '../../../src/backends/backend.ts'
 import type { Inspection } from '../../../src/core/cleanup/inspection.ts'
 import type { MemberEvidence } from '../../../src/core/instance/observed.ts'
-import { CAPABILITIES } from '../../support/objects/builders.ts'
+import { CAPABILITIES } from '../../support/fixtures/builders.ts'
 import { ensuredBehindFinalizer } from './invariants.ts'
 import type { Session } from './session.ts'
 import { worldSnapshots } from './snapshots.ts'

@@ -1,5 +1,5 @@
 /** The pool world as a model for the explorer. */
-import { aPool } from '../../support/objects/builders.ts'
+import { aPool } from '../../support/fixtures/builders.ts'
 import type { WaitingModel } from '../engine/model.ts'
 import { cleanupViolations } from './cleanup.ts'
 import type { WorldConfig } from './config.ts'

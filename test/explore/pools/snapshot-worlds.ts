@@ -1,6 +1,6 @@
 /** Worlds whose pool restores its members from a snapshot. Their `failures` are saves and restores that fail or hang. */
 
-import { SNAPSHOTS_ON, scaling } from '../../support/objects/builders.ts'
+import { SNAPSHOTS_ON, scaling } from '../../support/fixtures/builders.ts'
 import type { WorldConfig } from './config.ts'
 
 const world = (

@@ -1,6 +1,6 @@
 /** The worlds that `explore pools` explores, and a small subset for a quick test. */
 
-import { scaling } from '../../support/objects/builders.ts'
+import { scaling } from '../../support/fixtures/builders.ts'
 import { CLEANUP_WORLDS, SMALL_CLEANUP_WORLD } from './cleanup-worlds.ts'
 import type { WorldConfig } from './config.ts'
 import { SMALL_SNAPSHOT_WORLDS, SNAPSHOT_WORLDS } from './snapshot-worlds.ts'

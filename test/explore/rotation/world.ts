@@ -11,8 +11,8 @@ import type { MachineFailure, MachineState } from '../../../src/core/nodes/provi
 import type { MachineAction } from '../../../src/core/nodes/run/action.ts'
 import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import { type App, NO_GUARDS } from '../../simulate/nodes/apps.ts'
-import { T0 } from '../../support/objects/builders.ts'
-import { aManagedCluster, aNodeOperation, CAN_RESTART } from '../../support/objects/node-builders.ts'
+import { T0 } from '../../support/fixtures/builders.ts'
+import { aManagedCluster, aNodeOperation, CAN_RESTART } from '../../support/fixtures/node-builders.ts'
 import { newService, type Service, type ServiceConfig } from '../services/service.ts'
 
 export type Fault =

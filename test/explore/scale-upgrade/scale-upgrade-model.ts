@@ -1,8 +1,8 @@
 /** Small worlds in which a cluster is scaled or upgraded, and the end that each must reach from every state. */
 import { isHeld } from '../../../src/core/nodes/run/node-step.ts'
 import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
-import { T0 } from '../../support/objects/builders.ts'
-import { aManagedCluster, aMember, aNodeOperation } from '../../support/objects/node-builders.ts'
+import { T0 } from '../../support/fixtures/builders.ts'
+import { aManagedCluster, aMember, aNodeOperation } from '../../support/fixtures/node-builders.ts'
 import type { Model } from '../engine/model.ts'
 import { steps } from './steps.ts'
 import { type Config, NEW, NO_MEMORY, OLD, type World } from './world.ts'

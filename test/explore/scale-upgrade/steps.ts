@@ -8,7 +8,7 @@ import { isProviderAction, type NodeAction, requestKey } from '../../../src/core
 import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
 import { nodeTimeoutMs } from '../../../src/core/nodes/run/run-facts.ts'
-import { aMember, aNodeOperation } from '../../support/objects/node-builders.ts'
+import { aMember, aNodeOperation } from '../../support/fixtures/node-builders.ts'
 import type { Step } from '../engine/model.ts'
 import { apply, launch } from './effects.ts'
 import {

@@ -3,7 +3,7 @@ import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.t
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { DrainFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { MachineFailure } from '../../../src/core/nodes/provider-facts.ts'
-import { CAN_RESTART, observedNodes } from '../../support/objects/node-builders.ts'
+import { CAN_RESTART, observedNodes } from '../../support/fixtures/node-builders.ts'
 
 export const OLD = 'v1.33.4'
 export const NEW = 'v1.34.3'

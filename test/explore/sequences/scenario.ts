@@ -4,8 +4,8 @@ import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { bucketOf } from '../../../src/core/pool/member.ts'
 import { advance, editPool, release, settle } from '../../simulate/run-world.ts'
 import { restart, type World } from '../../simulate/world.ts'
-import { addLease, aWorld, upgradeTo } from '../../support/objects/a-world.ts'
-import { POOL_NAME, SECOND, T0 } from '../../support/objects/builders.ts'
+import { addLease, aWorld, upgradeTo } from '../../support/fixtures/a-world.ts'
+import { POOL_NAME, SECOND, T0 } from '../../support/fixtures/builders.ts'
 
 /** The virtual time between two samples, which is shorter than any boot. */
 const LOOK_MS = 3 * SECOND

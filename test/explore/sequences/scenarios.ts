@@ -1,5 +1,5 @@
 /** Every example of the published upgrade page, and what may come in between. */
-import { scaling } from '../../support/objects/builders.ts'
+import { scaling } from '../../support/fixtures/builders.ts'
 import type { Scenario } from './scenario.ts'
 
 const policy = (maxRecycling: number, maxSurge: number, minReadyDuringUpgrade: number) => ({

@@ -3,7 +3,7 @@ import { leaseApiContract } from '../../contract/api-server/lease-api.ts'
 import { memberSetupContract } from '../../contract/api-server/member-setup.ts'
 import { policiesContract } from '../../contract/api-server/policies.ts'
 import { tailoredCrdsContract } from '../../contract/api-server/tailored-crds.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
 
 describe.runIf(needs('kubectl'))('on the embedded control plane', () => {

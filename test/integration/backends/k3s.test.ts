@@ -8,7 +8,7 @@ import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../src/api/builtin/stor
 import type { MemberTarget } from '../../../src/backends/backend.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
-import { cluster, k3s, namespace, startK3sBackend } from '../../support/k3s-backend.ts'
+import { cluster, k3s, namespace, startK3sBackend } from '../../support/harness/k3s-backend.ts'
 
 const { client, backend, open, member, objectsOf, destroy, dyingAfter, stop } = await startK3sBackend()
 afterAll(stop)

@@ -1,4 +1,4 @@
-/** What the operator does around Velero's pod, between two embedded API servers. test/release/velero runs the real Velero. */
+/** What the operator does around Velero's pod, between two embedded API servers. test/release/backends/velero runs the real Velero. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -18,9 +18,9 @@ import { installCustomResources } from '../../../src/kube/install-custom-resourc
 import { silentLog } from '../../../src/kube/log.ts'
 import { encodeSecretData, secretText } from '../../../src/kube/secret-data.ts'
 import { openCrd } from '../../e2e/install/support.ts'
-import { createFakeBackend } from '../../support/fake-backend.ts'
-import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
-import { aPool, SNAPSHOTS_ON } from '../../support/objects/builders.ts'
+import { createFakeBackend } from '../../support/fakes/fake-backend.ts'
+import { aPool, SNAPSHOTS_ON } from '../../support/fixtures/builders.ts'
+import { EMBEDDED_HOST, type HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 const namespace = 'velero'
 const { backend: spec, cluster } = aPool().spec

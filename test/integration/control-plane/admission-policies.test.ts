@@ -4,7 +4,7 @@ import { parseAllDocuments } from 'yaml'
 import type { ControlPlaneOptions } from '../../../src/control-plane/index.ts'
 import { CRDS, crd, crdVersion } from '../../conformance/scenarios/objects.ts'
 import { ADMISSION, type Json, on, paramsOf, refTo, rule } from '../../conformance/scenarios/policy-objects.ts'
-import { readFromRoot } from '../../support/manual.ts'
+import { readFromRoot } from '../../support/harness/manual.ts'
 import { startTestServer, type TestServer } from './harness.ts'
 
 const CONFIGMAPS = '/api/v1/namespaces/default/configmaps'

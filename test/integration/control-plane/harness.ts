@@ -9,7 +9,7 @@ import {
   type Pki,
   startControlPlane,
 } from '../../../src/control-plane/index.ts'
-import { scopeOfPath, WatchLaw } from '../../support/watch-law.ts'
+import { scopeOfPath, WatchLaw } from '../../support/checks/watch-law.ts'
 
 export const ADMIN_TOKEN = 'admin-token-for-tests'
 

@@ -1,6 +1,6 @@
 /** `node test/integration/control-plane/record-apply.ts` records what a real API server answers to the apply cases; of the version that all recordings are of. */
 import { writeFile } from 'node:fs/promises'
-import { startRealPair } from '../../support/real-pair.ts'
+import { startRealPair } from '../../support/harness/real-pair.ts'
 import { APPLY_CASES, type Golden, prepare, senderTo } from './apply-cases.ts'
 import { runCase, type StepAnswer } from './apply-steps.ts'
 

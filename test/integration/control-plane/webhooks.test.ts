@@ -10,7 +10,7 @@ import {
   VALIDATING,
   type WebhookServer,
   webhookAt,
-} from '../../support/admission-server.ts'
+} from '../../support/fakes/admission-server.ts'
 import { CONFIGMAPS, configMap, startTestServer, type TestServer } from './harness.ts'
 
 const SERVICES = '/api/v1/namespaces/default/services'

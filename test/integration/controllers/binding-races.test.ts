@@ -1,13 +1,13 @@
 /** Two controllers write the status of one instance: neither may undo what the other has written. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Write } from '../../support/faulty-client.ts'
+import type { Write } from '../../support/fakes/faulty-client.ts'
 import {
   CLUSTER_INSTANCES,
   createOperatorWorld,
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

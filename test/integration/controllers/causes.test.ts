@@ -1,6 +1,6 @@
 /**
  * Cause by place, for the causes that need a backend that misbehaves. The table for those that a user can provoke, read through
- * the real CLI and kubectl, is `test/e2e/first-hour/pool-causes.test.ts`.
+ * the real CLI and kubectl, is `test/e2e/pools/causes.test.ts`.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
@@ -14,7 +14,7 @@ import {
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 import { eventually } from '../../support/run.ts'
 
 let host: WorldHost

@@ -1,14 +1,14 @@
 /** What the operator writes and says: nothing when nothing changes, each thing once, and no more requests than needed. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
-import { describeWrite, type Write } from '../../support/faulty-client.ts'
+import { describeWrite, type Write } from '../../support/fakes/faulty-client.ts'
 import {
   CLUSTER_POOLS,
   createOperatorWorld,
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

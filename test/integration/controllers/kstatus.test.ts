@@ -1,7 +1,7 @@
 /** What GitOps tools make of every state that pools, instances and leases go through; and that applying twice changes nothing. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { KubeObject } from '../../../src/api/resource.ts'
-import { type KStatus, type KStatusObject, kstatus } from '../../support/kstatus.ts'
+import { type KStatus, type KStatusObject, kstatus } from '../../support/checks/kstatus.ts'
 import {
   CLUSTER_INSTANCES,
   CLUSTER_LEASES,
@@ -10,7 +10,7 @@ import {
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

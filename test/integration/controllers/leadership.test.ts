@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { type RunningOperator, startOperator } from '../../../src/operator/operator.ts'
-import { createFaultyClient, type FaultyClient } from '../../support/faulty-client.ts'
+import { createFaultyClient, type FaultyClient } from '../../support/fakes/faulty-client.ts'
 import {
   createOperatorWorld,
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 let tls: { ca: string; cert: string; key: string }

@@ -7,7 +7,7 @@ import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
 import { inspectLease } from '../../../src/controllers/lease/inspect-lease.ts'
 import { planLease } from '../../../src/core/lease/plan-lease.ts'
-import { describeWrite } from '../../support/faulty-client.ts'
+import { describeWrite } from '../../support/fakes/faulty-client.ts'
 import {
   CLUSTER_INSTANCES,
   CLUSTER_LEASES,
@@ -15,7 +15,7 @@ import {
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

@@ -8,7 +8,7 @@ import {
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

@@ -9,7 +9,7 @@ import {
   secretsOf,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 let host: WorldHost
 beforeAll(async () => {

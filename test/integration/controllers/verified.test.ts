@@ -1,4 +1,4 @@
-/** Verified cleanups when people interfere. The usual course is in test/e2e/verified and in the explored worlds. */
+/** Verified cleanups when people interfere. The usual course is in test/e2e/pools/verified and in the explored worlds. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ResourceType } from '../../../src/api/resource.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
@@ -7,7 +7,7 @@ import {
   type OperatorWorld,
   startWorldHost,
   type WorldHost,
-} from '../../support/operator-world.ts'
+} from '../../support/harness/operator-world.ts'
 
 const MEMBER = 'pool-a-1'
 

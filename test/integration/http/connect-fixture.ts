@@ -6,8 +6,8 @@ import type { AddressInfo, Socket } from 'node:net'
 import { parse, stringify } from 'yaml'
 import type { HttpDeps, HttpLimits } from '../../../src/http/deps.ts'
 import { type RunningHttp, startHttp } from '../../../src/http/listen.ts'
-import { createTestCertificates, type TestCertificates } from '../../support/certificates.ts'
-import { createHttpWorld, type HttpWorld } from '../../support/http-world.ts'
+import { createTestCertificates, type TestCertificates } from '../../support/fixtures/certificates.ts'
+import { createHttpWorld, type HttpWorld } from '../../support/harness/http-world.ts'
 
 export interface Guest {
   readonly server: Server

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
-import { NAMESPACE } from '../../support/http-world.ts'
+import { NAMESPACE } from '../../support/harness/http-world.ts'
 import {
   type Answer,
   type ConnectFixture,

@@ -2,7 +2,7 @@
 
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-import { TOKEN } from '../../support/http-world.ts'
+import { TOKEN } from '../../support/harness/http-world.ts'
 import { createConnectPki, startConnect } from './connect-fixture.ts'
 
 beforeAll(createConnectPki)

@@ -6,7 +6,7 @@ import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { endedStatus, readinessStatus } from '../../../src/core/lease/lease-status.ts'
-import { NAMESPACE } from '../../support/http-world.ts'
+import { NAMESPACE } from '../../support/harness/http-world.ts'
 import { type ConnectFixture, createConnectPki, type Lease, type SendOptions, startConnect } from './connect-fixture.ts'
 
 const message = 'cluster c is lost: node "nø"\nwent away'

@@ -6,8 +6,8 @@ import { request as httpsRequest } from 'node:https'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type RunningHttp, startHttp } from '../../../src/http/listen.ts'
-import { createTestCertificates, type TestCertificates } from '../../support/certificates.ts'
-import { createHttpWorld, type HttpWorld, TOKEN } from '../../support/http-world.ts'
+import { createTestCertificates, type TestCertificates } from '../../support/fixtures/certificates.ts'
+import { createHttpWorld, type HttpWorld, TOKEN } from '../../support/harness/http-world.ts'
 
 let pki: TestCertificates
 let world: HttpWorld

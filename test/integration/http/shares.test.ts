@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { TOKEN } from '../../support/http-world.ts'
+import { TOKEN } from '../../support/harness/http-world.ts'
 import { type ConnectFixture, createConnectPki, type Lease, startConnect } from './connect-fixture.ts'
 
 let fixture: ConnectFixture

@@ -9,8 +9,8 @@ import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import type { RunningHttp } from '../../../src/http/listen.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { NAMESPACE } from '../../support/http-world.ts'
+import { FakeClock } from '../../support/fakes/fake-clock.ts'
+import { NAMESPACE } from '../../support/harness/http-world.ts'
 import { type ConnectFixture, createConnectPki, type Lease, startConnect } from './connect-fixture.ts'
 
 const SECOND = 1_000

@@ -6,8 +6,8 @@ import { CLUSTER_VERBS } from '../../../src/api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { cloudStackSignature } from '../../../src/net/cloudstack-signature.ts'
-import { createHttpWorldOver, type HttpWorldOver, TOKEN } from '../../support/http-world.ts'
-import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
+import { createHttpWorldOver, type HttpWorldOver, TOKEN } from '../../support/harness/http-world.ts'
+import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 const GRANTS = {
   admin: { names: ['*'], verbs: [...CLUSTER_VERBS] },

@@ -5,7 +5,7 @@ import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError, KubeError } from '../../../src/kube/errors.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/up/demo-nodes.ts'
-import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
+import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 /** The cluster is deleted, and nobody hears of it. */
 const losingTheLastAnswer = (client: KubeClient): KubeClient => ({

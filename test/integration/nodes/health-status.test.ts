@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
-import { startNodesWorld } from '../../support/nodes-world.ts'
-import { dropStatusField } from '../../support/older-crd.ts'
+import { dropStatusField } from '../../support/fixtures/older-crd.ts'
+import { startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 test('a CRD without status.healthChecks does not pause a rollout with health checks', async () => {
   await using world = await startNodesWorld({ size: { control: 1, workers: 2, etcd: 0 } })

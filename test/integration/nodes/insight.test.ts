@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
+import { type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 describe('what is asked about a cluster', () => {
   let world: NodesWorld

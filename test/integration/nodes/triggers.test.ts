@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
-import { startRotationWorld } from '../../support/rotation-world.ts'
+import { startRotationWorld } from '../../support/harness/rotation-world.ts'
 
 const size = { control: 0, workers: 2, etcd: 0 }
 

@@ -5,8 +5,8 @@ import { ConditionType, findCondition } from '../../../src/api/v1alpha1/conditio
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
-import { NAMESPACE, startNodesWorld } from '../../support/nodes-world.ts'
-import { SkippingClock } from '../../support/skipping-clock.ts'
+import { SkippingClock } from '../../support/fakes/skipping-clock.ts'
+import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 test('the deletion says what it waits for, and in the end what it left behind', async () => {
   await using world = await startNodesWorld({ size: { control: 0, workers: 1, etcd: 0 } })

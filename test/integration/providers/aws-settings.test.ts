@@ -6,7 +6,7 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
 import { DEMO_SIZE, demoCluster } from '../../../src/up/demo-nodes.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 
 const VALID = { region: 'us-gov-west-1', groupNames: { workers: 'a' } }
 

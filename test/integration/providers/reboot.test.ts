@@ -1,4 +1,4 @@
-/** Provider reboot with played kubelets. Its pods run for real in test/release/real-nodes.test.ts. */
+/** Provider reboot with played kubelets. Its pods run for real in test/release/nodes/workers.test.ts. */
 import { describe, expect, test } from 'vitest'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import type { ContainerState, ContainerStatus } from '../../../src/api/builtin/pod.ts'
@@ -9,7 +9,7 @@ import { restartRequest } from '../../../src/providers/reboot/marker-file.ts'
 import { NODE_ANNOTATION, NOT_RESTARTED } from '../../../src/providers/reboot/reboot-job.ts'
 import { createRebootProvider } from '../../../src/providers/reboot/reboot-provider.ts'
 import { providerContract } from '../../contract/provider-contract.ts'
-import { createPlayedCluster } from '../../support/played-cluster.ts'
+import { createPlayedCluster } from '../../support/fakes/played-cluster.ts'
 
 function createWorld(name = 'prod', reboot?: object) {
   const played = createPlayedCluster()

@@ -1,14 +1,14 @@
 /** A member over HTTP whose objects, kinds and faults a test writes: enough of the API for what is set up in members. */
 import type { ServerResponse } from 'node:http'
 import type { KubeObject } from '../../../src/api/resource.ts'
-import { kubeconfigText } from '../../support/kubeconfig.ts'
 import {
   type ScriptedRequest,
   type ScriptedServer,
   sendJson,
   sendStatus,
   startScriptedServer,
-} from '../../support/scripted-server.ts'
+} from '../../support/fakes/scripted-server.ts'
+import { kubeconfigText } from '../../support/fixtures/kubeconfig.ts'
 
 export interface GuestResource {
   readonly name: string

@@ -6,9 +6,9 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { silentLog } from '../../../src/kube/log.ts'
 import { runSyncCommand } from '../../../src/vkobe/syncer/main.ts'
 import { createSyncerMetrics } from '../../../src/vkobe/syncer/metrics.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
-import { SETTINGS } from '../../support/objects/sync.ts'
-import { freePorts } from '../../support/real-pair.ts'
+import { SETTINGS } from '../../support/fixtures/sync.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
+import { freePorts } from '../../support/harness/real-pair.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'kobe-sync-'))
 afterAll(() => rmSync(dir, { recursive: true }))

@@ -9,10 +9,10 @@ import { framed, messagesOf } from '../../../src/vkobe/syncer/dns/framing.ts'
 import { serveDns } from '../../../src/vkobe/syncer/dns/server.ts'
 import { parseResolvConf } from '../../../src/vkobe/syncer/dns/upstream.ts'
 import { untilRouted } from '../../contract/syncer-services.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
-import { freePorts } from '../../support/real-pair.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
+import { freePorts } from '../../support/harness/real-pair.ts'
+import { SOON, type SyncerNetwork, startSyncerNetwork } from '../../support/harness/syncer-network.ts'
 import { eventually } from '../../support/run.ts'
-import { SOON, type SyncerNetwork, startSyncerNetwork } from '../../support/syncer-network.ts'
 
 const addresses = (count: number) => Array.from({ length: count }, (_, index) => `192.0.2.${index + 1}`)
 const inGuest = (name: string) => `${name}.default.svc.cluster.local`

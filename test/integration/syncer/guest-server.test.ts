@@ -21,12 +21,12 @@ import { type Log, silentLog } from '../../../src/kube/log.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { type SimulatedWorld, startSimulatedWorld } from '../../../src/simulation/world.ts'
 import { runGuestServer } from '../../../src/vkobe/server/main.ts'
-import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
-import { SETTINGS } from '../../support/objects/sync.ts'
-import { freePorts } from '../../support/real-pair.ts'
+import { SETTINGS } from '../../support/fixtures/sync.ts'
+import { EMBEDDED_HOST, type HostUnderTest } from '../../support/harness/host-under-test.ts'
+import { freePorts } from '../../support/harness/real-pair.ts'
+import { FAST } from '../../support/harness/simulation/sim.ts'
+import { HOST_NAMESPACE, PORTS, SOON, twinRef } from '../../support/harness/syncer-network.ts'
 import { eventually } from '../../support/run.ts'
-import { FAST } from '../../support/simulated-world/sim.ts'
-import { HOST_NAMESPACE, PORTS, SOON, twinRef } from '../../support/syncer-network.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'kobe-guest-server-'))
 const at = (name: string): string => join(dir, name)

@@ -8,8 +8,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hostMetadata, hostName } from '../../../src/core/sync/names.ts'
 import { createPki, issueClientCertificate } from '../../../src/pki/index.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
-import { HOST_NAMESPACE, SOON, type SyncerNetwork, startSyncerNetwork } from '../../support/syncer-network.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
+import { HOST_NAMESPACE, SOON, type SyncerNetwork, startSyncerNetwork } from '../../support/harness/syncer-network.ts'
 
 const POD = hostName('default', 'web')
 const HOST_PATH = `/api/v1/namespaces/${HOST_NAMESPACE}/pods/${POD}`

@@ -1,8 +1,8 @@
 /** The syncer's Services between two embedded API servers. The guest calls the syncer's webhook on loopback. */
 import { afterAll, beforeAll, describe } from 'vitest'
 import { servicesContract } from '../../contract/syncer-services.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
-import { type SyncerNetwork, startSyncerNetwork } from '../../support/syncer-network.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
+import { type SyncerNetwork, startSyncerNetwork } from '../../support/harness/syncer-network.ts'
 
 describe('the Services of a guest', () => {
   let world: SyncerNetwork

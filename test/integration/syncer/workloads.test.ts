@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe } from 'vitest'
 import { workloadsContract } from '../../contract/syncer-workloads.ts'
-import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
-import { type SyncerWorkloads, startSyncerWorkloads } from '../../support/syncer-workloads.ts'
+import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
+import { type SyncerWorkloads, startSyncerWorkloads } from '../../support/harness/syncer-workloads.ts'
 
 describe('the workloads of a guest', () => {
   let world: SyncerWorkloads

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { WorldConfig } from '../../explore/pools/config.ts'
 import { poolModel, undisturbed } from '../../explore/pools/pool-model.ts'
 import type { World } from '../../explore/pools/world.ts'
-import { scaling } from '../../support/objects/builders.ts'
+import { scaling } from '../../support/fixtures/builders.ts'
 
 const budget = {
   claims: 4,

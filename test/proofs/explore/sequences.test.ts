@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { tell } from '../../explore/sequences/scenario.ts'
 import { everyUpgrade } from '../../explore/sequences/scenarios.ts'
-import { inBucket, status } from '../../support/objects/a-world.ts'
+import { inBucket, status } from '../../support/fixtures/a-world.ts'
 
 describe('sizes 1 to 8, surge 0 to 2, every floor', () => {
   const upgrades = everyUpgrade()

@@ -8,9 +8,9 @@ import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { type BackendHarness, backendContract } from '../../contract/backend-contract.ts'
-import { startManagementCluster } from '../../support/cluster-api/management-cluster.ts'
-import { operatorAccount } from '../../support/cluster-api/operator-account.ts'
-import { FROM_REFERENCES, standInClass, VERSION } from '../../support/cluster-api/stand-in-kinds.ts'
+import { startManagementCluster } from '../../support/harness/capi/management-cluster.ts'
+import { operatorAccount } from '../../support/harness/capi/operator-account.ts'
+import { FROM_REFERENCES, standInClass, VERSION } from '../../support/harness/capi/stand-in-kinds.ts'
 import { needs } from '../../support/needs.ts'
 
 describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi', () => {

@@ -3,7 +3,7 @@
  * but cannot take addons.
  */
 import { describe, expect, test } from 'vitest'
-import { namespace, startPoolWorld, TEST_MS } from '../../support/cluster-api/pool-world.ts'
+import { namespace, startPoolWorld, TEST_MS } from '../../support/harness/capi/pool-world.ts'
 import { needs } from '../../support/needs.ts'
 
 const metadata = { namespace, name: 'in-memory' }

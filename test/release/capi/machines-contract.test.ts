@@ -9,8 +9,8 @@ import { createClusterApiProvider } from '../../../src/providers/capi/cluster-ap
 import type { ClusterTarget } from '../../../src/providers/provider.ts'
 import { providerContract } from '../../contract/provider-contract.ts'
 import { scalingGroupContract } from '../../contract/scaling-group-contract.ts'
-import { type ManagementCluster, startManagementCluster } from '../../support/cluster-api/management-cluster.ts'
-import { STAND_IN, standInCluster, standInTemplate, standInWorkers } from '../../support/cluster-api/stand-in-kinds.ts'
+import { type ManagementCluster, startManagementCluster } from '../../support/harness/capi/management-cluster.ts'
+import { STAND_IN, standInCluster, standInTemplate, standInWorkers } from '../../support/harness/capi/stand-in-kinds.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually } from '../../support/run.ts'
 

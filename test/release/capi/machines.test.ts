@@ -6,8 +6,8 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { type CapiMachine, CLUSTER_NAME_LABEL } from '../../../src/api/cluster-api.ts'
 import { createInformer, type Informer } from '../../../src/kube/cache/informer.ts'
 import { HOOK } from '../../../src/providers/capi/hooks.ts'
-import { CAPI, type ManagementCluster } from '../../support/cluster-api/management-cluster.ts'
-import { type PoolWorld, startPoolWorld } from '../../support/cluster-api/pool-world.ts'
+import { CAPI, type ManagementCluster } from '../../support/harness/capi/management-cluster.ts'
+import { type PoolWorld, startPoolWorld } from '../../support/harness/capi/pool-world.ts'
 import {
   IMAGE_LABEL,
   STAND_IN,
@@ -16,9 +16,9 @@ import {
   standInTemplate,
   standInWorkers,
   VERSION,
-} from '../../support/cluster-api/stand-in-kinds.ts'
-import type { TestKobe } from '../../support/kobe.ts'
-import { blocksOf } from '../../support/manual.ts'
+} from '../../support/harness/capi/stand-in-kinds.ts'
+import type { TestKobe } from '../../support/harness/kobe.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, NODE, ROOT, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'

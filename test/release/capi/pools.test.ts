@@ -5,15 +5,15 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { issueClientCertificate, renderKubeconfig } from '../../../src/pki/index.ts'
-import { CAPI } from '../../support/cluster-api/management-cluster.ts'
-import { namespace, type PoolWorld, startPoolWorld, TEST_MS } from '../../support/cluster-api/pool-world.ts'
+import { CAPI } from '../../support/harness/capi/management-cluster.ts'
+import { namespace, type PoolWorld, startPoolWorld, TEST_MS } from '../../support/harness/capi/pool-world.ts'
 import {
   FROM_REFERENCES,
   IMAGE_LABEL,
   INFRASTRUCTURE_ONLY,
   standInClass,
-} from '../../support/cluster-api/stand-in-kinds.ts'
-import { blocksOf } from '../../support/manual.ts'
+} from '../../support/harness/capi/stand-in-kinds.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { KUBECTL, ok, ROOT } from '../../support/run.ts'
 import { say } from '../../support/say.ts'

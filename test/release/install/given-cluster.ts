@@ -1,7 +1,7 @@
 /** How the guide's commands change on the cluster of KOBE_TEST_CLUSTER, which others may be using. */
 import { randomInt } from 'node:crypto'
 import { GIVEN_CLUSTER } from '../../../scripts/cluster/clusters.ts'
-import { NAMESPACE, ownName } from '../../support/given-cluster.ts'
+import { NAMESPACE, ownName } from '../../support/harness/given-cluster.ts'
 
 export const MEMBERS = ownName('kobe-members')
 export const CLIENTS = ownName('default')

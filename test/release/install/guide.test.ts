@@ -16,12 +16,19 @@ import { isReady } from '../../../src/backend-parts/pods/causes.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { KOBE_VERSION } from '../../../src/version.ts'
-import { shellOk } from '../../e2e/first-hour/shell.ts'
 import { ctr, ensureImages } from '../../e2e/install/images.ts'
 import { type AdminTarget, callApi, commandsUnder, guideEnvironment } from '../../e2e/install/support.ts'
-import { workerNodes } from '../../support/given-cluster.ts'
-import { CHART, helm } from '../../support/helm.ts'
-import { API_ONLY, K3S_TEST_MS, type K3sLease, K3sWorld, NAMESPACE, startK3sCluster } from '../../support/k3s-world.ts'
+import { workerNodes } from '../../support/harness/given-cluster.ts'
+import { CHART, helm } from '../../support/harness/helm.ts'
+import {
+  API_ONLY,
+  K3S_TEST_MS,
+  type K3sLease,
+  K3sWorld,
+  NAMESPACE,
+  startK3sCluster,
+} from '../../support/harness/k3s-world.ts'
+import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, ROOT, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'

@@ -1,13 +1,20 @@
 /** The chart behind Traefik, with diagnostics in MinIO, while nodes lose power. Members run on node1, replicas on the others. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { shellOk } from '../../e2e/first-hour/shell.ts'
 import { ctr, ensureImages } from '../../e2e/install/images.ts'
 import { BUCKET, S3_ENVIRONMENT, startMinio, startTraefik } from '../../e2e/install/neighbors.ts'
 import { commandsUnder, guideEnvironment } from '../../e2e/install/support.ts'
-import { CHART, helm } from '../../support/helm.ts'
-import { API_ONLY, K3S_TEST_MS, type K3sLease, K3sWorld, k3sArchives, NAMESPACE } from '../../support/k3s-world.ts'
+import { CHART, helm } from '../../support/harness/helm.ts'
+import {
+  API_ONLY,
+  K3S_TEST_MS,
+  type K3sLease,
+  K3sWorld,
+  k3sArchives,
+  NAMESPACE,
+} from '../../support/harness/k3s-world.ts'
+import { machineAddress, startRealCluster } from '../../support/harness/real-cluster.ts'
+import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { machineAddress, startRealCluster } from '../../support/real-cluster.ts'
 import { eventually } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 

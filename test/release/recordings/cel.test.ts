@@ -3,8 +3,8 @@ import { expect, it } from 'vitest'
 import { callReal } from '../../integration/control-plane/cel/call-real.ts'
 import { askCosts, RECORDED_COSTS } from '../../integration/control-plane/cel/recorded-costs.ts'
 import { askAll } from '../../integration/control-plane/cel/run-cases.ts'
+import { startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { startRealPair } from '../../support/real-pair.ts'
 
 const RECORDED = new URL('../../integration/control-plane/cel/recorded-answers.fixture.json', import.meta.url)
 

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CASES } from '../../integration/control-plane/rbac-cases.ts'
 import { AccessProbe } from '../../integration/control-plane/rbac-target.ts'
+import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { ROOT, type Running, start } from '../../support/run.ts'
 
 const RECORD = join(ROOT, 'test/integration/control-plane/rbac-answers.fixture.json')

@@ -3,7 +3,7 @@
 import type { TrimmedPod } from '../../../src/api/builtin/pod.ts'
 import { workloadOf } from '../../../src/core/nodes/limits/workload.ts'
 import type { NodeGuards, NodesObserved } from '../../../src/core/nodes/model.ts'
-import { localVolume, placementNode, placementPod, schedulingFacts } from '../../support/placement.ts'
+import { localVolume, placementNode, placementPod, schedulingFacts } from '../../support/fixtures/placement.ts'
 
 /** A node fits one `large` pod and no `huge` pod. An `unmodelled` pod has its own scheduler, which never places it. */
 export type Need = 'pinned' | 'volume' | 'large' | 'huge' | 'unmodelled'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { ManagedClusterInput } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
-import { T0 } from '../../support/objects/builders.ts'
-import { aManagedCluster, aNodeOperation } from '../../support/objects/node-builders.ts'
+import { T0 } from '../../support/fixtures/builders.ts'
+import { aManagedCluster, aNodeOperation } from '../../support/fixtures/node-builders.ts'
 import { runNodes } from './run-nodes.ts'
 import type { NodesWorld, SimMember } from './world.ts'
 

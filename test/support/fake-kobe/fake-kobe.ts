@@ -16,7 +16,7 @@ import { ACCESS_POLICIES, CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
-import { checkAnswer, committedCheck } from '../answer-check.ts'
+import { checkAnswer, committedCheck } from '../checks/answer-check.ts'
 import { eventually, NODE } from '../run.ts'
 import { NAMESPACE, type OperatorFigures } from './figures.ts'
 

@@ -12,7 +12,7 @@ import { silentLog } from '../../../src/kube/log.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
 import { createOperatorLog } from '../../../src/operator/start/operator-log.ts'
 import { ensureServingCertificate } from '../../../src/operator/tls/serving-certificate.ts'
-import { createFakeBackend, type FakeMember } from '../fake-backend.ts'
+import { createFakeBackend, type FakeMember } from '../fakes/fake-backend.ts'
 import { NAMESPACE, type OperatorFigures } from './figures.ts'
 
 const [kubeconfigPath = '', stateDir = '', provisionMs = '0'] = process.argv.slice(2)

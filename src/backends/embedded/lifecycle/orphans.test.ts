@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createMemoryKube } from '../../../../test/support/memory-kube.ts'
+import { createMemoryKube } from '../../../../test/support/fakes/memory-kube.ts'
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
 import { KubeError } from '../../../kube/errors.ts'
 import { silentLog } from '../../../kube/log.ts'

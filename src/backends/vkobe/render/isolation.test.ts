@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { wrongFlows } from '../../../../test/contract/vkobe-flows.ts'
-import { isAllowed, type Party } from '../../../../test/support/network-flows.ts'
+import { isAllowed, type Party } from '../../../../test/support/checks/network-flows.ts'
 import { VKOBE_DEFAULTS, type VkobeSettings } from '../../../api/v1alpha1/backend-vkobe.ts'
 import { selectorOf } from '../../../backend-parts/render/manifest.ts'
 import { PLACEHOLDER_FACTS, type VkobeInput } from './input.ts'

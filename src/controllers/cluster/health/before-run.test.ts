@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { createMemoryKube } from '../../../../test/support/memory-kube.ts'
-import { aNodeOperation, heldNodes } from '../../../../test/support/objects/node-builders.ts'
+import { createMemoryKube } from '../../../../test/support/fakes/memory-kube.ts'
+import { aNodeOperation, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'

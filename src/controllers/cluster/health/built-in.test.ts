@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/health-world.ts'
-import { aMember } from '../../../../test/support/objects/node-builders.ts'
+import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
+import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/harness/health-world.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/health-world.ts'
+import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/harness/health-world.ts'
 import { JOBS } from '../../../api/builtin/batch.ts'
 
 const CHECK = {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/health-world.ts'
-import { aMember } from '../../../../test/support/objects/node-builders.ts'
-import { startScriptedServer } from '../../../../test/support/scripted-server.ts'
+import { startScriptedServer } from '../../../../test/support/fakes/scripted-server.ts'
+import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
+import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/harness/health-world.ts'
 
 const NODES = { name: 'nodes', type: 'nodesReady' as const }
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createTestCertificates, type TestCertificates } from '../../../../test/support/certificates.ts'
-import { createHealthWorld, type HealthWorld } from '../../../../test/support/health-world.ts'
-import { type ScriptedServer, sendJson, startScriptedServer } from '../../../../test/support/scripted-server.ts'
+import { type ScriptedServer, sendJson, startScriptedServer } from '../../../../test/support/fakes/scripted-server.ts'
+import { createTestCertificates, type TestCertificates } from '../../../../test/support/fixtures/certificates.ts'
+import { createHealthWorld, type HealthWorld } from '../../../../test/support/harness/health-world.ts'
 
 const RESULT = { resultType: 'vector', result: [{ metric: {}, value: [1_700_000_000, '0.25'] }] }
 const TOKEN = 'very-secret-token'

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { createHealthWorld, type HealthWorld, HOLDER, NAMESPACE } from '../../../../test/support/health-world.ts'
-import { aMember } from '../../../../test/support/objects/node-builders.ts'
+import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
+import {
+  createHealthWorld,
+  type HealthWorld,
+  HOLDER,
+  NAMESPACE,
+} from '../../../../test/support/harness/health-world.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'

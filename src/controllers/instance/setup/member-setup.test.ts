@@ -7,7 +7,7 @@ import {
   WIDGET_DEFINITION,
   widget,
 } from '../../../../test/integration/setup/setup-requests.ts'
-import { sendStatus } from '../../../../test/support/scripted-server.ts'
+import { sendStatus } from '../../../../test/support/fakes/scripted-server.ts'
 import { type Clock, systemClock } from '../../../kube/clock.ts'
 import { silentLog } from '../../../kube/log.ts'
 import type { BootstrapJobRun } from './bootstraps/run-job.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../../../test/support/fake-clock.ts'
+import { FakeClock } from '../../../../test/support/fakes/fake-clock.ts'
 import type { PodRef } from '../../../core/drain/model.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { KubeError } from '../../../kube/errors.ts'

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
-import { aMember, type HeldOptions, heldNodes, upToDate } from '../../../../test/support/objects/node-builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
+import { aMember, type HeldOptions, heldNodes, upToDate } from '../../../../test/support/fixtures/node-builders.ts'
 import {
   boundVolume,
   type PodInput,
   placementNode,
   placementPod,
   schedulingFacts,
-} from '../../../../test/support/placement.ts'
+} from '../../../../test/support/fixtures/placement.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -7,7 +7,7 @@ import {
   observedNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import type { ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -7,7 +7,7 @@ import {
   heldNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import type { Member } from '../model.ts'
 import { runFacts } from '../run/run-facts.ts'
 import { resolveAmount } from './budget.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aMember,
   aNodeOperation,
@@ -8,7 +8,7 @@ import {
   heldNodes,
   observedNodes,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import {
   boundVolume,
   localVolume,
@@ -16,7 +16,7 @@ import {
   placementPod,
   requiring,
   schedulingFacts,
-} from '../../../../test/support/placement.ts'
+} from '../../../../test/support/fixtures/placement.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
-import { aMember, heldNodes } from '../../../../test/support/objects/node-builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
+import { aMember, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import type { EtcdMemberFacts, Member } from '../model.ts'
 import { runFacts } from '../run/run-facts.ts'
 import { preflight } from './preflight.ts'

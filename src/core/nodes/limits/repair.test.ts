@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -11,7 +11,7 @@ import {
   observedNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'

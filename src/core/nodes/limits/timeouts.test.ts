@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aManagedCluster } from '../../../../test/support/objects/node-builders.ts'
+import { aManagedCluster } from '../../../../test/support/fixtures/node-builders.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
 import { drainTimeoutOf } from './timeouts.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aMember } from '../../../../test/support/objects/node-builders.ts'
+import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { guardsOf, unguardNode } from './guards.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
-import { aMember, heldNodes, observedNodes } from '../../../../test/support/objects/node-builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
+import { aMember, heldNodes, observedNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedClusterObserved, NodesObserved } from '../model.ts'
 import { cleanUpNodes, cleanUpObstacle, needsFinalizer } from './unregistration.ts'

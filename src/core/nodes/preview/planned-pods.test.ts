@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
   CAN_RESTART,
   observedNodes,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import {
   boundVolume,
   localVolume,
   placementNode,
   placementPod,
   schedulingFacts,
-} from '../../../../test/support/placement.ts'
+} from '../../../../test/support/fixtures/placement.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import type { Member } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from './cluster-insight.ts'

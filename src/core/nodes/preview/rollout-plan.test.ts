@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { observeCluster } from '../../../../test/simulate/nodes/observe.ts'
 import { type NodesRun, runNodes } from '../../../../test/simulate/nodes/run-nodes.ts'
 import type { NodesWorld, SimMember } from '../../../../test/simulate/nodes/world.ts'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -12,8 +12,8 @@ import {
   observedNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
-import { seededRandom } from '../../../../test/support/seeded-random.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
+import { seededRandom } from '../../../../test/support/fixtures/seeded-random.ts'
 import type { ManagedClusterInput, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import type { Member } from '../model.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
-import { aMember, CAN_RESTART, heldNodes } from '../../../../test/support/objects/node-builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
+import { aMember, CAN_RESTART, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { ObstacleFacts } from '../model.ts'
 import type { ProviderObstacle } from '../provider-facts.ts'

@@ -1,6 +1,6 @@
 /** A scaling group that rolls out a new template by itself has launched the surge before the rotation asks for it. */
 import { expect, test } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aMember,
   aNodeOperation,
@@ -8,7 +8,7 @@ import {
   type HeldOptions,
   heldNodes,
   observedNodes,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { Member } from '../model.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'

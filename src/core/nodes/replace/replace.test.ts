@@ -1,7 +1,7 @@
 /** Single decisions of a rotation. Whole runs are explored in test/integration/explore/rotation.test.ts. */
 import { describe, expect, test } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
-import type { HeldOptions, MemberOptions } from '../../../../test/support/objects/node-builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
+import type { HeldOptions, MemberOptions } from '../../../../test/support/fixtures/node-builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -11,7 +11,7 @@ import {
   heldNodes,
   observedNodes,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { BlockCause } from '../../drain/model.ts'

@@ -1,6 +1,6 @@
 /** Irreversible steps of a rotation when providers, people and health get in between. */
 import { expect, test } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aMember,
   CAN_RESTART,
@@ -8,7 +8,7 @@ import {
   healthyEtcd,
   heldNodes,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { Batch, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'

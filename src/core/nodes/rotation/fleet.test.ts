@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { aMember, aNodeOperation, heldNodes } from '../../../../test/support/objects/node-builders.ts'
-import { NOON, Scenario, V2, workers } from '../../../../test/support/policy-scenario.ts'
+import { aMember, aNodeOperation, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
+import { NOON, Scenario, V2, workers } from '../../../../test/support/harness/policy-scenario.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'

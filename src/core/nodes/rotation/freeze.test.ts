@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { aManagedCluster } from '../../../../test/support/objects/node-builders.ts'
+import { aManagedCluster } from '../../../../test/support/fixtures/node-builders.ts'
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { freezesFor, renderFreeze } from './freeze.ts'
 

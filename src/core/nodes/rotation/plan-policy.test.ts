@@ -5,9 +5,9 @@ import {
   aNodeOperation,
   CAN_RESTART,
   heldNodes,
-} from '../../../../test/support/objects/node-builders.ts'
-import { aTrigger } from '../../../../test/support/objects/rotation-builders.ts'
-import { NIGHTLY, NOON, Scenario, started, V2, workers } from '../../../../test/support/policy-scenario.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
+import { aTrigger } from '../../../../test/support/fixtures/rotation-builders.ts'
+import { NIGHTLY, NOON, Scenario, started, V2, workers } from '../../../../test/support/harness/policy-scenario.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
   aNodeOperation,
   CAN_RESTART,
   heldNodes,
-} from '../../../../test/support/objects/node-builders.ts'
-import { aTrigger, observedRotation } from '../../../../test/support/objects/rotation-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
+import { aTrigger, observedRotation } from '../../../../test/support/fixtures/rotation-builders.ts'
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { aMember } from '../../../../test/support/objects/node-builders.ts'
-import { NIGHTLY, Scenario, started, V2, workers } from '../../../../test/support/policy-scenario.ts'
+import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
+import { NIGHTLY, Scenario, started, V2, workers } from '../../../../test/support/harness/policy-scenario.ts'
 import { blockedWork } from './waiting.ts'
 import { fleetFacts } from './waves.ts'
 

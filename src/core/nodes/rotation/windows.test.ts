@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { isOpenOnWallClock } from '../../../../test/support/wall-clock.ts'
+import { isOpenOnWallClock } from '../../../../test/support/checks/wall-clock.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { MaintenanceWindow, RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
 import { describeOpening, earliestStart } from './windows.ts'

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aMember,
   type HeldOptions,
   heldNodes,
   type MemberOptions,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { planNodeOperation } from './plan-node-operation.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aMember,
   type HeldOptions,
@@ -8,7 +8,7 @@ import {
   type MemberOptions,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'

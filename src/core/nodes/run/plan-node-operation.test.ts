@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -10,7 +10,7 @@ import {
   observedNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterInput, ManagedClusterStatus, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationInput } from '../../../api/v1alpha1/node-operation.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -8,7 +8,7 @@ import {
   type HeldOptions,
   heldNodes,
   observedNodes,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { ClusterState, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aMember,
   type HeldOptions,
   heldNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MINUTE, T0 } from '../../../../test/support/objects/builders.ts'
+import { MINUTE, T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -8,7 +8,7 @@ import {
   type MemberOptions,
   observedNodes,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
 import { planNodeOperation } from './plan-node-operation.ts'
 

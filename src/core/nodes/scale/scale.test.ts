@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -10,7 +10,7 @@ import {
   type MemberOptions,
   observedNodes,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { DrainFacts, Member, NodesObserved } from '../model.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { aMember } from '../../../../test/support/objects/node-builders.ts'
+import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
 import type { Settings } from '../provider-facts.ts'
 import { changesOf, outOfDate, restorable } from './out-of-date.ts'
 

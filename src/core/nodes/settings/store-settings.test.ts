@@ -5,7 +5,7 @@ import {
   observedNodes,
   stopped,
   upToDate,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { Member } from '../model.ts'

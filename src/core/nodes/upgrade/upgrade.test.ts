@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { T0 } from '../../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import {
   aManagedCluster,
   aMember,
@@ -9,7 +9,7 @@ import {
   heldNodes,
   type MemberOptions,
   observedNodes,
-} from '../../../../test/support/objects/node-builders.ts'
+} from '../../../../test/support/fixtures/node-builders.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planManagedCluster } from '../cluster/plan-managed-cluster.ts'
 import type { Member, NodesObserved } from '../model.ts'

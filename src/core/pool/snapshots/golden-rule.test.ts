@@ -14,7 +14,7 @@ import {
   SNAPSHOTS_ON,
   scaling,
   T0,
-} from '../../../../test/support/objects/builders.ts'
+} from '../../../../test/support/fixtures/builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { PoolSpec, PoolStatus } from '../../../api/v1alpha1/cluster-pool.ts'

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { FakeClock } from '../../../../test/support/fake-clock.ts'
-import { createHttpWorld } from '../../../../test/support/http-world.ts'
-import { examplePolicy } from '../../../../test/support/login-policies.ts'
-import { startIssuer, type TestIssuer } from '../../../../test/support/oidc-issuer.ts'
+import { FakeClock } from '../../../../test/support/fakes/fake-clock.ts'
+import { startIssuer, type TestIssuer } from '../../../../test/support/fakes/oidc-issuer.ts'
+import { examplePolicy } from '../../../../test/support/fixtures/login-policies.ts'
+import { createHttpWorld } from '../../../../test/support/harness/http-world.ts'
 import type { OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { clusterNow, makeCluster } from '../../../../test/support/http-clusters.ts'
-import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/http-world.ts'
+import { clusterNow, makeCluster } from '../../../../test/support/fixtures/http-clusters.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/harness/http-world.ts'
 import { SECRETS } from '../../../api/builtin/core.ts'
 import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
 

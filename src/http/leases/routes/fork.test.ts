@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createHttpWorld, type HttpWorld } from '../../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld } from '../../../../test/support/harness/http-world.ts'
 
 let world: HttpWorld
 let id: string

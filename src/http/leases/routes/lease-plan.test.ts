@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/harness/http-world.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 
 let world: HttpWorld

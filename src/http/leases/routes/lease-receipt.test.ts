@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createHttpWorld } from '../../../../test/support/http-world.ts'
+import { createHttpWorld } from '../../../../test/support/harness/http-world.ts'
 import { renderReceipt } from '../../../core/cleanup/receipt.ts'
 
 test('a receipt is shown to its owner only, and acknowledged only when it is final', async () => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/harness/http-world.ts'
 import { CONFIG_MAPS } from '../../../api/builtin/core.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { FakeClock } from '../../../../test/support/fake-clock.ts'
-import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/http-world.ts'
+import { FakeClock } from '../../../../test/support/fakes/fake-clock.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/harness/http-world.ts'
 import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
 
 let world: HttpWorld

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { clusterNow, makeCluster } from '../../../../test/support/http-clusters.ts'
-import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/http-world.ts'
-import { playOperator } from '../../../../test/support/played-operator.ts'
+import { playOperator } from '../../../../test/support/fakes/played-operator.ts'
+import { clusterNow, makeCluster } from '../../../../test/support/fixtures/http-clusters.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/harness/http-world.ts'
 import { EVENTS } from '../../../api/builtin/core.ts'
 import { ACCESS_POLICIES, MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 

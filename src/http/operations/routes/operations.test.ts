@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { clusterNow, makeCluster } from '../../../../test/support/http-clusters.ts'
+import { playOperator } from '../../../../test/support/fakes/played-operator.ts'
+import { clusterNow, makeCluster } from '../../../../test/support/fixtures/http-clusters.ts'
 import {
   createHttpWorld,
   type HttpWorld,
   NAMESPACE,
   QUIET_INSIGHT,
   TOKEN,
-} from '../../../../test/support/http-world.ts'
-import { playOperator } from '../../../../test/support/played-operator.ts'
+} from '../../../../test/support/harness/http-world.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 import type { ClusterInsight, Refusal, SettingsCheck } from '../../../core/nodes/preview/cluster-insight.ts'

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createHttpWorld, type HttpWorld } from '../../../../test/support/http-world.ts'
+import { createHttpWorld, type HttpWorld } from '../../../../test/support/harness/http-world.ts'
 
 let world: HttpWorld
 beforeEach(async () => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/http-world.ts'
-import { aReady } from '../../../../test/support/objects/builders.ts'
+import { aReady } from '../../../../test/support/fixtures/builders.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/harness/http-world.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
 
 let world: HttpWorld

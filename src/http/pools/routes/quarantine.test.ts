@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createHttpWorld } from '../../../../test/support/http-world.ts'
+import { createHttpWorld } from '../../../../test/support/harness/http-world.ts'
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
 import { refOf } from '../../../kube/client/request-path.ts'
 

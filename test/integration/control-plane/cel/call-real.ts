@@ -1,6 +1,6 @@
 /** Requests to a real server. */
 import { Agent, request } from 'node:https'
-import type { RealPair } from '../../../support/real-pair.ts'
+import type { RealPair } from '../../../support/harness/real-pair.ts'
 import type { Call, Reply } from './run-cases.ts'
 
 export function callReal({ url, token, caPem }: RealPair): { readonly call: Call; close(): void } {

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { providerContract } from '../../../contract/provider-contract.ts'
-import type { TestVm } from '../../../support/cloudstack-server/cloud.ts'
-import { createGuests, sshKey } from '../../../support/cloudstack-server/guests.ts'
-import { startFixture } from '../../../support/cloudstack-server/provider-fixture.ts'
+import type { TestVm } from '../../../support/fakes/cloudstack-server/cloud.ts'
+import { createGuests, sshKey } from '../../../support/fakes/cloudstack-server/guests.ts'
+import { startFixture } from '../../../support/fakes/cloudstack-server/provider-fixture.ts'
 
 providerContract('cloudstack', async () => {
   const cleanup = new AsyncDisposableStack()

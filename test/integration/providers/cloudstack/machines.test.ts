@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { type Clock, systemClock } from '../../../../src/kube/clock.ts'
 import type { MachineSettings } from '../../../../src/providers/provider.ts'
-import { ApiFailure, type TestCluster, type TestVm } from '../../../support/cloudstack-server/cloud.ts'
-import { startFixture, testCleanup } from '../../../support/cloudstack-server/provider-fixture.ts'
-import { KEYS } from '../../../support/cloudstack-server/signature.ts'
+import { ApiFailure, type TestCluster, type TestVm } from '../../../support/fakes/cloudstack-server/cloud.ts'
+import { startFixture, testCleanup } from '../../../support/fakes/cloudstack-server/provider-fixture.ts'
+import { KEYS } from '../../../support/fakes/cloudstack-server/signature.ts'
 
 async function setUp(fields: Partial<TestVm> = {}, type: TestCluster['clustertype'] = 'CloudManaged') {
   const fixture = await startFixture(testCleanup())

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { type ScriptedGuest, startScriptedGuest } from '../../../../../test/integration/setup/scripted-guest.ts'
 import { setupRequest } from '../../../../../test/integration/setup/setup-requests.ts'
-import { sendJson, sendStatus } from '../../../../../test/support/scripted-server.ts'
+import { sendJson, sendStatus } from '../../../../../test/support/fakes/scripted-server.ts'
 import { GATE_TYPES, type ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import { silentLog } from '../../../../kube/log.ts'

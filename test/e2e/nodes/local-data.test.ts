@@ -1,0 +1,66 @@
+/** Machines with the only copy of a volume. The tests share one demo, and run in order. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
+import {
+  bindLocalVolume,
+  holdDrain,
+  nodeNames,
+  podOf,
+  runApp,
+  untilOperationSays,
+  wasCordoned,
+} from '../../support/fixtures/demo-workloads.ts'
+import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+
+const ONLY_COPY = 'holds the only copy of volume ledger (claim default/ledger, pod default/ledger-0)'
+
+describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
+  const cleanup = new AsyncDisposableStack()
+  let demo: BriskDemo
+  beforeAll(async () => {
+    demo = await startBriskDemo(cleanup)
+    await bindLocalVolume(demo, 'ledger', 'worker-2')
+    await runApp(demo, 'ledger', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }] })
+  }, PATIENCE_MS)
+  afterAll(() => cleanup.disposeAsync())
+
+  test('plan and rotation name the volume and leave its node alone, even with a forced drain', async () => {
+    const before = await podOf(demo, 'ledger')
+    const rotate = 'node rotate demo --image v2 --node worker-1 --node worker-2 --max-surge 0 --drain-timeout 30s'
+    expect((await demo.cli(`${rotate} --dry-run`)).output).toContain(ONLY_COPY)
+    expect(await demo.cli(rotate)).toMatchObject({ code: 9, output: expect.stringContaining('1 node replaced') })
+    await demo.idle()
+    expect((await demo.cluster()).status?.lastError).toContain(`worker-2: it ${ONLY_COPY}`)
+    expect(nodeNames(demo, 'worker')).toEqual(['worker-2', 'worker-3', 'worker-4', 'worker-5'])
+    expect(wasCordoned(demo, 'worker-2')).toBe(false)
+    expect((await podOf(demo, 'ledger'))?.metadata.uid).toBe(before?.metadata.uid)
+  })
+
+  test('a scale-down refuses to remove it', async () => {
+    expect(await demo.cli('cluster scale demo --remove worker-2')).toMatchObject({
+      code: 11,
+      output: expect.stringContaining(ONLY_COPY),
+    })
+  })
+
+  test('a volume that is bound during the drain gives the node back', async () => {
+    const release = await holdDrain(demo, 'slow', 'worker-3')
+    const rotation = demo.cli('node rotate demo --node worker-3 --max-surge 0')
+    await until('worker-3 is cordoned', () => wasCordoned(demo, 'worker-3'))
+    await untilOperationSays(demo, 'default/slow-0')
+    await bindLocalVolume(demo, 'late', 'worker-3')
+    expect(await rotation).toMatchObject({ code: 9, output: expect.stringContaining('only copy of volume late') })
+    expect((await demo.node('worker-3')).spec?.unschedulable).toBeUndefined()
+    await release()
+  })
+
+  test('naming the volume gives it up, which the plan, an Event and the audit log record', async () => {
+    const { code, output } = await demo.cli('node rotate demo --node worker-2 --discard-volume ledger')
+    const warning = 'override discardVolumes: the data of ledger may be lost'
+    expect([code, output]).toEqual([0, expect.stringContaining(warning)])
+    expect(nodeNames(demo)).not.toContain('worker-2')
+    const events = async () => (await demo.client.list(EVENTS, { namespace: DEMO.namespace })).items
+    await expect.poll(async () => (await events()).find(({ reason }) => reason === 'Overridden')?.message).toBe(warning)
+    expect(demo.kobe.log()).toMatch(/"audit":"cluster.change".*"overrides":\{"discardVolumes":\["ledger"\]\}/)
+  })
+})

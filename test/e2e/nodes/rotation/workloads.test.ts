@@ -1,0 +1,105 @@
+/** What the pods of a node mean for its replacement, through the real controllers. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { STATEFUL_SETS } from '../../../../src/api/builtin/apps.ts'
+import { NODES } from '../../../../src/api/builtin/node.ts'
+import { PODS } from '../../../../src/api/builtin/pod.ts'
+import { isControlNode } from '../../../../src/api/node-facts.ts'
+import { POD_ANNOTATIONS } from '../../../../src/simulation/annotations.ts'
+import { DEMO_SIZE } from '../../../../src/up/demo-nodes.ts'
+import type { NodesOperator, NodesWorld } from '../../../support/harness/nodes-world.ts'
+import { startNodesWorld } from '../../../support/harness/nodes-world.ts'
+
+describe('workloads during a rotation', () => {
+  let world: NodesWorld
+  let operator: NodesOperator
+  beforeAll(async () => {
+    world = await startNodesWorld({ size: { ...DEMO_SIZE, workers: 3 }, timings: { readyDelayMs: 500 } })
+    operator = await world.startOperator()
+    await world.settled()
+    await world.patchCluster({
+      order: ['tier=payments'],
+      drain: { retryInterval: '1s', waitCompleted: { matchLabels: { app: 'train' } } },
+    })
+    await world.want('workers', { image: 'v2' })
+  })
+  afterAll(() => world[Symbol.asyncDispose]())
+
+  const containers = [{ name: 'main', image: 'app:1' }]
+  const runPod = (name: string, nodeName: string, labels: Record<string, string>) =>
+    world.client.raw('POST', '/api/v1/namespaces/default/pods', {
+      metadata: { name, labels },
+      spec: { nodeName, containers },
+    })
+  const reports = (operation: string, text: string) =>
+    world.until(
+      text,
+      async () => JSON.stringify((await world.operation(operation)).status ?? {}).includes(text),
+      120_000,
+    )
+  const nodeNamed = async (name: string) => (await world.nodes()).find(({ metadata }) => metadata.name === name)
+
+  test('R1, R7: tiers and long jobs go later, and drainTimeout removes a pod that blocks', async () => {
+    await runPod('train', 'worker-1', { app: 'train' })
+    await runPod('unmanaged', 'worker-2', { tier: 'payments' })
+    const request = { strategy: 'Replace', drainTimeout: '3s' } as const
+    await world.until('the plan knows the pods', async () => {
+      const { batches } = await operator.insight.plan(await world.cluster(), request)
+      return batches.map(({ nodes }) => nodes[0]?.name).join() === 'worker-3,worker-2,worker-1'
+    })
+    await world.begin('jobs', request)
+    await reports('jobs', 'waiting for long jobs: default/train on worker-1')
+    expect(await nodeNamed('worker-2')).toBeUndefined()
+    await world.until('it takes no new job', async () => (await nodeNamed('worker-1'))?.spec?.unschedulable)
+    await world.client.delete(PODS, { name: 'train', namespace: 'default' })
+    expect((await world.ended('jobs')).status?.message).toBe(
+      '3 nodes replaced. Ended while running: Pod default/unmanaged',
+    )
+  }, 240_000)
+
+  test('R2: the machine stays until the successor of its stateful pod is Ready', async () => {
+    const workers = async () =>
+      (await world.nodes()).filter((node) => !isControlNode(node)).map(({ metadata }) => metadata.name)
+    const labels = { app: 'ledger' }
+    const admit = (name: string) =>
+      world.client.patch(NODES, { name }, { type: 'merge', body: { metadata: { labels } } })
+    const [home = ''] = await workers()
+    await admit(home)
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }]
+    const metadata = { name: 'ledger', namespace: 'default' }
+    await world.client.raw('POST', '/apis/apps/v1/namespaces/default/statefulsets', {
+      metadata,
+      spec: {
+        selector: { matchLabels: labels },
+        updateStrategy: { type: 'OnDelete' },
+        template: {
+          metadata: { labels },
+          spec: { containers, volumes, nodeSelector: labels },
+        },
+      },
+    })
+    await world.until(
+      'it serves',
+      async () => (await world.client.get(STATEFUL_SETS, metadata)).status?.availableReplicas === 1,
+    )
+    const neverReady = (value: string | null) => ({
+      metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } },
+    })
+    await world.client.patch(STATEFUL_SETS, metadata, {
+      type: 'merge',
+      body: { spec: { template: neverReady('true') } },
+    })
+    await world.want('workers', { image: 'v3' })
+    await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
+    await reports('stateful', 'SuccessorNotReady: default/ledger')
+    const pod = { name: 'ledger-0', namespace: 'default' }
+    await world.until('the successor runs', async () => {
+      const { spec, status } = await world.client.get(PODS, pod)
+      return spec?.nodeName !== home && status?.phase === 'Running'
+    })
+    expect(await nodeNamed(home)).toBeDefined()
+    await world.client.patch(PODS, pod, { type: 'merge', body: neverReady(null) })
+    expect((await world.ended('stateful')).status?.message).toMatch(
+      /^1 node replaced. Without a Ready pod: StatefulSet default\/ledger for \d+s$/,
+    )
+  }, 240_000)
+})

@@ -1,0 +1,114 @@
+/** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { renderAdminKubeconfig } from '../../../src/backends/embedded/launcher.ts'
+import { startTestServer } from '../../integration/control-plane/harness.ts'
+import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/harness/kobe.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl, NODE, ROOT, type Running, start } from '../../support/run.ts'
+import { say } from '../../support/say.ts'
+
+/** Flips one bit wherever the text is stored. */
+function flip(stateDir: string, text: string): void {
+  let flipped = 0
+  for (const name of readdirSync(stateDir, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    file.endsWith('data.sqlite'),
+  )) {
+    const bytes = readFileSync(join(stateDir, name))
+    for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
+      bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at)
+      flipped += 1
+    }
+    writeFileSync(join(stateDir, name), bytes)
+  }
+  expect(flipped, text).toBeGreaterThan(0)
+}
+
+function interrupt({ child, exited }: Running): Promise<number> {
+  child.kill('SIGINT')
+  return exited
+}
+
+describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged bytes', () => {
+  let kobe: TestKobe
+  let up: Running
+  let damaged: { id: string; kubeconfigPath: string }
+  let healthy: typeof damaged
+  const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', ...args], { env: kobe.env })
+  const guest = (args: string) => kubectl(healthy.kubeconfigPath, args.split(' '), { env: kobe.env })
+
+  beforeAll(async () => {
+    kobe = createTestKobe()
+    up = await kobe.up()
+    damaged = await kobe.json('lease', 'ci-small')
+    healthy = await kobe.json('lease', 'ci-small')
+    await guest('create configmap balance --from-literal=amount=1000-euros')
+    await guest('create configmap kept --from-literal=a=b')
+    const victims = [
+      `clusterlease/${damaged.id}`,
+
+      'crd/clusterpools.kobe.kunobi.ninja',
+    ]
+    await host('annotate', ...victims, 'note=damage-here')
+    await interrupt(up)
+    flip(kobe.stateDir, '"damage-here"')
+    flip(kobe.stateDir, '"leaseDurationSeconds"')
+    flip(kobe.stateDir, '1000-euros')
+    up = await kobe.up()
+    say('kobe up', up.output())
+  }, 120_000)
+  afterAll(() => kobe.dispose())
+
+  test('the damaged lease is named at the start, and to whoever asks for it', async () => {
+    expect(up.output()).toContain(`kobe-system/${damaged.id}`)
+    await expect(host('get', 'clusterlease', damaged.id)).rejects.toThrow('is damaged in the storage')
+  })
+
+  test('in a leased cluster, a changed value is refused and the rest is served', async () => {
+    expect(
+      await eventually('the cluster answers', 30_000, () => guest('get configmap kept -o jsonpath={.data.a}')),
+    ).toBe('b')
+    await expect(guest('get configmap balance')).rejects.toThrow('is damaged in the storage')
+  })
+
+  test('new leases are served, and the cluster of the damaged one is kept until that is deleted', async () => {
+    await kobe.cliOk('lease', 'ci-small')
+    const holders = () =>
+      host('get', 'clusterinstances', '-o', 'jsonpath={.items[?(@.status.phase=="Leased")].status.leaseRef.name}')
+    expect(await holders()).toContain(damaged.id)
+    await host('delete', 'clusterlease', damaged.id)
+    await eventually('its cluster is recycled', 60_000, async () => !(await holders()).includes(damaged.id))
+  })
+
+  test('one Ctrl-C stops everything', async () => {
+    expect(await interrupt(up)).toBe(0)
+    expect(up.output()).toContain('Everything is stopped.')
+  })
+
+  test('one Ctrl-C also ends an operator that is still waiting for its first lists', async () => {
+    const empty = await startTestServer()
+    const file = join(kobe.dir, 'empty.kubeconfig')
+    writeFileSync(file, renderAdminKubeconfig('empty', { url: empty.controlPlane.url, pki: empty.pki }))
+    const args = [
+      'operator',
+      '--no-install-crds',
+      '--kubeconfig',
+      file,
+      '--http-port',
+      '0',
+      '--https-port',
+      '0',
+      '--state-dir',
+      'other',
+    ]
+    const operator = start(NODE, [join(ROOT, 'bin', 'kobe.js'), ...args], { cwd: kobe.dir, env: kobe.env })
+    try {
+      await expect.poll(operator.output, { timeout: 30_000 }).toMatch(/clusterleases?/i)
+      expect(await interrupt(operator), operator.output()).toBe(130)
+    } finally {
+      operator.child.kill('SIGKILL')
+      await empty.close()
+    }
+  })
+})

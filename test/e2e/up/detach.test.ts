@@ -1,0 +1,62 @@
+/** A script that starts Kobe, uses it and stops it. The tests share one state directory, and run in order. */
+import { once } from 'node:events'
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import { afterAll, describe, expect, test } from 'vitest'
+import { createTestKobe } from '../../support/harness/kobe.ts'
+import { shell, shellOk } from '../../support/harness/shell.ts'
+import { eventually, NODE, ROOT, start } from '../../support/run.ts'
+
+const kobe = createTestKobe()
+const UP = 'kobe up --detach --http-port 0 --https-port 0'
+afterAll(() => kobe.dispose())
+
+describe('kobe up --detach', { timeout: 240_000 }, () => {
+  test('a failed start reports its cause and its log', async () => {
+    const taken = createServer().listen(0, '127.0.0.1')
+    await once(taken, 'listening')
+    const { port } = taken.address() as AddressInfo
+    const result = await shell(kobe, `kobe up --detach --http-port ${port} --https-port 0`).finally(() => taken.close())
+    expect(result.code).not.toBe(0)
+    expect(result.stderr).toMatch(new RegExp(`${port}.*Kobe did not start; its log is \\S+up\\.log`, 's'))
+    expect(readFileSync(join(kobe.stateDir, 'up.log'), 'utf8')).toContain(String(port))
+  })
+
+  test('two starts at once give one Kobe, and a client that came first waits for it', async () => {
+    const args = [
+      join(ROOT, 'bin', 'kobe.js'),
+      'with-lease',
+      '--wait-timeout',
+      '3min',
+      '--',
+      'echo',
+      'ran',
+      '-o',
+      'json',
+    ]
+    const early = start(NODE, args, { cwd: kobe.dir, env: kobe.env })
+    await eventually('the client waits', 120_000, async () => early.output().includes('waiting for `kobe up`'))
+    const [first, second] = (await Promise.all([shellOk(kobe, UP), shellOk(kobe, UP)])).sort()
+    expect(first).toContain('Kobe is already running')
+    expect(second).toMatch(/Kobe is ready.*in the background.*up\.log.*`kobe down` stops it/s)
+    expect(await early.exited, early.output()).toBe(0)
+    expect(early.output()).toContain('ran -o json')
+    await kobe.cliOk('wait', 'pool', 'ci-small', '--for', 'ready=2', '--timeout', '2m')
+  })
+
+  test('kobe down stops it from a subfolder, but does not purge it from there', async () => {
+    mkdirSync(join(kobe.dir, 'sub'))
+    const purge = await shell(kobe, 'cd sub; kobe down --purge')
+    expect(purge).toMatchObject({ code: 2, stderr: expect.stringContaining('--state-dir') })
+    expect(await shellOk(kobe, 'cd sub; kobe down')).toBe('Stopped; the state is kept.\n')
+    expect(existsSync(join(kobe.stateDir, 'up.json'))).toBe(false)
+  })
+
+  test('with kept state, it returns only when the warm members serve again', async () => {
+    const members = join(kobe.stateDir, 'members')
+    const serving = () => readdirSync(members).filter((name) => existsSync(join(members, name, 'ready.json')))
+    expect(await shellOk(kobe, UP)).toContain('Kobe is ready')
+    expect(serving()).not.toEqual([])
+  })
+})

@@ -1,0 +1,78 @@
+/** The operator is upgraded in the middle of a drain, and nobody applies the new roles. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFailed, test } from 'vitest'
+import { parse, stringify } from 'yaml'
+import { openBaseline } from '../../../bench/support/baseline.ts'
+import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { holdDrain, podOf } from '../../support/fixtures/demo-workloads.ts'
+import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
+import { needs } from '../../support/needs.ts'
+import { kubectl, NODE, ROOT, start } from '../../support/run.ts'
+import { say } from '../../support/say.ts'
+
+const RELEASE = 'c80f35c0'
+
+async function installRelease(cleanup: AsyncDisposableStack) {
+  const release = cleanup.adopt(openBaseline(RELEASE), (it) => it.remove())
+  const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), 'kobe-upgrade-')), (it) => rmSync(it, { recursive: true }))
+  const world = cleanup.use(await startNodesWorld({ size: { control: 1, workers: 3, etcd: 0 } }))
+  writeFileSync(join(dir, 'admin.yaml'), world.kubeconfig)
+  const admin = (line: string) => kubectl(join(dir, 'admin.yaml'), line.split(' '), { cwd: release.root })
+  await admin('replace -k deploy/crds')
+  await admin('create -f deploy/rbac/operator.yaml -f deploy/rbac/nodes.yaml')
+  const config = parse(world.kubeconfig)
+  config.users[0].user = { token: (await admin(`-n ${NAMESPACE} create token kobe-operator`)).trim() }
+  writeFileSync(join(dir, 'operator.yaml'), stringify(config))
+
+  /** Returns the function that stops it. */
+  function startOperator(root: string) {
+    const flags = ['--kubeconfig', 'operator.yaml', '--http-port', '0', '--https-port', '0']
+    const operator = start(NODE, [join(root, 'bin', 'kobe.js'), 'operator', ...flags], { cwd: dir })
+    const stop = async () => {
+      operator.child.kill()
+      await operator.exited
+    }
+    onTestFailed(() => say(operator.output()))
+    cleanup.defer(stop)
+    return stop
+  }
+  return { world, admin, startOperator, stopRelease: startOperator(release.root) }
+}
+
+test.runIf(needs('kubectl', 'git-history')).each(['Restart', 'Replace'] as const)(
+  `a rollout with strategy %s that ${RELEASE} began finishes, with that release's roles`,
+  async (strategy) => {
+    await using cleanup = new AsyncDisposableStack()
+    const { world, admin, startOperator, stopRelease } = await installRelease(cleanup)
+    await world.settled()
+    // These roles do not allow starting a pod first, so the last worker needs the ordinary drain.
+    await admin('cordon worker-1 worker-2')
+    await admin('create deployment single --image single')
+    await world.until('it runs on worker-3', async () => (await podOf(world, 'single'))?.spec?.nodeName === 'worker-3')
+    await admin('annotate deployment single kobe.kunobi.ninja/start-first=true')
+    await admin('uncordon worker-1 worker-2')
+    const finishDrain = await holdDrain(world, 'lingers', 'worker-2')
+    const allowed = { workers: 1, control: 0, pods: { web: 5, api: 2, db: 2 } }
+    const laws = cleanup.adopt(await startNodeLaws(world.client, allowed, NAMESPACE), (it) => it.stop())
+
+    await world.want('workers', { offering: 'large' })
+    await world.begin('resize', { strategy, maxUnavailable: 1 })
+    await world.until('worker-2 is draining', async () => (await podOf(world, 'lingers'))?.metadata.deletionTimestamp)
+    await world.until('worker-1 is counted', async () => (await world.operation('resize')).status?.counts?.done === 1)
+    await stopRelease()
+
+    startOperator(ROOT)
+    await finishDrain()
+    expect((await world.ended('resize')).status).toMatchObject({ phase: 'Succeeded', counts: { total: 3, done: 3 } })
+    const groups = [{ name: 'control' }, { name: 'workers', nodes: 3, ready: 3, outOfDate: 0 }]
+    await expect.poll(world.cluster).toMatchObject({ status: { state: 'Running', groups } })
+    const marked = async () =>
+      (await world.nodes()).filter(
+        ({ metadata, spec }) => metadata.name !== 'control-1' && (spec?.unschedulable || spec?.taints?.length),
+      )
+    await expect.poll(marked).toEqual([])
+    expect(laws.violations).toEqual([])
+  },
+)

@@ -1,0 +1,127 @@
+/** What the pools of the suite install. */
+import { NAMESPACE } from '../../../support/harness/given-cluster.ts'
+import { KOBE_IMAGE, object } from './world.ts'
+
+const inApp = (name: string, more: object = {}) => ({ name, namespace: 'app', ...more })
+const labels = { app: 'web' }
+const web = {
+  name: 'web',
+  image: 'busybox:1.35',
+  command: ['sleep', '3600'],
+  envFrom: [{ secretRef: { name: 'declared' } }],
+}
+
+const APP = [
+  object('v1', 'Namespace', { name: 'app' }),
+  object('v1', 'Namespace', { name: 'default', labels: { team: 'a' } }),
+  object('v1', 'Secret', inApp('declared'), { stringData: { licence: 'the same for all' } }),
+  object('v1', 'Secret', inApp('filled')),
+  object('v1', 'ServiceAccount', inApp('robot')),
+  object('v1', 'ServiceAccount', { name: 'default', namespace: 'default' }, { automountServiceAccountToken: false }),
+  object('coordination.k8s.io/v1', 'Lease', inApp('lost')),
+  object('v1', 'Secret', inApp('token', { annotations: { 'kubernetes.io/service-account.name': 'robot' } }), {
+    type: 'kubernetes.io/service-account-token',
+  }),
+  object('v1', 'Service', inApp('web'), { spec: { selector: labels, ports: [{ port: 80 }] } }),
+  object('v1', 'PersistentVolumeClaim', inApp('data'), {
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
+  }),
+  object('apps/v1', 'Deployment', inApp('web'), {
+    spec: {
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, containers: [web] } },
+    },
+  }),
+]
+
+const schema = { openAPIV3Schema: { type: 'object' } }
+const WIDGETS = [
+  object(
+    'apiextensions.k8s.io/v1',
+    'CustomResourceDefinition',
+    { name: 'widgets.example.com' },
+    {
+      spec: {
+        group: 'example.com',
+        scope: 'Namespaced',
+        names: { kind: 'Widget', plural: 'widgets' },
+        versions: [{ name: 'v1', served: true, storage: true, schema }],
+      },
+    },
+  ),
+  object('example.com/v1', 'Widget', inApp('first')),
+  // Nothing serves this webhook, so the Widget can be restored only before it.
+  object(
+    'admissionregistration.k8s.io/v1',
+    'ValidatingWebhookConfiguration',
+    { name: 'widgets' },
+    {
+      webhooks: [
+        {
+          name: 'widgets.example.com',
+          admissionReviewVersions: ['v1'],
+          sideEffects: 'None',
+          clientConfig: { service: inApp('absent') },
+          rules: [{ operations: ['CREATE'], apiGroups: ['example.com'], apiVersions: ['v1'], resources: ['widgets'] }],
+        },
+      ],
+    },
+  ),
+]
+
+const addon = (name: string, objects: readonly object[]) => ({
+  name,
+  manifest: objects.map((one) => JSON.stringify(one)).join('\n---\n'),
+})
+
+/** `seconds` is how long the bootstrap `slow` takes. */
+export const addons = (seconds: number): object[] => [
+  addon('app', APP),
+  addon('widgets', WIDGETS),
+  addon('settings', [object('v1', 'ConfigMap', inApp('settings'), { data: { seconds: String(seconds) } })]),
+]
+
+/** `ask` sends a request about the namespace `app`, and fails the Job unless it succeeds. */
+const PRELUDE = `
+  const config = require('/opt/kobe/node_modules/yaml').parse(fs.readFileSync(process.env.KUBECONFIG, 'utf8'))
+  const [{ cluster }] = config.clusters, [{ user }] = config.users
+  const tls = {
+    servername: cluster['tls-server-name'], ca: atob(cluster['certificate-authority-data']),
+    cert: atob(user['client-certificate-data']), key: atob(user['client-key-data']),
+  }
+  const ask = async (method, path, body) => {
+    const headers = { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' }
+    const request = https.request(cluster.server + '/api/v1/namespaces/app/' + path, { ...tls, method, headers })
+    const [response] = await events.once(request.end(JSON.stringify(body)), 'response')
+    const answer = await require('node:stream/consumers').json(response)
+    if (response.statusCode >= 300) throw new Error(answer.message)
+    return answer
+  }`
+
+const SCRIPTS = {
+  // It fails in a member that has got a generated value from the golden member.
+  password: `
+    await ask('POST', 'secrets', { metadata: { name: 'generated' }, stringData: { key: crypto.randomUUID() } })
+    if ((await ask('GET', 'secrets/filled')).data) throw new Error('the Secret is filled already')
+    await ask('PATCH', 'secrets/filled', { stringData: { key: crypto.randomUUID() } })`,
+  // The test cluster has no provisioner, so it also plays the binding of the claim.
+  slow: `
+    const { data } = await ask('GET', 'configmaps/settings')
+    await require('node:timers/promises').setTimeout(data.seconds * 1000)
+    await ask('PATCH', 'persistentvolumeclaims/data', { spec: { volumeName: 'of-the-golden-member' } })
+    await ask('POST', 'configmaps', { metadata: { name: 'result' }, data: { run: crypto.randomUUID() } })`,
+}
+
+export const BOOTSTRAP_CONFIGS = Object.entries(SCRIPTS).map(([name, script]) =>
+  object(
+    'kobe.kunobi.ninja/v1alpha1',
+    'BootstrapConfig',
+    { name, namespace: NAMESPACE },
+    {
+      spec: { job: { image: KOBE_IMAGE, command: ['node', '-e', `${PRELUDE}\n;(async () => {${script}})()`] } },
+    },
+  ),
+)
+
+/** As `slow` comes later, the golden member runs `password` too, and so has generated Secrets. */
+export const BOOTSTRAPS = [{ name: 'password', everyMember: true }, { name: 'slow' }]

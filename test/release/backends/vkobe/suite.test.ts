@@ -1,0 +1,36 @@
+/** Backend vkobe on a real cluster of three nodes, by the chart. All parts share the cluster and the installation. */
+import { afterAll, beforeAll, beforeEach, describe } from 'vitest'
+import { CONTROL_PLANES, startVkobeWorld, TEST_MS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
+import { needs } from '../../../support/needs.ts'
+import { contractTests } from './contract.ts'
+import { controlPlaneTests } from './control-plane.ts'
+import { dataTests } from './data.ts'
+import { guideTests } from './guide.ts'
+import { isolationTests } from './isolation.ts'
+import { netTests } from './net.ts'
+import { podTests } from './pods.ts'
+import { poolTests } from './pools.ts'
+
+describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images'))('vkobe', { timeout: TEST_MS }, () => {
+  const ownsNodes = needs('cluster')
+  let started: VkobeWorld
+  const world = (): VkobeWorld => started
+
+  beforeAll(async () => {
+    started = await startVkobeWorld()
+  }, TEST_MS)
+  beforeEach(({ onTestFailed }) => onTestFailed(() => started.report()))
+  afterAll(() => started?.dispose(), TEST_MS)
+
+  describe.each(CONTROL_PLANES)('with the control plane %s', (controlPlane) => {
+    podTests(world, controlPlane, ownsNodes)
+    netTests(world, controlPlane)
+    controlPlaneTests(world, controlPlane)
+    isolationTests(world, controlPlane)
+    contractTests(world, controlPlane, ownsNodes)
+    dataTests(world, controlPlane)
+  })
+  guideTests(world)
+  // These come last, because they upgrade the chart.
+  poolTests(world, ownsNodes)
+})

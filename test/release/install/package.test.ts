@@ -1,0 +1,125 @@
+/** Every way to install, from the last commit, on the oldest supported release of each Node.js line. Needs the npm registry. */
+import { homedir } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { ensureNode } from '../../../scripts/assets/node.ts'
+import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { shell, shellOk } from '../../support/harness/shell.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, KUBECTL, NODE, ok, ROOT, start } from '../../support/run.ts'
+
+const TIMEOUT_MS = 600_000
+const ROUND_TRIP = 'kobe lease ci-small --kubeconfig k; kubectl --kubeconfig k create namespace demo; kobe release'
+
+/** Nothing of this checkout is on the PATH, except Node and kubectl. */
+function on(major: 20 | 22 | 24, { dir }: TestKobe) {
+  const system = process.env['PATH']?.split(delimiter).filter((entry) => !entry.includes('node_modules')) ?? []
+  const node = major === 24 ? dirname(NODE) : ensureNode(major)
+  return {
+    PATH: [join(dir, 'node_modules', '.bin'), join(dir, 'bin'), node, dirname(KUBECTL), ...system].join(delimiter),
+  }
+}
+
+/** npm keeps the user's configuration and cache. */
+const NPM = { HOME: homedir(), npm_config_prefer_offline: 'true', npm_config_audit: 'false' }
+
+function emptyProject(): TestKobe {
+  const project = createTestKobe()
+  onTestFinished(() => project.dispose())
+  return project
+}
+
+async function up(project: TestKobe, env: Record<string, string>): Promise<string> {
+  const running = start('kobe', ['up', '--http-port', '0', '--https-port', '0'], {
+    cwd: project.dir,
+    env: { ...project.env, ...env },
+  })
+  await eventually(
+    'kobe up is ready',
+    90_000,
+    async () => running.child.exitCode !== null || running.output().includes('Ctrl-C'),
+  )
+  expect(running.output()).toContain('Kobe is ready: 2 warm clusters')
+  return running.output()
+}
+
+describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT_MS }, () => {
+  let source: TestKobe
+  let files: string[]
+  beforeAll(async () => {
+    source = createTestKobe()
+    await shellOk(source, `git clone -q "${ROOT}" kobe; cd kobe; npm pack --silent --pack-destination ..`, {
+      ...on(20, source),
+      ...NPM,
+    })
+    files = (await ok('sh', ['-c', 'tar -tzf kobe-*.tgz'], { cwd: source.dir })).split('\n')
+  }, TIMEOUT_MS)
+  afterAll(() => source.dispose())
+
+  test('a fresh clone packs the code, types, docs and examples, and nothing that only tests use', () => {
+    const expected = ['dist/main.js', 'dist/client/index.d.ts', 'docs/guides/pools.md', 'examples/pool.yaml', 'LICENSE']
+    expect(files).toEqual(expect.arrayContaining(expected.map((file) => `package/${file}`)))
+    expect(files.filter((file) => /\.test\.|fixture|\/fake-|\/(test|testing|bench|scripts|src)\//.test(file))).toEqual(
+      [],
+    )
+  })
+
+  test('a clone runs on a machine with Node 20 after npm link', async () => {
+    const project = emptyProject()
+    await shellOk(source, 'cd kobe; npm link', { ...on(20, project), ...NPM, npm_config_prefix: project.dir })
+    await up(project, on(20, project))
+    await shellOk(project, ROUND_TRIP, on(20, project))
+  })
+
+  test('the tarball installs globally', async () => {
+    const project = emptyProject()
+    await shellOk(source, 'npm install --global ./kobe-*.tgz', {
+      ...on(24, project),
+      ...NPM,
+      npm_config_prefix: project.dir,
+    })
+    expect(await shellOk(project, 'kubectl kobe --help', on(24, project))).toContain('Usage: kubectl kobe')
+  })
+
+  test.each([
+    ['tarball', 22],
+    ['tarball', 24],
+    ['git URL', 22],
+    ['git URL', 24],
+  ] as const)('from a %s on Node %i, with clients on Node 20', async (from, major) => {
+    const project = emptyProject()
+    const env = on(major, project)
+    const spec = from === 'tarball' ? `${source.dir}/kobe-*.tgz` : `git+file://${source.dir}/kobe`
+    await shellOk(project, `echo {} > package.json; npm install ${spec}; cp node_modules/kobe/examples/*.mjs .`, {
+      ...env,
+      ...NPM,
+    })
+    const kibibytes = Number.parseInt(await shellOk(project, 'du -sk node_modules', env), 10)
+    expect(kibibytes * 1024).toBeLessThan(100_000_000)
+    expect(await up(project, env)).not.toContain('Warning')
+    await shellOk(project, ROUND_TRIP, env)
+    await shellOk(
+      project,
+      `kobe with-lease ci-small -- sh -c 'kubectl create deployment web --image nginx && kubectl rollout status deployment web --timeout 60s'`,
+      env,
+    )
+    expect(await shellOk(project, 'node control-plane.mjs', env)).toContain('kube-system')
+
+    const old = on(20, project)
+    await shellOk(
+      project,
+      `${ROUND_TRIP}; kobe status; kobe explain pool ci-small; kobe node status; kobe with-lease ci-small -- true`,
+      old,
+    )
+    expect(await shellOk(project, 'node lease-cluster.mjs', old)).toContain('kube-system')
+    const holding = start('kobe', ['lease', '--keepalive'], { cwd: project.dir, env: { ...project.env, ...old } })
+    await eventually('the lease is held', 60_000, async () => holding.output().includes('Ctrl-C'))
+    holding.child.kill('SIGINT')
+    expect(await holding.exited).toBe(130)
+    expect(await shell(project, 'kobe up', old)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('needs Node.js 22.19'),
+    })
+    await shellOk(project, 'kobe down --purge', env)
+  })
+})
