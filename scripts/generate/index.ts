@@ -7,6 +7,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { openApiFile } from '../generate-openapi.ts'
 import { actionBundle } from './action-bundle.ts'
+import { builtinTypes } from './builtin-types.ts'
 import { catalogFiles } from './catalog-files.ts'
 import { chartTemplates } from './chart-templates.ts'
 import { chartValuesSchema } from './chart-values-schema.ts'
@@ -26,6 +27,7 @@ import { versionFiles } from './version-files.ts'
 /** All generators, in order. Add new ones here. */
 const GENERATORS: readonly Generator[] = [
   versionFiles,
+  builtinTypes,
   crdFiles,
   chartTemplates,
   chartValuesSchema,

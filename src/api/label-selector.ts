@@ -1,18 +1,9 @@
 /** Kubernetes LabelSelector matching. */
+import type { LabelSelector, LabelSelectorRequirement } from './builtin/generated/types.ts'
+
+export type { LabelSelector }
 
 type Labels = Readonly<Record<string, string>>
-
-export interface LabelSelectorRequirement {
-  readonly key: string
-  /** In, NotIn, Exists, DoesNotExist; in node affinities also Gt and Lt. Any other matches nothing. */
-  readonly operator: string
-  readonly values?: readonly string[]
-}
-
-export interface LabelSelector {
-  readonly matchLabels?: Labels
-  readonly matchExpressions?: readonly LabelSelectorRequirement[]
-}
 
 /** An undefined selector matches nothing, and an empty one matches everything. */
 export function selectorMatches(selector: LabelSelector | undefined, labels: Labels = {}): boolean {

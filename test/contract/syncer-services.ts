@@ -1,7 +1,8 @@
 /** What the syncer does for Services, whether or not the guest's API server calls its webhook. */
 import { expect, it } from 'vitest'
-import { ENDPOINTS, EVENTS } from '../../src/api/builtin/core.ts'
-import { MUTATING_WEBHOOKS, SERVICE_NAME_LABEL, SERVICE_SLICES, SERVICES } from '../../src/api/builtin/service.ts'
+import { ENDPOINTS, EVENTS, SERVICES } from '../../src/api/builtin/core.ts'
+import { MUTATING_WEBHOOKS } from '../../src/api/builtin/extensions.ts'
+import { ENDPOINT_SLICES, SERVICE_NAME_LABEL } from '../../src/api/builtin/networking.ts'
 import { hostLabels } from '../../src/core/sync/labels.ts'
 import { WEBHOOK_NAME } from '../../src/core/sync/services/admission.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
@@ -62,12 +63,12 @@ function twins(world: () => SyncerNetwork): void {
   it('copies the EndpointSlices of a Service only while it has no selector', async () => {
     await world().create('manual', { selector: {} })
     const address = await untilRouted(world(), 'manual')
-    await world().guest.create(SERVICE_SLICES, {
+    await world().guest.create(ENDPOINT_SLICES, {
       metadata: { ...ref('manual-1'), labels: { [SERVICE_NAME_LABEL]: 'manual' } },
       addressType: 'IPv4',
       endpoints: [{ addresses: ['192.0.2.7'] }],
     })
-    const copy = () => getIfPresent(world().host, SERVICE_SLICES, twinRef('manual-1'))
+    const copy = () => getIfPresent(world().host, ENDPOINT_SLICES, twinRef('manual-1'))
     await expect.poll(copy, SOON).toMatchObject({
       metadata: { labels: { [SERVICE_NAME_LABEL]: twinRef('manual').name } },
       endpoints: [{ addresses: ['192.0.2.7'] }],
@@ -124,11 +125,11 @@ function builtIns(world: () => SyncerNetwork): void {
     const addresses = async () => [
       (await getIfPresent(guest, SERVICES, { namespace, name }))?.spec?.clusterIP,
       (await getIfPresent(guest, ENDPOINTS, { namespace, name }))?.subsets?.[0]?.addresses,
-      (await getIfPresent(guest, SERVICE_SLICES, { namespace, name }))?.endpoints?.[0]?.addresses,
+      (await getIfPresent(guest, ENDPOINT_SLICES, { namespace, name }))?.endpoints?.[0]?.addresses,
     ]
     const ip = settings[setting]
     expect(await addresses()).toEqual([ip, [{ ip }], [ip]])
-    for (const type of [ENDPOINTS, SERVICE_SLICES, SERVICES])
+    for (const type of [ENDPOINTS, ENDPOINT_SLICES, SERVICES])
       await guest.delete<never>(type as never, { namespace, name })
     await expect.poll(addresses, SOON).toEqual([ip, [{ ip }], [ip]])
   })

@@ -1,16 +1,7 @@
-import { type KubeObject, kindsOf } from '../resource.ts'
-import type { CoreCondition } from './common.ts'
+import { kindsOf } from '../resource.ts'
+import type * as k8s from './generated/types.ts'
 
-export interface SigningRequest extends KubeObject {
-  readonly spec: {
-    /** PEM, in base64. */
-    readonly request: string
-    readonly signerName?: string
-    readonly usages?: readonly string[]
-    readonly expirationSeconds?: number
-  }
-  readonly status?: { readonly conditions?: readonly CoreCondition[]; readonly certificate?: string }
-}
+export type SigningRequest = k8s.CertificateSigningRequest
 
 export const SIGNING_REQUESTS = kindsOf('certificates.k8s.io')<SigningRequest>(
   'CertificateSigningRequest',

@@ -1,16 +1,7 @@
-import { type KubeObject, kindsOf } from '../resource.ts'
+import { kindsOf } from '../resource.ts'
+import type * as k8s from './generated/types.ts'
 
-/** `coordination.k8s.io/v1` Lease, used for leader election and node heartbeats. It is unrelated to a ClusterLease. */
-export interface CoordinationLease extends KubeObject {
-  spec?: {
-    holderIdentity?: string | null
-    leaseDurationSeconds?: number
-    /** RFC 3339 with microseconds. */
-    acquireTime?: string | null
-    /** RFC 3339 with microseconds. */
-    renewTime?: string | null
-    leaseTransitions?: number
-  }
-}
+/** Used for leader election and node heartbeats. It is unrelated to a ClusterLease. */
+export type CoordinationLease = k8s.Lease
 
 export const LEASES = kindsOf('coordination.k8s.io')<CoordinationLease>('Lease', 'leases')

@@ -1,81 +1,15 @@
-/** Kinds of the core group other than pods, nodes and volumes. Here and next to this file, kinds list only the fields that Kobe uses. */
-import { type KubeObject, kindsOf } from '../resource.ts'
+/** Kinds of the core group other than pods, nodes and volumes. */
+import { kindsOf } from '../resource.ts'
+import type * as k8s from './generated/types.ts'
 
-export interface Secret extends KubeObject {
-  type?: string
-  immutable?: boolean
-  /** Values in base64. */
-  data?: Record<string, string>
-  /** Write only: values as plain text. */
-  stringData?: Record<string, string>
-}
-
-export interface ConfigMap extends KubeObject {
-  immutable?: boolean
-  data?: Record<string, string>
-  /** Values in base64. */
-  binaryData?: Record<string, string>
-}
-
-interface InvolvedObject {
-  apiVersion?: string
-  kind?: string
-  namespace?: string
-  name?: string
-  uid?: string
-  resourceVersion?: string
-  fieldPath?: string
-}
-
-/** `v1` Event. */
-export interface KubeEvent extends KubeObject {
-  involvedObject: InvolvedObject
-  related?: InvolvedObject
-  reason?: string
-  message?: string
-  type?: string
-  action?: string
-  count?: number
-  firstTimestamp?: string | null
-  lastTimestamp?: string | null
-  eventTime?: string | null
-  series?: { count: number; lastObservedTime: string }
-  source?: { component?: string; host?: string }
-  reportingComponent?: string
-  reportingInstance?: string
-}
-
-export interface Namespace extends KubeObject {
-  spec?: { finalizers?: string[] }
-  status?: { phase?: string; conditions?: { status: string; message?: string }[] }
-}
-
-export interface ServicePort {
-  readonly name?: string
-  readonly port: number
-  readonly targetPort?: number | string
-  readonly protocol?: string
-  readonly nodePort?: number
-  readonly appProtocol?: string
-}
-
-export interface Service extends KubeObject {
-  spec?: {
-    readonly type?: string
-    readonly clusterIP?: string
-    readonly selector?: Readonly<Record<string, string>>
-    readonly ports?: readonly ServicePort[]
-    readonly publishNotReadyAddresses?: boolean
-    readonly loadBalancerClass?: string
-  }
-  status?: {
-    readonly loadBalancer?: { readonly ingress?: readonly { readonly ip?: string; readonly hostname?: string }[] }
-  }
-}
-
-export interface Endpoints extends KubeObject {
-  subsets?: { addresses?: unknown[]; notReadyAddresses?: unknown[]; ports?: unknown[] }[] | null
-}
+export type Secret = k8s.Secret
+export type ConfigMap = k8s.ConfigMap
+export type KubeEvent = k8s.Event
+export type Namespace = k8s.Namespace
+export type ServicePort = k8s.ServicePort
+export type Service = k8s.Service
+export type Endpoints = k8s.Endpoints
+export type ServiceSpec = k8s.ServiceSpec
 
 const core = kindsOf('')
 

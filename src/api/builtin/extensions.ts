@@ -1,5 +1,6 @@
 import { type KubeObject, kindsOf } from '../resource.ts'
 import type { CoreCondition } from './common.ts'
+import type { MutatingWebhookConfiguration } from './generated/types.ts'
 
 export interface CustomResourceDefinition extends KubeObject {
   spec: {
@@ -41,5 +42,10 @@ interface CustomResourceVersion {
 export const CUSTOM_RESOURCE_DEFINITIONS = kindsOf('apiextensions.k8s.io')<CustomResourceDefinition>(
   'CustomResourceDefinition',
   'customresourcedefinitions',
+  false,
+)
+export const MUTATING_WEBHOOKS = kindsOf('admissionregistration.k8s.io')<MutatingWebhookConfiguration>(
+  'MutatingWebhookConfiguration',
+  'mutatingwebhookconfigurations',
   false,
 )

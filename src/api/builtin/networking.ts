@@ -1,25 +1,14 @@
-import { type KubeObject, kindsOf } from '../resource.ts'
+import { kindsOf } from '../resource.ts'
+import type * as k8s from './generated/types.ts'
 
-export interface Endpoint {
-  readonly addresses: readonly string[]
-  readonly conditions: { readonly ready: boolean; readonly serving: boolean; readonly terminating: boolean }
-  readonly nodeName?: string
-  readonly hostname?: string
-  readonly targetRef: { readonly kind: 'Pod'; readonly namespace: string; readonly name: string; readonly uid: string }
-}
-
-export interface EndpointPort {
-  readonly name: string
-  readonly port: number
-  readonly protocol: string
-  readonly appProtocol?: string
-}
-
-export interface EndpointSlice extends KubeObject {
-  addressType: string
-  endpoints: readonly Endpoint[]
-  ports: readonly EndpointPort[]
-}
+export type Endpoint = k8s.Endpoint
+export type EndpointPort = k8s.EndpointPort
+export type EndpointSlice = k8s.EndpointSlice
 
 export const ENDPOINT_SLICES = kindsOf('discovery.k8s.io')<EndpointSlice>('EndpointSlice', 'endpointslices')
 export const NETWORK_POLICIES = kindsOf('networking.k8s.io')('NetworkPolicy', 'networkpolicies')
+export const SERVICE_CIDRS = kindsOf('networking.k8s.io')<k8s.ServiceCIDR>('ServiceCIDR', 'servicecidrs', false)
+
+export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name'
+
+export const serviceNameOf = ({ metadata }: EndpointSlice): string => metadata.labels?.[SERVICE_NAME_LABEL] ?? ''

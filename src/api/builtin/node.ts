@@ -1,30 +1,8 @@
-import { type KubeObject, kindsOf } from '../resource.ts'
-import type { CoreCondition, Quantities } from './common.ts'
+import { kindsOf } from '../resource.ts'
+import type * as k8s from './generated/types.ts'
 
-export interface Taint {
-  readonly key: string
-  readonly value?: string
-  readonly effect: string
-  readonly timeAdded?: string
-}
-
-export interface NodeStatus {
-  readonly conditions?: readonly CoreCondition[]
-  readonly addresses?: ReadonlyArray<{ readonly type: string; readonly address: string }>
-  readonly capacity?: Quantities
-  readonly allocatable?: Quantities
-  readonly nodeInfo?: Readonly<Record<string, string>> & { readonly bootID?: string; readonly kubeletVersion?: string }
-}
-
-export interface Node extends KubeObject {
-  spec?: {
-    readonly unschedulable?: boolean
-    readonly providerID?: string
-    readonly podCIDR?: string
-    readonly podCIDRs?: readonly string[]
-    readonly taints?: readonly Taint[]
-  }
-  status?: NodeStatus
-}
+export type Taint = k8s.Taint
+export type NodeStatus = k8s.NodeStatus
+export type Node = k8s.Node
 
 export const NODES = kindsOf('')<Node>('Node', 'nodes', false)

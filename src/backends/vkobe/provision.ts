@@ -2,8 +2,8 @@
 import { isIPv6 } from 'node:net'
 import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import type { Service } from '../../api/builtin/core.ts'
-import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
-import { type KubeObject, kindsOf } from '../../api/resource.ts'
+import { ENDPOINT_SLICES, SERVICE_CIDRS } from '../../api/builtin/networking.ts'
+import type { KubeObject } from '../../api/resource.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { held } from '../../backend-parts/pods/causes.ts'
 import { typeOf } from '../../backend-parts/pods/kinds.ts'
@@ -30,12 +30,6 @@ import {
 } from './render/input.ts'
 import { memberWorkload, minAvailable, services } from './render/manifests.ts'
 import { joinStore } from './store.ts'
-
-interface ServiceCidr extends KubeObject {
-  readonly spec: { readonly cidrs: readonly string[] }
-}
-
-const SERVICE_CIDRS = kindsOf('networking.k8s.io')<ServiceCidr>('ServiceCIDR', 'servicecidrs', false)
 
 export async function provision(member: HostMember, syncImage: string, veleroNamespace?: string): Promise<void> {
   const { host, target } = member
@@ -79,7 +73,7 @@ async function serviceCidrOf({ host }: HostMember, input: VkobeInput): Promise<s
   const { serviceCidr } = settingsOf(input)
   if (serviceCidr !== undefined || isEmbedded(input)) return serviceCidr ?? ''
   const found = await getIfPresent(host.client, SERVICE_CIDRS, { name: 'kubernetes' })
-  if (found !== undefined) return found.spec.cidrs.join(',')
+  if (found?.spec?.cidrs !== undefined) return found.spec.cidrs.join(',')
   const message =
     'the host does not publish its Service range, as Kubernetes does from 1.33 on. Set spec.backend.vkobe.serviceCidr'
   throw new MemberProblemError(held(Reason.HostRefused, message))
@@ -88,5 +82,5 @@ async function serviceCidrOf({ host }: HostMember, input: VkobeInput): Promise<s
 /** Network policies match the addresses behind a Service, not its own. */
 async function hostApi({ host }: HostMember): Promise<HostFacts['hostApi']> {
   const { endpoints, ports } = await host.client.get(ENDPOINT_SLICES, { namespace: 'default', name: 'kubernetes' })
-  return { addresses: endpoints.flatMap(({ addresses }) => addresses), port: ports[0]?.port ?? 443 }
+  return { addresses: (endpoints ?? []).flatMap(({ addresses }) => addresses), port: ports?.[0]?.port ?? 443 }
 }

@@ -8,9 +8,13 @@ const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecutio
 
 test('a pod keeps what makes its place unknown or protects it, and loses the defaults', () => {
   const trim = createPodTrimmer()
-  const special: PodInput = { schedulerName: 'volcano', resourceClaims: [{}], volumes: [{ name: 'disk', rbd: {} }] }
+  const special: PodInput = {
+    schedulerName: 'volcano',
+    resourceClaims: [{ name: 'gpu' }],
+    volumes: [{ name: 'disk', rbd: { image: 'i', monitors: [] } }],
+  }
   const kept = trim(placementPod('a', 'n1', { ...special, annotations: { 'karpenter.sh/do-not-disrupt': 'true' } }))
-  expect(kept.spec).toMatchObject(special)
+  expect(kept.spec).toMatchObject({ ...special, resourceClaims: [{}], volumes: [{ name: 'disk', rbd: {} }] })
   expect(isProtected(kept)).toBe(true)
   const usual = { schedulerName: 'default-scheduler', preemptionPolicy: 'PreemptLowerPriority' }
   expect(Object.keys(trim(placementPod('b', 'n1', usual)).spec ?? {})).toEqual(['nodeName', 'containers'])

@@ -19,13 +19,17 @@ const nodes = ['n1', 'n2'].map((name) =>
 const factsOf = (volume: PersistentVolume, more: Partial<SchedulingFacts> = {}) =>
   schedulingFacts({ nodes, volumes: [volume], ...more })
 const holders = (facts: SchedulingFacts) => ['n1', 'n2'].filter((name) => onlyCopiesOn(facts, name)?.length)
-const csi = (required: NodeSelectorTerms) => boundVolume('pv', 'data', { csi: {}, nodeAffinity: { required } })
+const csi = (required: NodeSelectorTerms) =>
+  boundVolume('pv', 'data', { csi: { driver: 'd', volumeHandle: 'h' }, nodeAffinity: { required } })
 const local = localVolume('pv', 'n1', 'data')
-const hostPath = boundVolume('pv', 'data', { hostPath: {} })
+const hostPath = boundVolume('pv', 'data', { hostPath: { path: '/data' } })
 const user = placementPod('db-0', 'n1', { claim: 'data' })
 const claim = (metadata: object) => ({ metadata: { name: 'data', namespace: 'default', uid: 'c', ...metadata } })
 const byField = { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n1'] }] }] }
-const anywhere = boundVolume('pv', 'data', { local: {}, nodeAffinity: { required: requiring('os', 'linux') } })
+const anywhere = boundVolume('pv', 'data', {
+  local: { path: '/data' },
+  nodeAffinity: { required: requiring('os', 'linux') },
+})
 
 test.each<[string, SchedulingFacts, string[]]>([
   ['a local volume that no pod uses', factsOf(local), ['n1']],

@@ -138,15 +138,15 @@ describe('what the filters do not model', () => {
   const byNamespace = [{ ...term('x')[0]!, namespaceSelector: { matchLabels: { team: 'a' } } }]
   const cases: [string, PodInput, Partial<SchedulingFacts>][] = [
     ['the scheduler volcano', { schedulerName: 'volcano', cpu: '9' }, {}],
-    ['dynamic resources', { resourceClaims: [{}] }, {}],
+    ['dynamic resources', { resourceClaims: [{ name: 'gpu' }] }, {}],
     ['ephemeral volume', { volumes: [{ name: 'tmp', ephemeral: {} }] }, {}],
-    ['a disk without a claim', { volumes: [{ name: 'disk', iscsi: {} }] }, {}],
+    ['a disk without a claim', { volumes: [{ name: 'disk', iscsi: { iqn: 'i', lun: 0, targetPortal: 'p' } }] }, {}],
     ['default/data is not bound', { claim: 'data' }, {}],
     ['PersistentVolumes could not be listed', { claim: 'data' }, { volumes: undefined }],
     [
       'CSINodes could not be listed',
       { claim: 'data' },
-      { volumes: [boundVolume('pv', 'data', { csi: { driver: 'd' } })] },
+      { volumes: [boundVolume('pv', 'data', { csi: { driver: 'd', volumeHandle: 'h' } })] },
     ],
     ['namespaces could not be listed', { affinity: { podAffinity: required(byNamespace) } }, {}],
   ]
@@ -160,7 +160,9 @@ describe('what the filters do not model', () => {
 
   test('does not excuse a pod that the filters reject', () => {
     const affinity = { nodeAffinity: required(requiring('zone', 'nowhere')) }
-    expect(placed({ pods: [pod('a', 'n1', { resourceClaims: [{}], affinity })] })).toEqual(['a DoesNotFit'])
+    expect(placed({ pods: [pod('a', 'n1', { resourceClaims: [{ name: 'gpu' }], affinity })] })).toEqual([
+      'a DoesNotFit',
+    ])
   })
 
   test('includes preemption, if pods of lower priority hold the room', () => {

@@ -1,7 +1,7 @@
 /** The host's kubelet would report the name, namespace and labels of the host pod, so the guest's values take their place. */
 import type { Pod } from '../../api/builtin/pod.ts'
 import { hashedName, syncerKey } from './names.ts'
-import { fileSourcesOf, specOf } from './pod-model.ts'
+import { fileSourcesOf } from './pod-model.ts'
 
 const SUBSCRIPT = /^metadata\.(labels|annotations)\['(.*)'\]$/
 
@@ -12,7 +12,7 @@ export function guestField(pod: Pod, path: string): string | undefined {
   if (map !== undefined) return new Map(Object.entries(map === 'labels' ? labels : annotations)).get(key) ?? ''
   if (path === 'metadata.labels') return asLines(labels)
   if (path === 'metadata.annotations') return asLines(annotations)
-  const { serviceAccountName = 'default' } = specOf(pod)
+  const { serviceAccountName = 'default' } = pod.spec
   return new Map([
     ['metadata.name', name],
     ['metadata.namespace', namespace],
@@ -31,7 +31,7 @@ export const fieldAnnotation = (path: string): string => syncerKey(hashedName('f
 
 /** Downward API volumes read these annotations of the host pod, and so follow changes of the guest's pod. */
 export function fieldAnnotations(pod: Pod): Record<string, string> {
-  const items = fileSourcesOf(specOf(pod)).flatMap(({ downwardAPI }) => downwardAPI?.items ?? [])
+  const items = fileSourcesOf(pod.spec).flatMap(({ downwardAPI }) => downwardAPI?.items ?? [])
   const paths = items.flatMap(({ fieldRef }) => fieldRef?.fieldPath ?? [])
   return Object.fromEntries(paths.map((path) => [fieldAnnotation(path), guestField(pod, path) ?? '']))
 }

@@ -1,10 +1,10 @@
 /** Translates the environment of a container: what the guest's kubelet would add, and the names that it refers to. */
 import type { ConfigMap, Secret, Service } from '../../api/builtin/core.ts'
-import type { Pod } from '../../api/builtin/pod.ts'
+import type { EnvVar } from '../../api/builtin/generated/types.ts'
+import type { Container, Pod } from '../../api/builtin/pod.ts'
 import { guestField } from './downward-api.ts'
 import { hostName } from './names.ts'
 import type { Pair, Surroundings } from './plan.ts'
-import { type EnvVar, type FullContainer, specOf } from './pod-model.ts'
 
 export interface ContainerInput extends Surroundings {
   readonly guest: Pod
@@ -27,7 +27,7 @@ export function withHostNames<T extends object>(pod: Pod, holder: T, fields: rea
 }
 
 /** `container` has passed the allow-list. */
-export function hostContainer(container: FullContainer, input: ContainerInput): FullContainer {
+export function hostContainer(container: Container, input: ContainerInput): Container {
   const { guest, settings } = input
   const { env = [], envFrom } = container
   // `env` overrides `envFrom`, so a Service named redis would otherwise replace the REDIS_PORT of a ConfigMap.
@@ -40,7 +40,7 @@ export function hostContainer(container: FullContainer, input: ContainerInput): 
   }
 }
 
-function namesFrom({ envFrom = [] }: FullContainer, { configMaps, secrets }: ContainerInput): string[] {
+function namesFrom({ envFrom = [] }: Container, { configMaps, secrets }: ContainerInput): string[] {
   return envFrom.flatMap(({ prefix = '', configMapRef, secretRef }) => {
     const source = configMaps.get(configMapRef?.name ?? '') ?? secrets.get(secretRef?.name ?? '')
     return Object.keys(source?.guest?.data ?? {}).map((key) => prefix + key)
@@ -57,7 +57,7 @@ function variable(pod: Pod, { valueFrom, ...plain }: EnvVar): EnvVar {
 
 /** The host's kubelet adds the variables of the host's API to every container, so those of the guest's API must override them. */
 function serviceVariables({ guest, services, settings }: ContainerInput): EnvVar[] {
-  const linked = specOf(guest).enableServiceLinks === false ? [] : services
+  const linked = guest.spec.enableServiceLinks === false ? [] : services
   const variables = new Map([
     ...linked.flatMap(({ metadata, spec = {} }) => variablesOf(metadata.name, spec)),
     ...variablesOf('kubernetes', { clusterIP: settings.apiIp, ports: [{ name: 'https', port: 443 }] }),

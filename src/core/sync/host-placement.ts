@@ -1,6 +1,7 @@
 /** Translates where a pod may run. The pool has the last word, and terms about pods select only this guest's. */
 import type { Namespace } from '../../api/builtin/core.ts'
-import type { Affinity, Pod, PodAffinityTerm, SpreadConstraint, Toleration } from '../../api/builtin/pod.ts'
+import type { PodAffinity } from '../../api/builtin/generated/types.ts'
+import type { Affinity, Pod, PodAffinityTerm, PodSpec, SpreadConstraint, Toleration } from '../../api/builtin/pod.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -8,7 +9,6 @@ import { NO_EXECUTE, NOT_READY_TAINT, UNREACHABLE_TAINT } from '../placement/tai
 import type { Findings } from './allow-list.ts'
 import { hostSelector } from './labels.ts'
 import type { Surroundings } from './plan.ts'
-import { type FullSpec, specOf } from './pod-model.ts'
 
 export interface PlacementInput extends Surroundings {
   readonly guest: Pod
@@ -16,14 +16,9 @@ export interface PlacementInput extends Surroundings {
   readonly namespaces: () => readonly Namespace[]
 }
 
-interface PodAffinity {
-  readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly PodAffinityTerm[]
-  readonly preferredDuringSchedulingIgnoredDuringExecution?: readonly { readonly podAffinityTerm: PodAffinityTerm }[]
-}
-
 /** Reports what the pool's policy overrides. */
 export function judgePlacement({ guest, settings: { policy } }: PlacementInput, { dropped, refused }: Findings): void {
-  const { nodeSelector, tolerations = [], priorityClassName, runtimeClassName } = specOf(guest)
+  const { nodeSelector, tolerations = [], priorityClassName, runtimeClassName } = guest.spec
   const differs = (own: string | undefined, pools: string | undefined): boolean => Boolean(own) && own !== pools
   for (const [key, value] of Object.entries(policy.nodeSelector ?? {})) {
     if (differs(nodeSelector?.[key], value)) dropped.push(`spec.nodeSelector.${key}`)
@@ -37,7 +32,7 @@ export function judgePlacement({ guest, settings: { policy } }: PlacementInput, 
 }
 
 /** `spec` has passed the allow-list. */
-export function hostPlacement(spec: FullSpec, input: PlacementInput): Partial<FullSpec> {
+export function hostPlacement(spec: PodSpec, input: PlacementInput): Partial<PodSpec> {
   const { guest, settings } = input
   const { nodeSelector, tolerations = [], priorityClassName, runtimeClassName } = settings.policy
   return omitUndefined({

@@ -8,7 +8,6 @@ import { selectorMatches } from '../../api/label-selector.ts'
 import { fieldAnnotation } from './downward-api.ts'
 import { hostLabels } from './labels.ts'
 import { hostName, NAMESPACE_LABEL } from './names.ts'
-import type { FullSpec } from './pod-model.ts'
 import type { SyncPolicy } from './settings.ts'
 
 const main = (fields: object): Partial<PodSpec> => ({ containers: [{ name: 'main', ...fields }] })
@@ -16,7 +15,7 @@ const withPolicy = (spec: Partial<PodSpec>, policy: SyncPolicy) =>
   translate(guestPod(spec), { settings: { ...SETTINGS, policy } })
 const envOf = ({ pod }: ReturnType<typeof translate>) =>
   Object.fromEntries(
-    (pod.spec as FullSpec).containers[0]!.env!.map(({ name, value, valueFrom }) => [name, value ?? valueFrom]),
+    (pod.spec as PodSpec).containers[0]!.env!.map(({ name, value, valueFrom }) => [name, value ?? valueFrom]),
   )
 
 describe('what a guest must never reach', () => {
@@ -25,7 +24,7 @@ describe('what a guest must never reach', () => {
     ['spec.hostPID', { hostPID: true }],
     ['spec.hostIPC', { hostIPC: true }],
     ['spec.volumes[0].hostPath', { volumes: [{ name: 'v', hostPath: { path: '/' } }] }],
-    ['spec.volumes[0].nfs', { volumes: [{ name: 'v', nfs: { server: 'files' } }] }],
+    ['spec.volumes[0].nfs', { volumes: [{ name: 'v', nfs: { path: '/', server: 'files' } }] }],
     ['spec.volumes[0].csi', { volumes: [{ name: 'v', csi: { driver: 'any' } }] }],
     ['spec.runtimeClassName', { runtimeClassName: 'other' }],
     ['spec.resourceClaims', { resourceClaims: [{ name: 'gpu' }] }],
@@ -291,7 +290,7 @@ describe('what a container sees', () => {
   test('no container is added, and pull secrets and ephemeral claims get their host names', () => {
     const spec = {
       imagePullSecrets: [{ name: 'pull' }],
-      volumes: [{ name: 'tmp', ephemeral: { volumeClaimTemplate: {} } }],
+      volumes: [{ name: 'tmp', ephemeral: { volumeClaimTemplate: { spec: {} } } }],
     }
     expect(translate(guestPod(spec)).pod.spec).toMatchObject({
       containers: [{ name: 'main' }],

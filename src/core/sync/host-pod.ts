@@ -1,5 +1,5 @@
 /** Builds the host pod of a guest pod: first the allow-list, then the host's names, the guest's DNS and the pool's policy. */
-import type { Pod } from '../../api/builtin/pod.ts'
+import type { Pod, PodSpec, Volume } from '../../api/builtin/pod.ts'
 import type { Draft } from '../../api/resource.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { sha256Hex } from '../../base/sha256.ts'
@@ -10,7 +10,7 @@ import { hostPlacement, judgePlacement, type PlacementInput } from './host-place
 import { hostLabels } from './labels.ts'
 import { hostMetadata, hostName, syncerKey } from './names.ts'
 import { POD_FIELDS } from './pod-fields.ts'
-import { claimNameOf, type FileSource, type FullSpec, type FullVolume, specOf } from './pod-model.ts'
+import { claimNameOf, type FileSource } from './pod-model.ts'
 import { clusterDomainOf } from './settings.ts'
 import { tokenKey, tokenSecretName } from './tokens.ts'
 
@@ -25,7 +25,7 @@ export function hostPod(input: HostPodInput): Findings & { readonly pod: Draft<P
   const { guest, place } = input
   const { namespace = '', name, labels } = guest.metadata
   const findings: Findings = { dropped: [], refused: [] }
-  const kept = allowed(guest.spec, POD_FIELDS, 'spec', findings) as FullSpec
+  const kept = allowed(guest.spec, POD_FIELDS, 'spec', findings) as PodSpec
   judgePlacement(input, findings)
   const { containers, initContainers = [], volumes = [], imagePullSecrets = [] } = kept
   const spec = {
@@ -51,9 +51,8 @@ export function hostPod(input: HostPodInput): Findings & { readonly pod: Draft<P
 
 /** One field of every container, in the form of a strategic merge patch. */
 export function ofContainers(pod: Pod, field: 'image' | 'resources'): object {
-  const { containers, initContainers } = specOf(pod)
-  const select = (list: FullSpec['containers']): object[] =>
-    list.map((one) => ({ name: one.name, [field]: one[field] }))
+  const { containers, initContainers } = pod.spec
+  const select = (list: PodSpec['containers']): object[] => list.map((one) => ({ name: one.name, [field]: one[field] }))
   return { containers: select(containers), ...(initContainers && { initContainers: select(initContainers) }) }
 }
 
@@ -64,7 +63,7 @@ export function followedAnnotations(guest: Pod): Record<string, string> {
   return { ...fieldAnnotations(guest), [SENT_IMAGES]: digest('image'), [SENT_RESOURCES]: digest('resources') }
 }
 
-function hostDns(spec: FullSpec, { guest, settings }: HostPodInput): Partial<FullSpec> {
+function hostDns(spec: PodSpec, { guest, settings }: HostPodInput): Partial<PodSpec> {
   const { dnsPolicy, dnsConfig: { nameservers = [], searches = [], options = [] } = {}, hostAliases = [] } = spec
   const domain = clusterDomainOf(settings)
   if (dnsPolicy === 'Default' || dnsPolicy === 'None') {
@@ -82,7 +81,7 @@ function hostDns(spec: FullSpec, { guest, settings }: HostPodInput): Partial<Ful
   }
 }
 
-function hostVolume(volume: FullVolume, { guest, settings }: HostPodInput): FullVolume {
+function hostVolume(volume: Volume, { guest, settings }: HostPodInput): Volume {
   const { name, projected, image, persistentVolumeClaim } = volume
   const claim = claimNameOf(guest, volume)
   if (claim !== undefined) {

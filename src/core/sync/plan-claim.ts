@@ -3,7 +3,6 @@
  * about the storage. Volumes that a guest creates never reach the host, because they could name a path on a node.
  */
 
-import type { Quantities } from '../../api/builtin/common.ts'
 import {
   PERSISTENT_VOLUMES,
   type PersistentVolume,
@@ -48,8 +47,7 @@ const NOT_RETAINED = warning(
 )
 
 const standInName = ({ metadata }: PersistentVolumeClaim): string => `pvc-${metadata.uid}`
-const sizeOf = ({ spec }: PersistentVolumeClaim): string | undefined =>
-  (spec.resources?.requests as Quantities | undefined)?.['storage']
+const sizeOf = ({ spec }: PersistentVolumeClaim): string | undefined => spec.resources?.requests?.['storage']
 
 export function planClaim(observed: ObservedClaim): Plan {
   const { guest, host, standIns } = observed
@@ -99,7 +97,7 @@ function planWithoutHost({ classes, place, standIns }: ObservedClaim, guest: Per
 }
 
 function planBinding({ standIns }: ObservedClaim, guest: PersistentVolumeClaim, host: PersistentVolumeClaim): Plan {
-  const { phase, accessModes, capacity, conditions }: Record<string, unknown> = host.status ?? {}
+  const { phase, accessModes, capacity, conditions } = host.status ?? {}
   if (phase !== 'Bound' && phase !== 'Lost') return NOTHING
   const volumeName = standInName(guest)
   const standIn = standIns.find(({ metadata }) => metadata.name === volumeName)

@@ -15,7 +15,7 @@ export interface ObservedNode extends Pair<Node>, Surroundings {
 
 const SHOWN_LABEL =
   /^(kubernetes\.io\/(hostname|os|arch)|topology\.kubernetes\.io\/.*|node\.kubernetes\.io\/instance-type|node-role\.kubernetes\.io\/.*)$/
-const SHOWN_INFO = ['architecture', 'operatingSystem', 'kubeletVersion']
+const SHOWN_INFO = ['architecture', 'operatingSystem', 'kubeletVersion'] as const
 
 /**
  * The node that a pod keeps in the guest, as a list of one or none. A pod that only names a node must not keep it after the

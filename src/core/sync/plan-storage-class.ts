@@ -1,16 +1,9 @@
 /** The guest sees the host's StorageClasses that its pool allows, without their parameters. */
-import { STORAGE_CLASSES } from '../../api/builtin/storage.ts'
+import { STORAGE_CLASSES, type StorageClass } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
 import { NOTHING, type Pair, type Plan } from './plan.ts'
 import type { SyncPolicy } from './settings.ts'
-
-export interface StorageClass extends KubeObject {
-  readonly provisioner?: string
-  readonly reclaimPolicy?: string
-  readonly volumeBindingMode?: string
-  readonly allowVolumeExpansion?: boolean
-}
 
 const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class'
 

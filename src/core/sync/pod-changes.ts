@@ -1,5 +1,5 @@
 /** Carries over what may change in a pod that exists: labels, images, resources, the deadline, tolerations and ephemeral containers. */
-import { type ContainerStatus, PODS, type Pod } from '../../api/builtin/pod.ts'
+import { type Container, type ContainerStatus, PODS, type Pod } from '../../api/builtin/pod.ts'
 import { allowed, type Findings } from './allow-list.ts'
 import { type ContainerInput, hostContainer } from './host-container.ts'
 import { outageTolerations } from './host-placement.ts'
@@ -7,7 +7,6 @@ import { followedAnnotations, ofContainers, SENT_IMAGES, SENT_RESOURCES } from '
 import { GUEST_LABEL_PREFIX, hostLabels } from './labels.ts'
 import type { Action } from './plan.ts'
 import { CONTAINER_FIELDS } from './pod-fields.ts'
-import { type FullContainer, specOf } from './pod-model.ts'
 
 type Texts = Readonly<Record<string, string>>
 
@@ -32,8 +31,8 @@ const changed = (held: Texts, wanted: Texts): Texts =>
   Object.fromEntries(Object.entries(wanted).filter(([key, value]) => held[key] !== value))
 
 function specChanges(guest: Pod, host: Pod): object {
-  const { activeDeadlineSeconds = Number.POSITIVE_INFINITY } = specOf(guest)
-  const isEarlier = activeDeadlineSeconds < (specOf(host).activeDeadlineSeconds ?? Number.POSITIVE_INFINITY)
+  const { activeDeadlineSeconds = Number.POSITIVE_INFINITY } = guest.spec
+  const isEarlier = activeDeadlineSeconds < (host.spec.activeDeadlineSeconds ?? Number.POSITIVE_INFINITY)
   const { tolerations: held = [] } = host.spec
   const wanted = outageTolerations(guest)
   const missing = wanted.filter(
@@ -57,11 +56,11 @@ interface Debugging {
 /** Adds the ephemeral containers that the host pod lacks. */
 export function planDebugging(guest: Pod, host: Pod, input: () => ContainerInput): Debugging {
   const present = new Set(host.spec.ephemeralContainers?.map(({ name }) => name))
-  const added = (specOf(guest).ephemeralContainers ?? [])
+  const added = (guest.spec.ephemeralContainers ?? [])
     .filter(({ name }) => !present.has(name))
     .map((container) => {
       const findings: Findings = { dropped: [], refused: [] }
-      return { ...findings, kept: allowed(container, CONTAINER_FIELDS, container.name, findings) as FullContainer }
+      return { ...findings, kept: allowed(container, CONTAINER_FIELDS, container.name, findings) as Container }
     })
   const accepted = added.filter(({ refused }) => refused.length === 0)
   const spec = { ephemeralContainers: accepted.map(({ kept }) => hostContainer(kept, input())) }

@@ -5,7 +5,6 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { inGuestWords } from './guest-words.ts'
 import type { HostPlace } from './names.ts'
-import { specOf } from './pod-model.ts'
 
 /** The conditions of the scheduler and the kubelet. All others belong to the guest's controllers. */
 const HOST_CONDITIONS = new Set([
@@ -57,7 +56,7 @@ const nonEmpty = <T>(list: readonly T[] | undefined): readonly T[] | undefined =
 
 /** The host pod has no readiness gates, because their conditions are set in the guest. */
 function gated(ready: CoreCondition, guest: Pod, now: number): CoreCondition {
-  const gates = (specOf(guest).readinessGates ?? []).map(({ conditionType }) => conditionType)
+  const gates = (guest.spec.readinessGates ?? []).map(({ conditionType }) => conditionType)
   if (gates.length === 0 || ready.status !== 'True') return ready
   const closed = gates.filter((type) => conditionOf(guest, type)?.status !== 'True')
   const message = `These readiness gates are not True: ${closed.join(', ')}.`

@@ -1,11 +1,12 @@
 /** The guest's ServiceAccount tokens reach a pod through one Secret on the host. They are bound to the guest's pod and end with it. */
 import type { Secret } from '../../api/builtin/core.ts'
+import type { ServiceAccountTokenProjection } from '../../api/builtin/generated/types.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type HostPlace, hashedName, hostMetadata, syncerKey } from './names.ts'
 import { NOTHING, type Plan, type TokenRequest } from './plan.ts'
-import { fileSourcesOf, specOf, type TokenSource } from './pod-model.ts'
+import { fileSourcesOf } from './pod-model.ts'
 
 export const RENEW_AT = syncerKey('renew-at')
 
@@ -15,7 +16,7 @@ const DAY_MS = 86_400_000
 export const tokenSecretName = (namespace: string, pod: string): string =>
   hashedName(`token-${pod}`, `token:${namespace}/${pod}`)
 
-export const tokenKey = ({ audience = '', expirationSeconds }: TokenSource): string =>
+export const tokenKey = ({ audience = '', expirationSeconds }: ServiceAccountTokenProjection): string =>
   hashedName('token', `${expirationSeconds}/${audience}`)
 
 /** As the kubelet does: after 80% of the token's life, or after a day. */
@@ -23,7 +24,7 @@ export const renewAfterMs = (lifeSeconds: number): number => Math.min(lifeSecond
 
 /** `secret` is the Secret of this very pod, if it exists. */
 export function planTokens(pod: Pod, secret: Secret | undefined, place: HostPlace, now: number): Plan {
-  const sources = fileSourcesOf(specOf(pod)).flatMap(({ serviceAccountToken }) => serviceAccountToken ?? [])
+  const sources = fileSourcesOf(pod.spec).flatMap(({ serviceAccountToken }) => serviceAccountToken ?? [])
   if (sources.length === 0) return NOTHING
   const renewAt = parseTimestamp(secret?.metadata.annotations?.[RENEW_AT]) ?? now
   if (now < renewAt) return { actions: [], requeueAfterMs: renewAt - now }

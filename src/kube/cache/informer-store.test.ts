@@ -73,7 +73,7 @@ describe('an informer store', () => {
     store.apply('ADDED', object('a', '1', 'a', { key: 'value' }))
     const held: ConfigMap = store.get('n/a')!
     expect(() => {
-      held.data!['key'] = 'other'
+      Object.assign(held.data!, { key: 'other' })
     }).toThrow(TypeError)
   })
 })

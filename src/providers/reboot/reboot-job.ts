@@ -59,7 +59,7 @@ export function renderRebootJob(settings: RebootSettings, node: Node, now: numbe
     command: ['sh', '-c', verbatim(SCRIPT), 'kobe'],
     args: settings.command.map(verbatim),
     env: [
-      { name: 'BOOT_ID', value: node.status?.nodeInfo?.bootID },
+      { name: 'BOOT_ID', value: node.status?.nodeInfo?.bootID ?? '' },
       { name: 'START_BY', value: String(Math.floor(startBy / 1000)) },
     ],
     securityContext: { privileged: true, runAsUser: 0 },

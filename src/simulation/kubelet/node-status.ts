@@ -37,7 +37,7 @@ export function renderNodeStatus(node: Node, boot: Boot, now: number): NodeStatu
 }
 
 /** A server fills in fields that nobody has given with empty text. */
-function given(facts: Readonly<Record<string, string>> = {}): Record<string, string> {
+function given(facts: NodeStatus['nodeInfo'] = {}): Record<string, string> {
   return Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== ''))
 }
 

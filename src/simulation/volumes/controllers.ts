@@ -49,7 +49,7 @@ export function createVolumeController(deps: ManagerDeps): ManagedController {
       subjects: volumes,
       observe(volume) {
         const { claimRef } = volume.spec
-        return { volume, claim: claimRef && claims.get(claimRef.namespace, claimRef.name) }
+        return { volume, claim: claimRef && claims.get(claimRef.namespace, claimRef.name ?? '') }
       },
       plan: planVolume,
       sources: [wakeAll(claims, volumes, (claim, volume) => volume.spec.claimRef?.uid === claim.metadata.uid)],

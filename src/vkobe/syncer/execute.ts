@@ -6,7 +6,6 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, TokenRequest } from '../../core/sync/plan.ts'
-import { specOf } from '../../core/sync/pod-model.ts'
 import { RENEW_AT, renewAfterMs } from '../../core/sync/tokens.ts'
 import type { Patch, WriteOptions } from '../../kube/client/client.ts'
 import { objectPath, refOf } from '../../kube/client/request-path.ts'
@@ -125,7 +124,7 @@ const ACCOUNTS: ResourceType = { ...SECRETS, kind: 'ServiceAccount', plural: 'se
 
 async function requestToken({ guest }: Frame, pod: Pod, { key, audience, expirationSeconds }: TokenRequest) {
   const { namespace = '', name, uid } = pod.metadata
-  const path = objectPath(ACCOUNTS, { namespace, name: specOf(pod).serviceAccountName ?? 'default' }, 'token')
+  const path = objectPath(ACCOUNTS, { namespace, name: pod.spec.serviceAccountName ?? 'default' }, 'token')
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name, uid }
   const spec = { audiences: audience === undefined ? [] : [audience], expirationSeconds, boundObjectRef }
   const answer = await guest.client.raw('POST', path, {

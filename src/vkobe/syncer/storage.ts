@@ -4,9 +4,9 @@ import {
   type PersistentVolume,
   type PersistentVolumeClaim,
   STORAGE_CLASSES,
+  type StorageClass,
   VOLUME_CLAIMS,
 } from '../../api/builtin/storage.ts'
-import type { KubeObject } from '../../api/resource.ts'
 import { isSynced } from '../../core/sync/names.ts'
 import { planClaim } from '../../core/sync/plan-claim.ts'
 import { allowedClasses, planStorageClass } from '../../core/sync/plan-storage-class.ts'
@@ -17,7 +17,7 @@ import type { PairSpec } from './pair-controller.ts'
 
 function claimKeys(volume: PersistentVolume): string[] {
   const { claimRef } = volume.spec
-  return claimRef !== undefined && isSynced(volume) ? [keyOf(claimRef.namespace, claimRef.name)] : []
+  return claimRef !== undefined && isSynced(volume) ? [keyOf(claimRef.namespace, claimRef.name ?? '')] : []
 }
 
 export function claimSync({ guest, host, settings, place }: Frame): PairSpec<PersistentVolumeClaim> {
@@ -36,7 +36,7 @@ export function claimSync({ guest, host, settings, place }: Frame): PairSpec<Per
   }
 }
 
-export function storageClassSync({ host, settings }: Frame): PairSpec<KubeObject> {
+export function storageClassSync({ host, settings }: Frame): PairSpec<StorageClass> {
   const classes = host.cache(STORAGE_CLASSES)
   return {
     type: STORAGE_CLASSES,

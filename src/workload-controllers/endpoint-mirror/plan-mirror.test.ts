@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { meta } from '../../../test/support/fixtures/workloads.ts'
 import type { Endpoints } from '../../api/builtin/core.ts'
-import type { ServiceSlice } from '../../api/builtin/service.ts'
+import type { EndpointSlice } from '../../api/builtin/networking.ts'
 import { type ObservedMirror, planMirror } from './plan-mirror.ts'
 
 const ports = [{ port: 80, protocol: 'TCP' }]
@@ -13,7 +13,7 @@ const service = { metadata: meta('db'), spec: {} }
 const endpoints = endpointsOf('192.0.2.1', '2001:db8::1')
 const slices = planMirror({ endpoints, service, slices: [] }).actions.flatMap((action, at) =>
   action.kind === 'Create'
-    ? { ...(action.object as ServiceSlice), metadata: { ...action.object.metadata, ...meta(`db-${at}`) } }
+    ? { ...(action.object as EndpointSlice), metadata: { ...action.object.metadata, ...meta(`db-${at}`) } }
     : [],
 )
 

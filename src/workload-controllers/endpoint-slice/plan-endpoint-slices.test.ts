@@ -27,18 +27,18 @@ describe('the EndpointSlice of a Service', () => {
     ['without an address', pod('a', { status: { phase: 'Pending' } }), undefined],
   ]
   it.each(states)('a pod that is %s', (_, one, conditions) => {
-    expect(sliceOf(service(), [one]).endpoints[0]?.conditions).toEqual(conditions)
+    expect(sliceOf(service(), [one]).endpoints?.[0]?.conditions).toEqual(conditions)
   })
 
   it('addresses that are not ready are published when the Service asks for that', () => {
     const subject = service({ publishNotReadyAddresses: true })
-    expect(sliceOf(subject, [pod('a', { ready: false })]).endpoints[0]?.conditions.ready).toBe(true)
+    expect(sliceOf(subject, [pod('a', { ready: false })]).endpoints?.[0]?.conditions?.ready).toBe(true)
   })
 
   it("a pod's host name is published only by the Service of its subdomain", () => {
     const named = (subdomain: string) => pod(subdomain, { spec: { hostname: 'one', subdomain } })
     const { endpoints } = sliceOf(service(), [named('other'), named('web')])
-    expect(endpoints.map(({ hostname }) => hostname)).toEqual([undefined, 'one'])
+    expect(endpoints?.map(({ hostname }) => hostname)).toEqual([undefined, 'one'])
   })
 
   it('a target port by number, by default and by name', () => {
@@ -50,7 +50,7 @@ describe('the EndpointSlice of a Service', () => {
       { name: 'd', port: 83, targetPort: 'none' },
     ]
     const slice = sliceOf(service({ ports }), [pod('p', { spec: { containers } })])
-    expect(slice.ports.map(({ name, port }) => `${name} ${port}`)).toEqual(['a 80', 'b 9', 'c 8080'])
+    expect(slice.ports?.map(({ name, port }) => `${name} ${port}`)).toEqual(['a 80', 'b 9', 'c 8080'])
   })
 
   it('is written only when it differs, and only one is kept', () => {

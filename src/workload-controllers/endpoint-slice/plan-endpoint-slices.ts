@@ -29,7 +29,7 @@ export function planEndpointSlices({ service, pods, slices }: ObservedService): 
   const removals = surplus.map((object): Action => ({ kind: 'Delete', type: ENDPOINT_SLICES, object }))
   if (slice === undefined) return { actions: [createSlice(service, wanted)], notes: [] }
   const isSame = isDeepStrictEqual(plain(slice), plain(wanted))
-  const update: Action = { kind: 'Replace', type: ENDPOINT_SLICES, object: { ...slice, ...wanted } as EndpointSlice }
+  const update: Action = { kind: 'Replace', type: ENDPOINT_SLICES, object: { ...slice, ...wanted } }
   return { actions: [...removals, ...(isSame ? [] : [update])], notes: [] }
 }
 
@@ -51,7 +51,7 @@ export function contentOf(service: Service, pods: readonly Pod[]): Content {
 }
 
 /** An empty list may come back from the server as null. */
-function plain({ endpoints, ports }: Content): object {
+function plain({ endpoints, ports }: Partial<EndpointSlice>): object {
   return JSON.parse(JSON.stringify({ endpoints: endpoints ?? [], ports: ports ?? [] }))
 }
 

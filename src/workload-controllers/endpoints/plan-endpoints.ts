@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../api/builtin/core.ts'
+import type { EndpointAddress } from '../../api/builtin/generated/types.ts'
 import type { Endpoint } from '../../api/builtin/networking.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
@@ -36,20 +37,20 @@ export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): 
 
 function subsetsOf(service: Service, pods: readonly Pod[]): NonNullable<Endpoints['subsets']> {
   const { endpoints, ports } = contentOf(service, pods)
-  const ready = endpoints.filter(({ conditions }) => conditions.ready)
-  const notReady = endpoints.filter(({ conditions }) => !conditions.ready && !conditions.terminating)
+  const ready = endpoints.filter(({ conditions }) => conditions?.ready)
+  const notReady = endpoints.filter(({ conditions }) => !conditions?.ready && !conditions?.terminating)
   if (ready.length + notReady.length === 0) return []
   return [
     omitUndefined({
       addresses: unlessEmpty(ready.map(addressOf)),
       notReadyAddresses: unlessEmpty(notReady.map(addressOf)),
-      ports: unlessEmpty(ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port }))),
+      ports: unlessEmpty(ports.map(({ name, port = 0, ...rest }) => ({ ...(name && { name }), port, ...rest }))),
     }),
   ]
 }
 
-function addressOf({ addresses, hostname, nodeName, targetRef }: Endpoint): object {
-  return omitUndefined({ ip: addresses[0], hostname, nodeName, targetRef })
+function addressOf({ addresses, hostname, nodeName, targetRef }: Endpoint): EndpointAddress {
+  return omitUndefined({ ip: addresses[0] ?? '', hostname, nodeName, targetRef })
 }
 
 /** The server leaves out empty lists, and what is compared with its answer must do the same. */

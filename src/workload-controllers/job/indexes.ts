@@ -53,7 +53,7 @@ const INDEX_VARIABLE = {
 export function indexedSpec({ metadata, spec }: Job, index: number): Partial<Pod['spec']> {
   const { containers, initContainers } = spec.template.spec
   const told = (container: Container): Container => {
-    const env = (container['env'] ?? []) as readonly { name: string }[]
+    const env = container.env ?? []
     return env.some(({ name }) => name === INDEX_VARIABLE.name)
       ? container
       : { ...container, env: [...env, INDEX_VARIABLE] }

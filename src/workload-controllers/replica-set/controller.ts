@@ -1,6 +1,6 @@
 /** The controllers of ReplicaSets and of ReplicationControllers, which differ only in the form of their selector. */
 
-import type { ReplicationController } from '../../api/builtin/apps.ts'
+import type { ReplicaSet, ReplicationController } from '../../api/builtin/apps.ts'
 import type { LabelSelector } from '../../api/label-selector.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
@@ -19,7 +19,7 @@ export function createReplicationManager(deps: ManagerDeps): ManagedController {
   }))
 }
 
-function keepReplicas<T extends ReplicationController>(
+function keepReplicas<T extends ReplicaSet | ReplicationController>(
   deps: ManagerDeps,
   subjects: Informer<T>,
   component: string,

@@ -1,6 +1,6 @@
 /** Plans a ReplicaSet or a ReplicationController: keeps exactly the desired number of active pods [k8s replica set controller]. */
 
-import { REPLICA_SETS, type ReplicationController } from '../../api/builtin/apps.ts'
+import { REPLICA_SETS, type ReplicaSet, type ReplicationController } from '../../api/builtin/apps.ts'
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { labelsMatch } from '../../api/label-selector.ts'
@@ -14,7 +14,7 @@ import { byDisposability } from './disposability.ts'
 export interface ObservedReplicaSet {
   /** Default: ReplicaSet. */
   readonly type?: ResourceType
-  readonly replicaSet: ReplicationController
+  readonly replicaSet: ReplicaSet | ReplicationController
   /** The pods that it controls. */
   readonly pods: readonly Pod[]
 }
@@ -58,13 +58,13 @@ function withFailure(
   return withCondition(conditions, { type: REPLICA_FAILURE, status: 'True', reason: 'FailedCreate', message }, now)
 }
 
-function hasAllLabels({ spec }: ReplicationController, pod: Pod): boolean {
+function hasAllLabels({ spec }: ReplicaSet | ReplicationController, pod: Pod): boolean {
   return labelsMatch(spec.template.metadata?.labels, pod.metadata.labels)
 }
 
 function addPods(
   type: ResourceType,
-  replicaSet: ReplicationController,
+  replicaSet: ReplicaSet | ReplicationController,
   count: number,
 ): { actions: Action[]; notes: Note[] } {
   const { name, namespace } = replicaSet.metadata

@@ -9,10 +9,6 @@ import type { Action } from '../engine/plan.ts'
 import { controllerRef, ownerReferenceTo } from '../objects/pods.ts'
 import { ordinalOf, renderClaims } from './render-pod.ts'
 
-interface Retention {
-  readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string; readonly whenScaled?: string }
-}
-
 interface ObservedClaims {
   readonly statefulSet: StatefulSet
   readonly claims: readonly PersistentVolumeClaim[]
@@ -48,8 +44,7 @@ function isWanted({ spec }: StatefulSet, pod: Pod): boolean {
 }
 
 function ownersFor(statefulSet: StatefulSet, pod: Pod): OwnerReference[] {
-  const spec: StatefulSet['spec'] & Retention = statefulSet.spec
-  const { whenDeleted, whenScaled } = spec.persistentVolumeClaimRetentionPolicy ?? {}
+  const { whenDeleted, whenScaled } = statefulSet.spec.persistentVolumeClaimRetentionPolicy ?? {}
   if (whenScaled === 'Delete' && !isWanted(statefulSet, pod)) return [ownerReferenceTo(PODS, pod)]
   return whenDeleted === 'Delete' ? [ownerReferenceTo(STATEFUL_SETS, statefulSet)] : []
 }

@@ -110,7 +110,7 @@ describe('a StatefulSet', () => {
 })
 
 describe('the claims of a StatefulSet', () => {
-  const volumeClaimTemplates = [{ metadata: { name: 'data' } }]
+  const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: {} }]
   const claim = (ordinal: number) => ({ metadata: meta(`data-db-${ordinal}`), spec: {} })
 
   it('are created again for a pod that waits', () => {

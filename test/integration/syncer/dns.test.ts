@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import packet, { type Answer, type Packet, type RecordType } from 'dns-packet'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { SERVICE_NAME_LABEL, SERVICE_SLICES } from '../../../src/api/builtin/service.ts'
+import { ENDPOINT_SLICES, SERVICE_NAME_LABEL } from '../../../src/api/builtin/networking.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { framed, messagesOf } from '../../../src/vkobe/syncer/dns/framing.ts'
 import { serveDns } from '../../../src/vkobe/syncer/dns/server.ts'
@@ -55,7 +55,7 @@ beforeAll(async () => {
   world = await startSyncerNetwork(EMBEDDED_HOST, { resolvers: [resolver] })
   await world.create('alias', { type: 'ExternalName', externalName: 'example.test' })
   await world.create('many', { clusterIP: 'None' })
-  await world.guest.create(SERVICE_SLICES, {
+  await world.guest.create(ENDPOINT_SLICES, {
     metadata: { namespace: 'default', name: 'many-1', labels: { [SERVICE_NAME_LABEL]: 'many' } },
     addressType: 'IPv4',
     endpoints: addresses(40).map((address) => ({ addresses: [address] })),

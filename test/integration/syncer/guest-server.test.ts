@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
-import { CONFIG_MAPS, ENDPOINTS, NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
+import { CONFIG_MAPS, ENDPOINTS, NAMESPACES, SECRETS, SERVICES } from '../../../src/api/builtin/core.ts'
+import { ENDPOINT_SLICES } from '../../../src/api/builtin/networking.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
-import { SERVICE_SLICES, SERVICES } from '../../../src/api/builtin/service.ts'
 import { VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { newAuthorities } from '../../../src/backends/vkobe/credentials.ts'
 import { PLACEHOLDER_FACTS } from '../../../src/backends/vkobe/render/input.ts'
@@ -151,7 +151,7 @@ test('a Service is created with the cluster IP of its twin, and its Endpoints re
   const { spec } = await guest.create(SERVICES, { metadata, spec: { ports: PORTS } })
   expect(spec?.clusterIP).toBe((await host.get(SERVICES, twinRef('db'))).spec?.clusterIP)
   await guest.create(ENDPOINTS, { metadata, subsets: [{ addresses: [{ ip: '192.0.2.7' }], ports: PORTS }] })
-  const slices = async () => (await host.list(SERVICE_SLICES, { namespace: HOST_NAMESPACE })).items
+  const slices = async () => (await host.list(ENDPOINT_SLICES, { namespace: HOST_NAMESPACE })).items
   await expect.poll(slices, SOON).toMatchObject([{ endpoints: [{ addresses: ['192.0.2.7'] }] }])
 })
 

@@ -17,9 +17,9 @@ export class AttachedVolumes {
   /** @throws KubeError */
   async refresh(client: KubeClient, nodes: ReadonlySet<string>): Promise<void> {
     const specs = await listIfServed(client, VOLUME_ATTACHMENTS, ({ spec }) => spec)
-    const attached = specs.flatMap(({ nodeName: node, source } = {}) => {
-      const volume = source?.persistentVolumeName
-      return node !== undefined && volume !== undefined && nodes.has(node) ? { node, volume } : []
+    const attached = specs.flatMap(({ nodeName: node, source }) => {
+      const volume = source.persistentVolumeName
+      return volume !== undefined && nodes.has(node) ? { node, volume } : []
     })
     const unknown = attached.filter(({ volume }) => !this.#claims.has(volume))
     if (unknown.length > 0) {

@@ -288,7 +288,12 @@ describe('local data', () => {
   })
 
   test('is not lost by taking both of its replicas in one batch', () => {
-    const volumes = [boundVolume('pv', 'data', { csi: {}, nodeAffinity: { required: requiring(HOST, 'w1', 'w2') } })]
+    const volumes = [
+      boundVolume('pv', 'data', {
+        csi: { driver: 'd', volumeHandle: 'h' },
+        nodeAffinity: { required: requiring(HOST, 'w1', 'w2') },
+      }),
+    ]
     expect(nextBatch(held({ volumes }, { operation: { ...REPLACE, maxSurge: 2 } }))).toMatchObject({
       nodes: ['w1'],
       reasons: [],

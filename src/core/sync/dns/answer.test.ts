@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { ServiceSlice, ServiceSpec } from '../../../api/builtin/service.ts'
+import type { ServiceSpec } from '../../../api/builtin/core.ts'
+import type { EndpointSlice } from '../../../api/builtin/networking.ts'
 import { reverseName } from './addresses.ts'
 import { answerQuestion } from './answer.ts'
 import type { Zone } from './records.ts'
@@ -13,7 +14,7 @@ const SPECS: Record<string, ServiceSpec> = {
   host: { type: 'ExternalName', externalName: 'db.b.svc.cluster.local' },
   loop: { type: 'ExternalName', externalName: 'loop.a.svc.guest.test' },
 }
-const SLICE: ServiceSlice = {
+const SLICE: EndpointSlice = {
   metadata: { name: 'slice', uid: 'slice' },
   addressType: 'IPv4',
   ports: null,

@@ -7,7 +7,9 @@
  *   1-2-3-4.NAMESPACE.pod               A, AAAA: the address in the name
  *   the reverse name of an address      PTR
  */
-import type { Service, ServiceSlice, SliceEndpoint } from '../../../api/builtin/service.ts'
+
+import type { Service } from '../../../api/builtin/core.ts'
+import type { Endpoint, EndpointSlice } from '../../../api/builtin/networking.ts'
 import { reverseName, undashed } from './addresses.ts'
 
 export type DnsRecord = { readonly name: string; readonly ttl: number } & (
@@ -33,7 +35,7 @@ export interface Zone {
   readonly domain: string
   service(namespace: string, name: string): Service | undefined
   hasServices(namespace: string): boolean
-  slicesOf(namespace: string, service: string): readonly ServiceSlice[]
+  slicesOf(namespace: string, service: string): readonly EndpointSlice[]
   /** The Services whose cluster IP or endpoints have this reverse name. */
   servicesAt(reverse: string): readonly Service[]
 }
@@ -140,7 +142,7 @@ function targetsOf(service: Service, zone: Zone): readonly Target[] {
 
 function endpointsOf(service: Service, zone: Zone): readonly Target[] {
   const { namespace = '', name } = service.metadata
-  const isPublished = ({ conditions }: SliceEndpoint): boolean =>
+  const isPublished = ({ conditions }: Endpoint): boolean =>
     service.spec?.publishNotReadyAddresses === true || conditions?.ready !== false
   const slices = zone.slicesOf(namespace, name).filter(({ addressType }) => addressType !== 'FQDN')
   return slices.flatMap(({ endpoints, ports }) =>

@@ -2,7 +2,8 @@
  * Changes the cluster IP of a guest's Service. Only an ExternalName Service can get a new one, so the Service is parked as
  * one for a moment, with its spec in an annotation. Unlike deleting it, this keeps its UID and loses nothing in a crash.
  */
-import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/service.ts'
+
+import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/core.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
 import { syncerKey } from '../names.ts'

@@ -1,5 +1,7 @@
 /** The admission webhook that gives a guest's Service the host's cluster IP before anybody can read another. */
-import type { Service, ServiceSpec, WebhookConfiguration } from '../../../api/builtin/service.ts'
+
+import type { Service, ServiceSpec } from '../../../api/builtin/core.ts'
+import type { MutatingWebhookConfiguration } from '../../../api/builtin/generated/types.ts'
 import type { Draft } from '../../../api/resource.ts'
 import { guestOf } from '../names.ts'
 import type { Pair } from '../plan.ts'
@@ -10,7 +12,7 @@ import { newTwin, type ServiceContext } from './twin.ts'
 export const WEBHOOK_NAME = 'services.vkobe.kobe.kunobi.ninja'
 
 /** Every default is spelt out, so that the stored object equals this one. */
-export function webhookConfiguration(url: string, caBundle: string): Draft<WebhookConfiguration> {
+export function webhookConfiguration(url: string, caBundle: string): Draft<MutatingWebhookConfiguration> {
   const rule = { apiGroups: [''], apiVersions: ['v1'], resources: ['services'], scope: 'Namespaced' }
   // Other updates keep their cluster IP, and so work while the syncer restarts.
   const expression = "oldObject == null || oldObject.spec.type == 'ExternalName'"

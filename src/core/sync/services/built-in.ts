@@ -1,12 +1,6 @@
 /** `default/kubernetes` and `kube-system/kube-dns` have no twins. They show the addresses of the member's own Services. */
-import { ENDPOINTS, type Endpoints } from '../../../api/builtin/core.ts'
-import {
-  SERVICE_NAME_LABEL,
-  SERVICE_SLICES,
-  SERVICES,
-  type Service,
-  type ServiceSlice,
-} from '../../../api/builtin/service.ts'
+import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../../api/builtin/core.ts'
+import { ENDPOINT_SLICES, type EndpointSlice, SERVICE_NAME_LABEL } from '../../../api/builtin/networking.ts'
 import type { ObjectMeta } from '../../../api/resource.ts'
 import type { Action, Plan } from '../plan.ts'
 import { planAddress, unparked } from './address.ts'
@@ -44,7 +38,7 @@ export const isBuiltIn = (metadata: ObjectMeta): boolean => builtInOf(metadata) 
 export interface BuiltInObjects {
   readonly service: Service | undefined
   readonly endpoints: Endpoints | undefined
-  readonly slice: ServiceSlice | undefined
+  readonly slice: EndpointSlice | undefined
 }
 
 export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings }: ServiceContext): Plan {
@@ -64,7 +58,7 @@ export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings
     actions: [
       ...planOwnService(builtIn, ip, stored.service),
       ...ensure({ side: 'guest', type: ENDPOINTS }, endpoints, stored.endpoints),
-      ...ensure({ side: 'guest', type: SERVICE_SLICES }, slice, stored.slice),
+      ...ensure({ side: 'guest', type: ENDPOINT_SLICES }, slice, stored.slice),
     ],
   }
 }

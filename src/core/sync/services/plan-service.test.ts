@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Service, ServiceSpec } from '../../../api/builtin/service.ts'
+import type { Service, ServiceSpec } from '../../../api/builtin/core.ts'
 import type { Action } from '../plan.ts'
 import type { SyncPolicy } from '../settings.ts'
 import { planAdmission } from './admission.ts'

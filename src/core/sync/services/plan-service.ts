@@ -8,7 +8,7 @@
  *   otherwise                                          spec down, load balancer status up
  */
 
-import { SERVICES, type Service } from '../../../api/builtin/service.ts'
+import { SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { guestOf, hostMetadata } from '../names.ts'

@@ -1,5 +1,7 @@
 /** Copies the EndpointSlices of Services without a selector to the host. For the others, the host makes its own. */
-import { SERVICE_NAME_LABEL, SERVICE_SLICES, type Service, type ServiceSlice } from '../../../api/builtin/service.ts'
+
+import type { Service } from '../../../api/builtin/core.ts'
+import { ENDPOINT_SLICES, type EndpointSlice, SERVICE_NAME_LABEL } from '../../../api/builtin/networking.ts'
 import { guestOf, type HostPlace, hostMetadata, hostNameOf } from '../names.ts'
 import { NOTHING, type Pair, type Plan, removeFromHost } from '../plan.ts'
 import { unparked } from './address.ts'
@@ -7,11 +9,11 @@ import { isBuiltIn } from './built-in.ts'
 import { ensure } from './ensure.ts'
 import { hasSelector, needsAddress } from './twin.ts'
 
-const HOST = { side: 'host', type: SERVICE_SLICES } as const
+const HOST = { side: 'host', type: ENDPOINT_SLICES } as const
 
 /** @param service the guest's Service that the slice names */
 export function planSlice(
-  { guest, host: twin }: Pair<ServiceSlice>,
+  { guest, host: twin }: Pair<EndpointSlice>,
   service: Service | undefined,
   place: HostPlace,
 ): Plan {
@@ -19,7 +21,7 @@ export function planSlice(
   const isWanted = guest !== undefined && guest.addressType !== 'FQDN' && service !== undefined && isManual(service)
   // The address type cannot be changed.
   if (!isWanted || (twin !== undefined && twin.addressType !== guest.addressType)) {
-    return { actions: removeFromHost(SERVICE_SLICES, twin) }
+    return { actions: removeFromHost(ENDPOINT_SLICES, twin) }
   }
   const metadata = hostMetadata(guest, place)
   const labels = {

@@ -1,6 +1,5 @@
 /** The host Service that routes the cluster IP of a guest's Service. It is built from an allow-list. */
-import type { ServicePort } from '../../../api/builtin/core.ts'
-import type { Service, ServiceSpec } from '../../../api/builtin/service.ts'
+import type { Service, ServicePort, ServiceSpec } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
 import { hostLabels } from '../labels.ts'
 import { type HostPlace, hostMetadata } from '../names.ts'

@@ -1,6 +1,7 @@
 /** The part of the syncer that is the guest's DNS server. */
 import { readFileSync } from 'node:fs'
-import { SERVICE_SLICES, SERVICES } from '../../../api/builtin/service.ts'
+import { SERVICES } from '../../../api/builtin/core.ts'
+import { ENDPOINT_SLICES } from '../../../api/builtin/networking.ts'
 import { clusterDomainOf } from '../../../core/sync/settings.ts'
 import type { Frame, Part } from '../frame.ts'
 import { createResponder } from './responder.ts'
@@ -13,7 +14,7 @@ export function createDnsPart(
   host: HostDns = parseResolvConf(readFileSync('/etc/resolv.conf', 'utf8')),
   address = settings.dnsIp.includes(':') ? '::' : '0.0.0.0',
 ): Part {
-  const zone = zoneOf(clusterDomainOf(settings), guest.cache(SERVICES), guest.cache(SERVICE_SLICES))
+  const zone = zoneOf(clusterDomainOf(settings), guest.cache(SERVICES), guest.cache(ENDPOINT_SLICES))
   return {
     start: (signal) => serveDns(createResponder(zone, host, log), { address, port: settings.ports.dns }, log, signal),
   }

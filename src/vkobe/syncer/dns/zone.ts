@@ -1,11 +1,13 @@
 /** The guest's zone as a view of the caches, so that a name resolves as soon as its Service is seen. */
-import { type Service, type ServiceSlice, serviceNameOf } from '../../../api/builtin/service.ts'
+
+import type { Service } from '../../../api/builtin/core.ts'
+import { type EndpointSlice, serviceNameOf } from '../../../api/builtin/networking.ts'
 import { reverseName } from '../../../core/sync/dns/addresses.ts'
 import type { Zone } from '../../../core/sync/dns/records.ts'
 import type { Informer } from '../../../kube/cache/informer.ts'
 import { keyOf } from '../../../kube/object-key.ts'
 
-export function zoneOf(domain: string, services: Informer<Service>, slices: Informer<ServiceSlice>): Zone {
+export function zoneOf(domain: string, services: Informer<Service>, slices: Informer<EndpointSlice>): Zone {
   const reversed = (addresses: readonly string[]): string[] => addresses.flatMap((one) => reverseName(one) ?? [])
   services.addIndex('namespace', ({ metadata }) => [metadata.namespace ?? ''])
   services.addIndex('reverse', ({ spec }) => reversed([spec?.clusterIP ?? '']))

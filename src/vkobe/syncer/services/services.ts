@@ -1,7 +1,8 @@
 /** The part of the syncer that gives the guest's Services addresses that the host routes. */
 import { readFileSync } from 'node:fs'
-import { ENDPOINTS } from '../../../api/builtin/core.ts'
-import { MUTATING_WEBHOOKS, SERVICE_SLICES, SERVICES } from '../../../api/builtin/service.ts'
+import { ENDPOINTS, SERVICES } from '../../../api/builtin/core.ts'
+import { MUTATING_WEBHOOKS } from '../../../api/builtin/extensions.ts'
+import { ENDPOINT_SLICES } from '../../../api/builtin/networking.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import type { Action } from '../../../core/sync/plan.ts'
 import { WEBHOOK_NAME, webhookConfiguration } from '../../../core/sync/services/admission.ts'
@@ -42,7 +43,7 @@ export function createServicesPart(frame: Frame): Part {
 function createBuiltInController(frame: Frame, onComplete: () => void): Controller {
   const { guest, settings, clock, log } = frame
   const webhooks = guest.cache(MUTATING_WEBHOOKS)
-  const [services, endpoints, slices] = [guest.cache(SERVICES), guest.cache(ENDPOINTS), guest.cache(SERVICE_SLICES)]
+  const [services, endpoints, slices] = [guest.cache(SERVICES), guest.cache(ENDPOINTS), guest.cache(ENDPOINT_SLICES)]
   const url = `https://${settings.syncerHost}:${settings.ports.webhook}/services`
   const webhook = webhookConfiguration(url, readFileSync(settings.tls.caFile, 'base64'))
   const plan = (): Action[] => [

@@ -1,5 +1,7 @@
 /** The controllers that keep the twins of Services, and those of EndpointSlices that users write. */
-import { SERVICE_SLICES, SERVICES, type Service, serviceNameOf } from '../../../api/builtin/service.ts'
+
+import { SERVICES, type Service } from '../../../api/builtin/core.ts'
+import { ENDPOINT_SLICES, serviceNameOf } from '../../../api/builtin/networking.ts'
 import type { Draft } from '../../../api/resource.ts'
 import type { Action } from '../../../core/sync/plan.ts'
 import { planService } from '../../../core/sync/services/plan-service.ts'
@@ -50,10 +52,10 @@ function withAnyAddress({ spec: { clusterIP: _, ...spec } = {}, ...twin }: Draft
 }
 
 export function createSliceController(frame: Frame): Controller {
-  const [slices, services] = [frame.guest.cache(SERVICE_SLICES), frame.guest.cache(SERVICES)]
+  const [slices, services] = [frame.guest.cache(ENDPOINT_SLICES), frame.guest.cache(SERVICES)]
   slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
   return createPairController(frame, {
-    type: SERVICE_SLICES,
+    type: ENDPOINT_SLICES,
     plan: (pair, { namespace }) =>
       planSlice(pair, pair.guest && services.get(namespace, serviceNameOf(pair.guest)), frame.place),
     sources: (controller) => [

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
-import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/service.ts'
+import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { hostNameOf } from '../../../core/sync/names.ts'

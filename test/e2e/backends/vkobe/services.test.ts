@@ -4,7 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { assetsDir } from '../../../../scripts/assets/kubernetes.ts'
-import { SERVICE_NAME_LABEL, SERVICE_SLICES, SERVICES } from '../../../../src/api/builtin/service.ts'
+import { SERVICES } from '../../../../src/api/builtin/core.ts'
+import { ENDPOINT_SLICES, SERVICE_NAME_LABEL } from '../../../../src/api/builtin/networking.ts'
 import { reverseName } from '../../../../src/core/sync/dns/addresses.ts'
 import { servicesContract, untilRouted } from '../../../contract/syncer-services.ts'
 import { hostOf, REAL_HOST } from '../../../support/harness/host-under-test.ts'
@@ -82,7 +83,7 @@ describe.runIf(needs('kubernetes'))('the Services of a guest with a real API ser
     await world.create('set', { clusterIP: 'None' })
     await world.create('empty', { clusterIP: 'None' })
     await world.create('link', { type: 'ExternalName', externalName: 'plain.default.svc.cluster.local' })
-    await world.guest.create(SERVICE_SLICES, {
+    await world.guest.create(ENDPOINT_SLICES, {
       metadata: { ...ref('set-1'), labels: { [SERVICE_NAME_LABEL]: 'set' } },
       addressType: 'IPv4',
       ports: PORTS,

@@ -182,8 +182,8 @@ function network(world: World, space: Space): void {
       guest: party(await space().untilTwin(PODS, 'web')),
       member: party(await client.get(PODS, { namespace: NAMESPACE, name: `${space().lease.cluster_name}-server-0` })),
       operator: party(operators.items[0]!),
-      hostApi: { address: api.endpoints[0]!.addresses[0]! },
-      hostApiPort: api.ports[0]!.port,
+      hostApi: { address: api.endpoints![0]!.addresses[0]! },
+      hostApiPort: api.ports![0]!.port!,
     })
     expect(wrong).toEqual([])
   })
@@ -274,7 +274,7 @@ function neighbour(world: World, first: Space, controlPlane: ControlPlane): void
         namespace: space().lease.hostNamespace,
         labelSelector,
       })
-      return items.flatMap(({ endpoints }) => endpoints.map(({ targetRef }) => targetRef.uid))
+      return items.flatMap(({ endpoints }) => endpoints!.map(({ targetRef }) => targetRef!.uid))
     }
     for (const space of [first, second]) {
       expect(await backends(space)).toEqual([(await space().untilTwin(PODS, 'web')).metadata.uid])

@@ -1,8 +1,10 @@
 /** Runs the job of a bootstrap as a Job of the host cluster, with the member's admin kubeconfig and no credential of the host. */
 import { JOBS, type Job } from '../../../../api/builtin/batch.ts'
+import type { Container } from '../../../../api/builtin/pod.ts'
 import { apiVersionOf, type Draft } from '../../../../api/resource.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES } from '../../../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { getIfPresent } from '../../../../kube/get-if-present.ts'
@@ -55,14 +57,14 @@ function renderJob({ namespace, uid, instance, bootstrap, jobName, job }: Bootst
   }
   const env = { KUBECONFIG: `${MOUNT_PATH}/${KUBECONFIG_KEY}`, ...job.env }
   const { runAsUser, ...settings } = job
-  const container = {
+  const container = omitUndefined<Container>({
     ...settings,
     securityContext: runAsUser === undefined ? undefined : { ...RESTRICTED, runAsUser },
     name: 'bootstrap',
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
     volumeMounts: [{ name: 'kubeconfig', mountPath: MOUNT_PATH, readOnly: true }],
     terminationMessagePolicy: 'FallbackToLogsOnError',
-  }
+  })
   const owner = { apiVersion: apiVersionOf(CLUSTER_INSTANCES), kind: CLUSTER_INSTANCES.kind, name: instance, uid }
   return {
     // The pod does not get the cluster label: that would make it one of the member's own pods.
