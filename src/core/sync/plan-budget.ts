@@ -17,7 +17,7 @@ export function planBudget({ guest, host }: Pair<DisruptionBudget>, place: HostP
     unhealthyPodEvictionPolicy,
   }
   const write = { side: 'host', type: DISRUPTION_BUDGETS } as const
-  if (host !== undefined) return { actions: [{ ...write, kind: 'Update', object: host, fields: { spec } }] }
+  if (host !== undefined) return { actions: [{ ...write, kind: 'Patch', object: host, spec }] }
   const object = { metadata: hostMetadata(guest, place), spec }
   return { actions: [{ ...write, kind: 'Create', object }] }
 }

@@ -61,7 +61,7 @@ export function planClaim(observed: ObservedClaim): Plan {
 /** The guest's controller manager protects a volume for as long as its phase is Bound. */
 function release(object: PersistentVolume): Action[] {
   const write = { side: 'guest', type: PERSISTENT_VOLUMES, object } as const
-  const status: Action = { ...write, kind: 'SetStatus', status: { ...object.status, phase: 'Released' } }
+  const status: Action = { ...write, kind: 'PatchStatus', status: { ...object.status, phase: 'Released' } }
   return isDeleting(object) ? [status] : [status, { ...write, kind: 'Delete' }]
 }
 
@@ -70,7 +70,7 @@ function planWithoutHost({ classes, place, standIns }: ObservedClaim, guest: Per
   // A new claim on the host would be an empty volume under the name of one that had data.
   if ([guest.spec.volumeName, ...standIns.map(({ metadata }) => metadata.name)].includes(standInName(guest))) {
     return {
-      actions: [{ kind: 'SetStatus', side: 'guest', type: VOLUME_CLAIMS, object: guest, status: { phase: 'Lost' } }],
+      actions: [{ kind: 'PatchStatus', side: 'guest', type: VOLUME_CLAIMS, object: guest, status: { phase: 'Lost' } }],
       notes: [
         warning('ClaimLost', 'The claim was deleted on the host cluster. Delete it here too, and create it again.'),
       ],
@@ -110,16 +110,14 @@ function planBinding({ standIns }: ObservedClaim, guest: PersistentVolumeClaim, 
   const claim = { side: 'guest', type: VOLUME_CLAIMS, object: guest } as const
   const { storageClassName = host.spec.storageClassName } = guest.spec
   const resources = { ...host.spec.resources, requests: { storage: sizeOf(guest) } }
-  const grow = { kind: 'Update', side: 'host', type: VOLUME_CLAIMS, object: host } as const
+  const grow = { kind: 'Patch', side: 'host', type: VOLUME_CLAIMS, object: host } as const
   return {
     actions: [
-      { ...volume, kind: 'Update', fields: { spec: { ...standIn.spec, ...RECLAIM, capacity: size } } },
-      { ...volume, kind: 'SetStatus', status: { ...standIn.status, phase: 'Bound' } },
-      { ...claim, kind: 'Update', fields: { spec: { ...guest.spec, volumeName, storageClassName } } },
-      { ...claim, kind: 'SetStatus', status: { phase, accessModes, capacity, conditions } },
-      ...(quantityOf(sizeOf(guest)) > quantityOf(sizeOf(host))
-        ? [{ ...grow, fields: { spec: { ...host.spec, resources } } }]
-        : []),
+      { ...volume, kind: 'Patch', spec: { ...standIn.spec, ...RECLAIM, capacity: size } },
+      { ...volume, kind: 'PatchStatus', status: { ...standIn.status, phase: 'Bound' } },
+      { ...claim, kind: 'Patch', spec: { ...guest.spec, volumeName, storageClassName } },
+      { ...claim, kind: 'PatchStatus', status: { phase, accessModes, capacity, conditions } },
+      ...(quantityOf(sizeOf(guest)) > quantityOf(sizeOf(host)) ? [{ ...grow, spec: { ...host.spec, resources } }] : []),
     ],
     notes: standIn.spec.persistentVolumeReclaimPolicy === 'Retain' ? [NOT_RETAINED] : [],
   }

@@ -52,8 +52,8 @@ function planShown(guest: Node | undefined, host: Node, settings: Surroundings['
   }
   return {
     actions: [
-      { ...write, kind: 'Update', object: guest, metadata: { labels }, fields: { spec } },
-      { ...write, kind: 'SetStatus', object: guest, status },
+      { ...write, kind: 'Patch', object: guest, metadata: { labels }, spec },
+      { ...write, kind: 'PatchStatus', object: guest, status },
     ],
   }
 }

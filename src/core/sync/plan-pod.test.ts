@@ -41,8 +41,8 @@ const plan = (guest: Pod | undefined, host: Pod | undefined, more: Partial<Obser
     { guest, host, place: PLACE, settings: SETTINGS, tokenSecret: undefined, referred: () => NO_REFERENCES, ...more },
     NOW,
   )
-const statusOf = ({ actions }: Plan): PodStatus | undefined => actions.find((one) => one.kind === 'SetStatus')?.status
-const STATUS = 'SetStatus guest Pod'
+const statusOf = ({ actions }: Plan): PodStatus | undefined => actions.find((one) => one.kind === 'PatchStatus')?.status
+const STATUS = 'PatchStatus guest Pod'
 
 describe('the life of a pod', () => {
   test.each<[string, Pod | undefined, Pod | undefined, string[]]>([
@@ -180,7 +180,11 @@ describe('changes of a running pod', () => {
 
   test('a resize is recorded only after the host has accepted it', () => {
     const guest = started({ containers: [{ name: 'main', image: 'app:1', resources: { requests: { cpu: '2' } } }] })
-    expect(actionLines(plan(guest, twin))).toEqual([STATUS, 'Patch host Pod resize', 'Patch host Pod'])
+    expect(actionLines(plan(guest, twin))).toEqual([
+      STATUS,
+      'StrategicPatch host Pod resize',
+      'StrategicPatch host Pod',
+    ])
   })
 
   test('an ephemeral container passes the same allow-list, and its status says why it waits', () => {

@@ -16,6 +16,7 @@ import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { PODS, type Pod, type PodStatus } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'
+import type { Note } from '../../api/write.ts'
 import { ephemeralClaimsOf, isFinished } from '../drain/pod.ts'
 import { type HostPodInput, hostPod } from './host-pod.ts'
 import { guestOf } from './names.ts'
@@ -24,7 +25,6 @@ import {
   ignored,
   isTwin,
   NOTHING,
-  type Note,
   type Pair,
   type Plan,
   removeFromHost,
@@ -69,7 +69,7 @@ function planWithoutHost(observed: ObservedPod, now: number): Plan {
 }
 
 const setStatus = (guest: Pod, status: PodStatus): Action => ({
-  kind: 'SetStatus',
+  kind: 'PatchStatus',
   side: 'guest',
   type: PODS,
   object: guest,

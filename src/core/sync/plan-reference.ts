@@ -30,5 +30,5 @@ export function planReference(type: ResourceType, { guest, host }: Pair<Referenc
   if (host === undefined) return [create]
   // The type of a Secret cannot be changed.
   if (type === SECRETS && host.type !== secretType) return [...removeFromHost(type, host), create]
-  return [{ kind: 'Update', side: 'host', type, object: host, metadata: { annotations }, fields }]
+  return [{ kind: 'Patch', side: 'host', type, object: host, metadata: { annotations }, fields }]
 }

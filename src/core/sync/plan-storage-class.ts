@@ -35,5 +35,5 @@ export function planStorageClass({ guest, host }: Pair<StorageClass>, allowed: r
   }
   if ((Object.keys(fixed) as (keyof typeof fixed)[]).some((field) => guest[field] !== host[field])) return remove
   const fields = { allowVolumeExpansion }
-  return { actions: [{ ...write, kind: 'Update', object: guest, metadata: { annotations }, fields }] }
+  return { actions: [{ ...write, kind: 'Patch', object: guest, metadata: { annotations }, fields }] }
 }

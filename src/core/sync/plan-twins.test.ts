@@ -111,14 +111,14 @@ describe('a claim', () => {
     const { actions, notes } = planClaim({ ...bound, standIns: [retained] })
     expect(actions[0]).toMatchObject({
       object: retained,
-      fields: { spec: { persistentVolumeReclaimPolicy: 'Delete' } },
+      spec: { persistentVolumeReclaimPolicy: 'Delete' },
     })
     expect(notes).toMatchObject([{ reason: 'NotRetained' }])
   })
 
   test('that the host has lost is reported, and gets no empty volume', () => {
     expect(plan(claim({ volumeName: 'pvc-uid-data' }))).toMatchObject({
-      actions: [{ kind: 'SetStatus', status: { phase: 'Lost' } }],
+      actions: [{ kind: 'PatchStatus', status: { phase: 'Lost' } }],
       notes: [{ reason: 'ClaimLost' }],
     })
   })

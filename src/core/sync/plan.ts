@@ -1,7 +1,8 @@
 /** What the planners of the syncer answer. A write that would change nothing is skipped when the plan is carried out. */
 import type { Secret } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
-import { type Draft, type DraftObject, isDeleting, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { type Draft, isDeleting, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import type { BindPod, Note, Write } from '../../api/write.ts'
 import { guestOf, type HostPlace } from './names.ts'
 import type { SyncerSettings } from './settings.ts'
 
@@ -17,14 +18,6 @@ export interface Surroundings {
   readonly place: HostPlace
 }
 
-interface Write<Kind, Subject = KubeObject> {
-  readonly kind: Kind
-  readonly side: 'guest' | 'host'
-  readonly type: ResourceType
-  /** As it was observed, which fences the write. */
-  readonly object: Subject
-}
-
 export interface TokenRequest {
   /** The key of the token in the pod's Secret. */
   readonly key: string
@@ -33,18 +26,8 @@ export interface TokenRequest {
 }
 
 export type Action =
-  | Write<'Create', DraftObject>
-  /** Each field of `fields`, and of `metadata`, replaces the observed one. */
-  | (Write<'Update'> & { readonly metadata?: object; readonly fields?: object })
-  | (Write<'SetStatus'> & { readonly status: object })
-  /** A strategic merge patch, for the lists of a pod. */
-  | (Write<'Patch'> & {
-      readonly metadata?: object
-      readonly spec?: object
-      readonly subresource?: 'ephemeralcontainers' | 'resize'
-    })
-  | (Write<'Delete'> & { readonly gracePeriodSeconds?: number; readonly ifUnchanged?: boolean })
-  | { readonly kind: 'Bind'; readonly pod: Pod; readonly node: string }
+  | (Exclude<Write, BindPod> & { readonly side: 'guest' | 'host' })
+  | BindPod
   /** Requests the tokens from the guest, and writes them into the Secret on the host. */
   | {
       readonly kind: 'WriteTokens'
@@ -53,15 +36,9 @@ export type Action =
       readonly secret: Draft<Secret>
     }
 
-/** Becomes an Event of the guest's object. */
-export interface Note {
-  readonly type: 'Normal' | 'Warning'
-  readonly reason: string
-  readonly message: string
-}
-
 export interface Plan {
   readonly actions: readonly Action[]
+  /** They are about the guest's object. */
   readonly notes?: readonly Note[]
   readonly requeueAfterMs?: number | undefined
 }

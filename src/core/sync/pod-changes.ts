@@ -11,7 +11,7 @@ import { CONTAINER_FIELDS } from './pod-fields.ts'
 type Texts = Readonly<Record<string, string>>
 
 export function planChanges(guest: Pod, host: Pod): Action[] {
-  const patch = { kind: 'Patch', side: 'host', type: PODS, object: host } as const
+  const patch = { kind: 'StrategicPatch', side: 'host', type: PODS, object: host } as const
   const { labels: held = {}, annotations: sent = {} } = host.metadata
   const wanted = hostLabels(guest.metadata.namespace ?? '', guest.metadata.labels)
   const removed = Object.keys(held).filter((key) => key.startsWith(GUEST_LABEL_PREFIX) && !(key in wanted))
@@ -64,7 +64,13 @@ export function planDebugging(guest: Pod, host: Pod, input: () => ContainerInput
     })
   const accepted = added.filter(({ refused }) => refused.length === 0)
   const spec = { ephemeralContainers: accepted.map(({ kept }) => hostContainer(kept, input())) }
-  const patch = { kind: 'Patch', side: 'host', type: PODS, object: host, subresource: 'ephemeralcontainers' } as const
+  const patch = {
+    kind: 'StrategicPatch',
+    side: 'host',
+    type: PODS,
+    object: host,
+    subresource: 'ephemeralcontainers',
+  } as const
   return {
     actions: accepted.length === 0 ? [] : [{ ...patch, spec }],
     dropped: accepted.flatMap(({ dropped }) => dropped),

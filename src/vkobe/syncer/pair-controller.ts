@@ -5,8 +5,9 @@
 import { PODS } from '../../api/builtin/pod.ts'
 import { VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { Note } from '../../api/write.ts'
 import { guestOf, hostName } from '../../core/sync/names.ts'
-import { type Action, NOTHING, type Note, type Pair, type Plan, warning } from '../../core/sync/plan.ts'
+import { type Action, NOTHING, type Pair, type Plan, warning } from '../../core/sync/plan.ts'
 import type { ObjectRef } from '../../kube/client/client.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { ReconcileLoop } from '../../kube/controller/reconcile-loop.ts'
@@ -98,7 +99,7 @@ export async function syncPair<T extends KubeObject>(
 const isFinal = (action: Action): boolean =>
   action.kind === 'Delete' ||
   (action.kind === 'Create' && (action.type === PODS || action.type === VOLUME_CLAIMS)) ||
-  (action.kind === 'SetStatus' && 'phase' in action.status && action.status.phase === 'Lost')
+  (action.kind === 'PatchStatus' && 'phase' in action.status && action.status.phase === 'Lost')
 
 async function planAfresh<T extends KubeObject>(
   frame: Frame,

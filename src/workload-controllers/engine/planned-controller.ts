@@ -11,6 +11,7 @@ import { refOf } from '../../kube/client/request-path.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/controller.ts'
 import { enqueueOnChange, type KeysOf } from '../../kube/controller/sources.ts'
+import { createWriter } from '../../kube/controller/writer.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
@@ -100,7 +101,7 @@ async function pass<T extends KubeObject, Observed>(
   const wait = expectations.waitMs(key)
   if (wait !== undefined) return { requeueAfterMs: wait }
   const { type } = options.subjects
-  const execution = { deps, expectations, key, fieldManager: options.component, written: new Map() }
+  const execution = { deps, expectations, key, write: createWriter(deps.client, options.component) }
   const adoptions = adoptionsBy(options, subject)
   if (adoptions.length > 0) {
     // The cache may not show yet that the subject is being deleted. What it orphans would be adopted again, and deleted with it.

@@ -32,7 +32,7 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a delete is not fenced by UID',
     breaks: 'S3',
-    file: 'src/vkobe/syncer/execute.ts',
+    file: 'src/kube/controller/writer.ts',
     find: '{ uid: object.metadata.uid }',
     replace: '{}',
     worlds: ['syncer-late'],

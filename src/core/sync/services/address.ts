@@ -23,7 +23,7 @@ export function unparked(service: Service): Service {
 /** Returns the next write, or none if the Service has the address. */
 export function planAddress(stored: Service, allocated: ServiceSpec): Action[] {
   const replace = ({ metadata, spec }: Service): Action[] => [
-    { kind: 'Update', side: 'guest', type: SERVICES, object: stored, metadata, fields: { spec } },
+    { kind: 'Patch', side: 'guest', type: SERVICES, object: stored, metadata, spec },
   ]
   const service = unparked(stored)
   if (service !== stored) return replace({ ...service, spec: withAllocations(service.spec ?? {}, allocated) })

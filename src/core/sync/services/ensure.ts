@@ -15,5 +15,5 @@ export function ensure<T extends DraftObject>(
     marks[field] && { [field]: { ...stored.metadata[field], ...marks[field] } }
   const metadata = { ...stored.metadata, ...merged('labels'), ...merged('annotations') }
   const isSame = canonicalJson({ ...stored, ...fields, metadata }) === canonicalJson(stored)
-  return isSame ? [] : [{ ...place, kind: 'Update', object: stored, metadata, fields }]
+  return isSame ? [] : [{ ...place, kind: 'Patch', object: stored, metadata, fields }]
 }

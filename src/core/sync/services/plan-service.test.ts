@@ -28,7 +28,9 @@ const kinds = (guest: Service | undefined, twin: Service, now = 0) =>
 
 /** The Service after the first action, if that is an update. */
 const updated = ([action]: readonly Action[]) =>
-  action?.kind === 'Update' ? ({ ...action.object, ...action.fields, metadata: action.metadata } as Service) : undefined
+  action?.kind === 'Patch'
+    ? ({ ...action.object, spec: action.spec, ...action.fields, metadata: action.metadata } as Service)
+    : undefined
 
 describe('planService', () => {
   it('waits two minutes for the Service of a twin that the webhook has made', () => {
@@ -78,7 +80,7 @@ describe('planService', () => {
     const guest = guestOf({ type: 'LoadBalancer' })
     const status = { loadBalancer: { ingress: [{ hostname: 'lb.test' }] } }
     const twin = { ...twinOf(guest, open), status }
-    expect(planService({ guest, host: twin }, open, 0).actions).toMatchObject([{ kind: 'SetStatus', status }])
+    expect(planService({ guest, host: twin }, open, 0).actions).toMatchObject([{ kind: 'PatchStatus', status }])
     expect(planService({ guest: { ...guest, status }, host: twin }, open, 0).actions).toEqual([])
   })
 })

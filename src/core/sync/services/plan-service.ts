@@ -10,9 +10,10 @@
 
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { isDeleting } from '../../../api/resource.ts'
+import type { Note } from '../../../api/write.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { guestOf, hostMetadata } from '../names.ts'
-import { type Action, NOTHING, type Note, type Pair, type Plan, removeFromHost, warning } from '../plan.ts'
+import { type Action, NOTHING, type Pair, type Plan, removeFromHost, warning } from '../plan.ts'
 import { planAddress, unparked } from './address.ts'
 import { isBuiltIn } from './built-in.ts'
 import { ensure } from './ensure.ts'
@@ -67,5 +68,5 @@ function planStatus(guest: Service, twin: Service): Action[] {
   const addresses = (list: typeof ingress = []): string => canonicalJson(list.map(({ ip, hostname }) => [ip, hostname]))
   if (addresses(ingress) === addresses(guest.status?.loadBalancer?.ingress)) return []
   const status = { ...guest.status, loadBalancer: { ingress } }
-  return [{ kind: 'SetStatus', side: 'guest', type: SERVICES, object: guest, status }]
+  return [{ kind: 'PatchStatus', side: 'guest', type: SERVICES, object: guest, status }]
 }

@@ -1,9 +1,10 @@
 /** The host Service that routes the cluster IP of a guest's Service. It is built from an allow-list. */
 import type { Service, ServicePort, ServiceSpec } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
+import type { Note } from '../../../api/write.ts'
 import { hostLabels } from '../labels.ts'
 import { type HostPlace, hostMetadata } from '../names.ts'
-import { ignored, type Note, warning } from '../plan.ts'
+import { ignored, warning } from '../plan.ts'
 import type { SyncerSettings } from '../settings.ts'
 
 export interface ServiceContext {

@@ -1,0 +1,61 @@
+/** Carries out the writes of one pass. Each is fenced by the observed object, or by this pass's earlier change of it. */
+import { PODS } from '../../api/builtin/pod.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import type { BindPod, Change, DeleteObject, Write } from '../../api/write.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { KubeClient, Patch } from '../client/client.ts'
+import { objectPath, refOf } from '../client/request-path.ts'
+import { fencedStatusPatch, fenceOf } from '../fenced-patch.ts'
+import { ignoreNotFound } from '../get-if-present.ts'
+import { mergeDiff } from '../merge-diff.ts'
+
+/**
+ * Resolves with the object that the server stored, for the caller's cache. A change that makes no difference is not sent, and
+ * one whose object has gone is done. Every error of a creation or a deletion is left to the caller.
+ */
+export type Writer = (write: Write) => Promise<KubeObject | undefined>
+
+export function createWriter(client: KubeClient, fieldManager: string): Writer {
+  const written = new Map<string, KubeObject>()
+
+  async function change(write: Exclude<Write, { kind: 'Create' | 'Delete' | 'Bind' }>) {
+    const { type, object } = write
+    if (write.kind === 'Replace') return await client.replace(type, object, { fieldManager })
+    const patch = patchOf(write, written.get(object.metadata.uid) ?? object)
+    const subresource = write.kind === 'PatchStatus' ? 'status' : write.subresource
+    return patch && (await client.patch(type, refOf(object), patch, omitUndefined({ fieldManager, subresource })))
+  }
+
+  return async (write) => {
+    if (write.kind === 'Create') return await client.create(write.type, write.object, { fieldManager })
+    if (write.kind === 'Delete') return await remove(client, write)
+    if (write.kind === 'Bind') return await bind(client, write)
+    const answer = await ignoreNotFound(change(write))
+    if (answer !== undefined) written.set(answer.metadata.uid, answer)
+    return answer
+  }
+}
+
+function patchOf(write: Change, latest: KubeObject): Patch | undefined {
+  if (write.kind === 'PatchStatus') return fencedStatusPatch<object>(latest, write.status)
+  const { metadata, spec } = write
+  if (write.kind === 'StrategicPatch') {
+    return { type: 'strategic', body: { metadata: { ...metadata, ...fenceOf(latest) }, spec } }
+  }
+  const wanted = { ...latest, ...write.fields, ...(spec && { spec }), metadata: { ...latest.metadata, ...metadata } }
+  const body: { metadata?: object } | undefined = mergeDiff(latest, wanted)
+  return body && { type: 'merge', body: { ...body, metadata: { ...body.metadata, ...fenceOf(latest) } } }
+}
+
+async function remove(client: KubeClient, write: DeleteObject): Promise<undefined> {
+  const { type, object, gracePeriodSeconds, propagationPolicy } = write
+  const fence = write.ifUnchanged ? fenceOf(object) : { uid: object.metadata.uid }
+  await client.delete(type, refOf(object), omitUndefined({ ...fence, gracePeriodSeconds, propagationPolicy }))
+}
+
+async function bind(client: KubeClient, { pod, node }: BindPod): Promise<undefined> {
+  const metadata = { ...refOf(pod), uid: pod.metadata.uid }
+  const target = { apiVersion: 'v1', kind: 'Node', name: node }
+  const binding = { apiVersion: 'v1', kind: 'Binding', metadata, target }
+  await ignoreNotFound(client.raw('POST', objectPath(PODS, refOf(pod), 'binding'), binding))
+}
