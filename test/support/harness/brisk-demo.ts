@@ -1,4 +1,5 @@
 /** `kobe up --demo nodes` with a fast cloud, the real CLI, and every version of its Nodes. */
+import { DEPLOYMENTS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES, type Node } from '../../../src/api/builtin/node.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
@@ -63,6 +64,12 @@ export async function startBriskDemo(cleanup: AsyncDisposableStack, options: Tes
   // Disruption budgets would only slow the drains down.
   for (const budget of (await client.list(DISRUPTION_BUDGETS)).items)
     await client.delete(DISRUPTION_BUDGETS, refOf(budget))
+  // An operation does not wait for pods that were not Ready before it, so it would interrupt a workload that is still starting.
+  await until('the workloads are Ready', async () =>
+    [...(await client.list(DEPLOYMENTS)).items, ...(await client.list(STATEFUL_SETS)).items].every(
+      ({ spec, status }) => status?.readyReplicas === spec.replicas,
+    ),
+  )
   await demo.idle()
   return demo
 }
