@@ -7,8 +7,32 @@ const only = (name, comment, from, allowed) => ({
   to: { path: '^src/', pathNot: [from, '^src/base/', ...allowed] },
 })
 
+/** The folders of core/nodes, lowest first. Those in one entry do not import each other. */
+const NODE_LAYERS = [
+  'state',
+  'limits',
+  'availability|schedule|targets',
+  'batches',
+  'neighbours',
+  'run',
+  'replace|upgrade|scale',
+  'cluster',
+  'preview',
+  'rotation',
+]
+
 module.exports = {
   forbidden: [
+    ...NODE_LAYERS.map((layer, index) => ({
+      name: 'node-layers',
+      comment: 'Move what both need into a lower folder of NODE_LAYERS.',
+      severity: 'error',
+      from: { path: `^src/core/nodes/(${layer})/` },
+      to: {
+        path: '^src/core/nodes/.+/',
+        pathNot: `^src/core/nodes/(${['$1', ...NODE_LAYERS.slice(0, index)].join('|')})/`,
+      },
+    })),
     {
       name: 'no-cycles',
       severity: 'error',

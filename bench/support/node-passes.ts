@@ -1,6 +1,6 @@
 /** CPU time of the planners of nodes over a cluster of 5,000 nodes: idle, picking a batch, in the middle of one, and the scanner. */
 import { planManagedCluster } from '../../src/core/nodes/cluster/plan-managed-cluster.ts'
-import { planNodeOperation } from '../../src/core/nodes/run/plan-node-operation.ts'
+import { planNodeOperation } from '../../src/core/nodes/cluster/plan-node-operation.ts'
 import { T0 } from '../../test/support/fixtures/builders.ts'
 import { aMember, heldNodes, upToDate } from '../../test/support/fixtures/node-builders.ts'
 import { summarize } from './statistics.ts'

@@ -7,7 +7,7 @@ import { LEASES } from '../api/builtin/coordination.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
-import type { ClusterInsight } from '../core/nodes/preview/cluster-insight.ts'
+import type { ClusterInsight } from '../core/nodes/state/cluster-insight.ts'
 import { refOf } from '../kube/client/request-path.ts'
 
 const MINUTE = 60_000

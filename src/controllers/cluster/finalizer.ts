@@ -14,8 +14,8 @@ import {
   type Obstacle,
   stuck,
 } from '../../core/nodes/neighbours/unregistration.ts'
-import { momentOf } from '../../core/nodes/run/run-facts.ts'
-import { note } from '../../core/nodes/run/step.ts'
+import { momentOf } from '../../core/nodes/state/run-facts.ts'
+import { note } from '../../core/nodes/state/step.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { isProviderError } from '../../providers/provider.ts'

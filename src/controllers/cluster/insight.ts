@@ -3,8 +3,11 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { missingData } from '../../core/nodes/limits/problem.ts'
 import type { ObstacleFacts } from '../../core/nodes/model.ts'
+import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
+import { factsOf, planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
+import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import type {
   ClusterInsight,
   Refusal,
@@ -15,15 +18,12 @@ import type {
   SettingsChanges,
   SettingsCheck,
   ValidatedSettings,
-} from '../../core/nodes/preview/cluster-insight.ts'
-import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
-import { factsOf, planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
-import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
-import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
-import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
-import { imageChanges } from '../../core/nodes/rotation/rotate-request.ts'
-import type { RunFacts } from '../../core/nodes/run/run-facts.ts'
-import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
+} from '../../core/nodes/state/cluster-insight.ts'
+import { freezesFor } from '../../core/nodes/state/freeze.ts'
+import { missingData } from '../../core/nodes/state/problem.ts'
+import type { RunFacts } from '../../core/nodes/state/run-facts.ts'
+import { imageChanges } from '../../core/nodes/targets/rotate-request.ts'
+import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/targets/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'

@@ -3,10 +3,10 @@ import type { Node } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
-import { restartIdOf } from '../../core/nodes/run/restart.ts'
-import { momentOf, nodeTimeoutMs } from '../../core/nodes/run/run-facts.ts'
+import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { restartIdOf } from '../../core/nodes/state/restart.ts'
+import { momentOf, nodeTimeoutMs } from '../../core/nodes/state/run-facts.ts'
 import { objectKey } from '../../kube/object-key.ts'
 
 interface MarkOwner {

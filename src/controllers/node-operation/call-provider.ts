@@ -2,7 +2,7 @@
 
 import { assertNever } from '../../base/assert-never.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { ProviderAction } from '../../core/nodes/run/action.ts'
+import type { ProviderAction } from '../../core/nodes/state/action.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'
 import { ProviderError } from '../../providers/provider.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import { aboutNode, note } from '../../core/nodes/run/step.ts'
+import { aboutNode, note } from '../../core/nodes/state/step.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import { type NodeEventTargets, recordNodeEvents } from './node-events.ts'
 

@@ -1,8 +1,8 @@
 /** Runs the Freeze/Rotate state machine of each cluster. The caches only show whether there is work: writes follow fresh reads. */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { triggerCluster } from '../../core/nodes/rotation/freeze.ts'
 import { planRotation, type RotationPlan } from '../../core/nodes/rotation/plan-rotation.ts'
+import { triggerCluster } from '../../core/nodes/state/freeze.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/controller.ts'

@@ -1,7 +1,7 @@
 /** Reads the triggers for a reconcile. Freezes that cannot be read are never treated as absent. */
 import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { freezeName, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
+import { freezeName, renderFreeze } from '../../core/nodes/state/freeze.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { listTriggers } from '../../kube/triggers.ts'
 import type { ControllerDeps } from '../deps.ts'

@@ -19,7 +19,7 @@ import type {
   ProviderProblems,
   ScalingGroupFacts,
 } from './provider-facts.ts'
-import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
+import type { UpgradeFacts } from './upgrade-facts.ts'
 
 /** A cordon is `ours` if the node has the annotation that Kobe writes together with it. */
 export type Cordon = 'none' | 'ours' | 'foreign'

@@ -7,7 +7,7 @@ import type { OperationOutcome } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { NotificationEvent } from '../../api/v1alpha1/notifications.ts'
 import { blockedWork } from '../nodes/rotation/waiting.ts'
-import { hasEnded } from '../nodes/run/operation-status.ts'
+import { hasEnded } from '../nodes/state/operation.ts'
 
 export interface OperationRef {
   readonly name: string

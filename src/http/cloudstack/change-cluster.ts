@@ -1,8 +1,8 @@
 /** The commands that change a cluster. They only translate: permissions, checks and writes are those of `/v1`. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { holderOf, stateOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
+import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
+import { holderOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
 import { cancelAsCaller, startAsCaller, storeAsCaller } from '../clusters/caller-actions.ts'
 import { visibleOperation } from '../clusters/find-cluster.ts'

@@ -2,8 +2,8 @@
 import { quantityOf } from '../../api/quantity.ts'
 import type { ManagedCluster, NodeSettings, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
-import { holderOf, stateOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
+import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
+import { holderOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { cloudStackTime } from '../../net/cloudstack-signature.ts'
 
 /** Clients offer scale, upgrade and stop only for this type. */

@@ -1,5 +1,5 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
+import { stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { visibleClusters } from '../clusters/find-cluster.ts'
 import { CLUSTER_TYPE, clusterResponse } from './cluster-response.ts'
 import { CLUSTER_ID, type Command, clusterOf } from './command.ts'

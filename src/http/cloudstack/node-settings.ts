@@ -1,7 +1,7 @@
 /** The per-type maps of updateKubernetesCluster. */
 import type { ManagedCluster, NodeSettings } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
-import type { Refusal, SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
+import type { Refusal, SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
 import { SettingsRefusedError } from '../clusters/refusals.ts'
 import { ApiError } from '../errors.ts'
 import { invalidParameter } from './errors.ts'

@@ -2,7 +2,7 @@
 import type { FastifyRequest } from 'fastify'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
+import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
 import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
 import { beginOperation } from '../operations/begin-operation.ts'
 import { createOperation } from '../operations/create-operation.ts'

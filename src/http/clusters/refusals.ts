@@ -1,9 +1,9 @@
 /** API errors for requests that a cluster cannot accept right now. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { busyMessage } from '../../core/nodes/cluster/claim-cluster.ts'
-import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { Refusal, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
-import { refuseStoring } from '../../core/nodes/settings/store-settings.ts'
+import type { Refusal, SettingsCheck } from '../../core/nodes/state/cluster-insight.ts'
+import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { refuseStoring } from '../../core/nodes/targets/store-settings.ts'
 import { ApiError } from '../errors.ts'
 import type { ClusterServices } from './cluster-services.ts'
 

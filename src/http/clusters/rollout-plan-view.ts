@@ -1,5 +1,5 @@
 /** The plan of a rollout on the wire. */
-import type { PlannedBatch, RolloutPlan } from '../../core/nodes/preview/cluster-insight.ts'
+import type { PlannedBatch, RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import { noteView } from '../server/note-schema.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'
 

@@ -1,7 +1,7 @@
 /** Writes desired settings to a ManagedCluster. Each write is conditional on the version that was validated. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
-import type { SettingsChanges, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
+import type { SettingsChanges, SettingsCheck } from '../../core/nodes/state/cluster-insight.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'

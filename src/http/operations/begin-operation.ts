@@ -1,8 +1,8 @@
 /** Drives a new operation until it runs on its own or is rejected. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
-import { hasEnded } from '../../core/nodes/run/operation-status.ts'
+import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
+import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { writeSettings } from '../clusters/store-settings.ts'
 import { ApiError } from '../errors.ts'
 import { holds, refusalOf, untilDecided, untilEnded } from './await-operation.ts'

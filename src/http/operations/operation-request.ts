@@ -6,7 +6,7 @@ import type { NodeOperationSpec, RestartRequest } from '../../api/v1alpha1/node-
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
-import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
+import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
 import { invalidRequest } from '../errors.ts'
 import { idempotencyKeyOf, sorted } from '../leases/lease-request.ts'
 import type { CreateOperationBody } from './operation-schema.ts'

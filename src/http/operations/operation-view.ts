@@ -5,7 +5,8 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { hasEnded, isUnfinished } from '../../core/nodes/run/operation-status.ts'
+import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
+import { hasEnded } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
 
 /** `now` is epoch milliseconds. */

@@ -11,7 +11,7 @@ import {
   ownFreezes,
   renderFreeze,
   requestedFreezeName,
-} from '../../core/nodes/rotation/freeze.ts'
+} from '../../core/nodes/state/freeze.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'

@@ -5,7 +5,7 @@ import { aTrigger } from '../../../test/support/fixtures/rotation-builders.ts'
 import { createHttpWorld, type HttpWorld, QUIET_INSIGHT } from '../../../test/support/harness/http-world.ts'
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
-import type { ClusterInsight } from '../../core/nodes/preview/cluster-insight.ts'
+import type { ClusterInsight } from '../../core/nodes/state/cluster-insight.ts'
 
 /** An image called `refuse:<reason>` is refused for that reason. */
 const insight: ClusterInsight = {

@@ -1,5 +1,5 @@
 /** Stops, changes and starts one VM. */
-import { outOfDate } from '../../core/nodes/settings/out-of-date.ts'
+import { outOfDate } from '../../core/nodes/state/out-of-date.ts'
 import { type Machine, type MachineSettings, ProviderError } from '../provider.ts'
 import type { CloudStackClient, Params } from './client.ts'
 import { type Instance, isCloudManaged, readInstance } from './inventory.ts'

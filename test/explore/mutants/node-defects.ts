@@ -31,7 +31,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the only worker goes without being asked for',
     breaks: 'N1',
-    file: `${NODES}/run/left-out.ts`,
+    file: `${NODES}/limits/left-out.ts`,
     find: '&& !operation.spec.allowLastWorker)',
     replace: '&& operation.spec.allowLastWorker)',
     worlds: ['nodes-only-worker'],
@@ -79,7 +79,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the cordon of somebody else is removed',
     breaks: 'N3',
-    file: `${NODES}/run/action.ts`,
+    file: `${NODES}/state/action.ts`,
     find: "uncordon: node.cordon === 'ours'",
     replace: "uncordon: node.cordon !== 'none'",
     worlds: ['nodes-foreign-late'],
@@ -119,7 +119,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a node that never went down is taken for one that did',
     breaks: 'C26',
-    file: `${NODES}/run/node-step.ts`,
+    file: 'src/core/nodes/state/node-progress.ts',
     find: "member.machine?.state === 'Running' &&\n  !hasRestarted",
     replace: "member.machine?.state === 'Error' &&\n  !hasRestarted",
     worlds: ['nodes-roll'],
@@ -191,7 +191,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an operation works without holding the cluster',
     breaks: 'N8',
-    file: `${NODES}/run/plan-node-operation.ts`,
+    file: `${NODES}/cluster/plan-node-operation.ts`,
     find: 'const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid',
     replace: 'const mine = holder !== undefined',
     worlds: ['nodes-two-operations'],
@@ -199,7 +199,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an operation that ended and lost the answer takes the cluster again',
     breaks: 'ESR',
-    file: `${NODES}/run/plan-node-operation.ts`,
+    file: `${NODES}/cluster/plan-node-operation.ts`,
     find: 'const actions = back.length > 0 ? back : [lastAction(facts, outcome)]',
     replace: 'const actions = back',
     worlds: ['nodes-roll'],
@@ -239,7 +239,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a disk is asked to shrink',
     breaks: 'C21',
-    file: `${NODES}/settings/out-of-date.ts`,
+    file: `${NODES}/state/out-of-date.ts`,
     find: 'return outOfDate(machine, wanted).length === 0 ? {} : settings',
     replace: 'return outOfDate(machine, wanted).length === 0 ? {} : { ...settings, rootDiskSizeGB: 1 }',
     worlds: ['nodes-roll'],
@@ -271,7 +271,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'what was skipped is taken again, for ever',
     breaks: 'ESR',
-    file: `${NODES}/run/left-out.ts`,
+    file: `${NODES}/limits/left-out.ts`,
     find: 'if (facts.skipped.has(member.name))',
     replace: "if (facts.skipped.has(''))",
     worlds: ['nodes-drain-skip'],

@@ -15,7 +15,7 @@ export const breaking = (breaks: string, rows: readonly Row[]): PlantedDefect[] 
 
 export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N9', [
-    ['pods are evicted without a place', 'limits/preflight', '    roomProblem(facts, going),\n', '', 'nodes-huge'],
+    ['pods are evicted without a place', 'batches/preflight', '    roomProblem(facts, going),\n', '', 'nodes-huge'],
     [
       'a replacement that has joined is not looked at',
       'limits/room',
@@ -35,7 +35,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N10', [
     [
       'the next batch does not wait for evicted pods',
-      'limits/preflight',
+      'batches/preflight',
       '? recoveryProblem(facts) :',
       '? undefined :',
       'rotation-unknown',
@@ -70,12 +70,12 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     ],
     [
       'controllers are not stored before the eviction',
-      'run/plan-node-operation',
+      'cluster/plan-node-operation',
       'withRecords(facts, planHeld(facts))',
       'planHeld(facts)',
       'nodes-unknown',
     ],
-    ['a displaced pod pauses its own batch', 'limits/preflight', ' || mayBeOwnDoing(facts, type)', '', 'nodes-pinned'],
+    ['a displaced pod pauses its own batch', 'batches/preflight', ' || mayBeOwnDoing(facts, type)', '', 'nodes-pinned'],
     [
       "a pod behind somebody else's cordon holds the next batch",
       'availability/evicted-pods',
@@ -110,7 +110,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N12', [
     [
       'a replacement with a start-up taint is in service',
-      'replace/ledger',
+      'state/ledger',
       '(member.node && takesNoPods(view, member, member.node))',
       'undefined',
       'rotation-tainted-0',
@@ -127,16 +127,22 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N13', [
     [
       'a repair waits for the checks that the damage fails',
-      'limits/preflight',
+      'batches/preflight',
       'repairs ? CONTROL_PLANE_CHECKS : CHECKS',
       'CHECKS',
       'rotation-dead',
     ],
     ['no node is ever dead', 'limits/repair', 'if (node?.ready !== false ||', 'if (true ||', 'nodes-dead-two'],
-    ['all dead nodes go at once', 'limits/pick-batch', 'if (affordable.length >= size)', 'if (false)', 'rotation-dead'],
+    [
+      'all dead nodes go at once',
+      'batches/pick-batch',
+      'if (affordable.length >= size)',
+      'if (false)',
+      'rotation-dead',
+    ],
     [
       'a stopped worker waits for the control nodes',
-      'limits/stages',
+      'batches/stages',
       'if (downGoFirst && ',
       'if (false && ',
       'nodes-stopped-first',

@@ -23,7 +23,7 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'restarted etcd machines are forgotten',
     breaks: 'restart',
-    file: `${RUN}/restart.ts`,
+    file: 'src/core/nodes/state/restart.ts',
     find: 'run.holder.restarted?.includes(name)',
     replace: 'false',
     worlds: ['nodes-restart-etcd'],
@@ -31,7 +31,7 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'nodes that request no restart get one',
     breaks: 'restart',
-    file: `${RUN}/restart.ts`,
+    file: 'src/core/nodes/state/restart.ts',
     find: "restart.when === 'Required'",
     replace: 'false',
     worlds: ['nodes-restart-required'],

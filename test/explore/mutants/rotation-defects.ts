@@ -13,7 +13,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a learner counts as a voter',
     breaks: 'L12',
-    file: 'src/core/nodes/replace/ledger.ts',
+    file: 'src/core/nodes/state/ledger.ts',
     find: 'own?.voter ?',
     replace: 'own ?',
     worlds: ['rotation-etcd-0'],
@@ -61,7 +61,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the node of the operator is not last',
     breaks: 'L11',
-    file: 'src/core/nodes/limits/stages.ts',
+    file: 'src/core/nodes/batches/stages.ts',
     find: 'return groups.length',
     replace: 'return -1',
     worlds: ['rotation-plain'],
@@ -69,7 +69,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a deleted freeze is created again',
     breaks: 'L13',
-    file: 'src/core/nodes/replace/auto-freeze.ts',
+    file: 'src/core/nodes/run/auto-freeze.ts',
     find: 'if (!freeze.created)',
     replace: 'if (!freeze.created || !exists)',
     worlds: ['rotation-hasty'],
@@ -77,7 +77,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a resume keeps the expired timeout',
     breaks: 'L13',
-    file: 'src/core/nodes/replace/auto-freeze.ts',
+    file: 'src/core/nodes/run/auto-freeze.ts',
     find: 'holdSince: _restarted, ',
     replace: '',
     worlds: ['rotation-hasty-asg-0'],
@@ -85,7 +85,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a resume remembers the old refusal',
     breaks: 'L13',
-    file: 'src/core/nodes/replace/auto-freeze.ts',
+    file: 'src/core/nodes/run/auto-freeze.ts',
     find: 'resumes + 1',
     replace: 'resumes',
     worlds: ['rotation-refused'],
@@ -101,7 +101,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the phase flaps during cleanup',
     breaks: 'L13',
-    file: 'src/core/nodes/run/plan-node-operation.ts',
+    file: 'src/core/nodes/cluster/plan-node-operation.ts',
     find: 'stayFrozen(facts, planGuarded(facts))',
     replace: 'planGuarded(facts)',
     worlds: ['rotation-freeze'],
@@ -109,7 +109,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a superseded rotation goes on',
     breaks: 'N7',
-    file: 'src/core/nodes/run/cancellation.ts',
+    file: 'src/core/nodes/state/cancellation.ts',
     find: 'spec.supersededBy !== undefined ||',
     replace: '',
     worlds: ['rotation-rollback'],
@@ -133,7 +133,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a missing replacement is forgotten',
     breaks: 'ESR',
-    file: 'src/core/nodes/replace/ledger.ts',
+    file: 'src/core/nodes/state/ledger.ts',
     find: 'return isMissing(view, replacement)\n',
     replace: 'return false\n',
     worlds: ['rotation-hasty-0'],

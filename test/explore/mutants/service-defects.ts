@@ -52,13 +52,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N16', [
     ['a node is back without its daemons', 'run/node-step', 'awaitDaemons(facts, member) ??', '', 'nodes-web-daemon'],
     ['a daemon is Ready from before the boot', DAEMONS, 'startedAt > lastStart ||', 'true ||', 'nodes-web-daemon'],
-    [
-      'a replacement needs no daemons',
-      'replace/ledger',
-      'return missing?.length',
-      'return false',
-      'rotation-web-daemon',
-    ],
+    ['a replacement needs no daemons', 'state/ledger', 'return missing?.length', 'return false', 'rotation-web-daemon'],
   ]),
   ...breaking('N17', [
     ['damage is not stored', 'run/release', 'damageAfter(facts, outcome)', 'undefined', 'nodes-web-damage'],
@@ -81,14 +75,14 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N18', [
     [
       'a closed budget is not foreseen',
-      'limits/blocked-nodes',
+      'batches/blocked-nodes',
       'Number(undrainable.has(name))',
       '0',
       'nodes-web-blocked',
     ],
     [
       'a node without room goes first',
-      'limits/pick-batch',
+      'batches/pick-batch',
       'discoverNoRoom(facts, member)',
       'false',
       'rotation-web-huge',

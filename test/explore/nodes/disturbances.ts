@@ -1,7 +1,7 @@
 /** User actions and faults, each as often as the world's budget allows. */
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
-import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
+import { hasEnded } from '../../../src/core/nodes/state/operation.ts'
 import { changeOperation } from '../../simulate/nodes/effects.ts'
 import type { ProviderFault } from '../../simulate/nodes/world.ts'
 import { changeMachine, changeNode, holdsEtcd, NO_CAPACITY, type SimMember } from '../../simulate/nodes/world.ts'

@@ -1,5 +1,5 @@
 /** Defines the desired state: every operation ends and leaves nothing behind that it could have removed. */
-import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
+import { hasEnded } from '../../../src/core/nodes/state/operation.ts'
 import { answers, serves } from '../../simulate/nodes/world.ts'
 import { describe, passesOf, run, writesOf } from './pass.ts'
 import type { World } from './world.ts'

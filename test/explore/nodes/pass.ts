@@ -1,9 +1,9 @@
 /** Runs the planners over the world. Each reconcile starts from the caches and is executed one guarded write at a time. */
 
 import { planManagedCluster } from '../../../src/core/nodes/cluster/plan-managed-cluster.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import { planNodeOperation } from '../../../src/core/nodes/cluster/plan-node-operation.ts'
 import { Freshness, freshnessFor } from '../../../src/core/nodes/run/freshness.ts'
-import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { sameStatus } from '../../../src/core/status-equality.ts'
 import { carryOut, writeOperation } from '../../simulate/nodes/effects.ts'
 import { live, observeCluster, observeOperation, type Seen } from '../../simulate/nodes/observe.ts'

@@ -1,7 +1,7 @@
 /** Pods, guards and dead nodes under a rollout in place, and N9 to N13. Worlds without `apps` are left as they are. */
 
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import type { App, Place } from '../../simulate/nodes/apps.ts'
 import { bindings, evictFrom, guardsAfter, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
 import { blame, changeMember, changeNode, memberNamed, serves } from '../../simulate/nodes/world.ts'

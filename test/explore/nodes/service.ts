@@ -1,5 +1,5 @@
 /** Connects a workload to a rollout in place. Worlds without a `service` are left as they are. */
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { observeOperation } from '../../simulate/nodes/observe.ts'
 import { serves } from '../../simulate/nodes/world.ts'
 import type { Step } from '../engine/model.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { NodeOperation, NodeOperationStatus } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import type { App } from '../../simulate/nodes/apps.ts'
 import type { Seen } from '../../simulate/nodes/observe.ts'
 import type { NodesWorld } from '../../simulate/nodes/world.ts'

@@ -1,8 +1,8 @@
 /** Pods, volumes, guards and dead nodes under a rotation, and N9 to N13. Worlds without `apps` are left as they are. */
 
-import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
+import { holderOf } from '../../../src/core/nodes/state/held-cluster.ts'
 import type { App, Place } from '../../simulate/nodes/apps.ts'
 import { bindings, evictFrom, guardsAfter, START_UP_TAINT, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
 import { withService } from '../services/observe.ts'

@@ -4,12 +4,12 @@
  */
 
 import type { NodeOperationSpec } from '../../../src/api/v1alpha1/node-operation.ts'
-import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
-import { isProviderAction } from '../../../src/core/nodes/run/action.ts'
-import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
-import type { NodeOperationPlan } from '../../../src/core/nodes/run/plan-node-operation.ts'
-import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
+import type { NodeOperationPlan } from '../../../src/core/nodes/cluster/plan-node-operation.ts'
+import { planNodeOperation } from '../../../src/core/nodes/cluster/plan-node-operation.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
+import { isProviderAction } from '../../../src/core/nodes/state/action.ts'
+import { holderOf } from '../../../src/core/nodes/state/held-cluster.ts'
+import { hasEnded } from '../../../src/core/nodes/state/operation.ts'
 import type { Model, Step } from '../engine/model.ts'
 import { afterCrash, afterTick, encodeService, mended } from '../services/service.ts'
 import { callCloud, failRequest, launch } from './effects.ts'

@@ -1,5 +1,5 @@
 /** Connects a workload to a rotation. Worlds without a `service` are left as they are. */
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { asRetry, effectOnService } from '../services/rules.ts'
 import { serviceChanges, serviceMoves, type Worker } from '../services/service.ts'
 import { applyWithPods, observeWithPods } from './pods.ts'

@@ -1,5 +1,5 @@
 /** What each action does to the world, and the invariants that must hold when it does. */
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { aMember } from '../../support/fixtures/node-builders.ts'
 import { change, changeNode, NEW, remember, type SimMember, type World } from './world.ts'
 

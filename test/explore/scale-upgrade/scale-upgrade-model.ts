@@ -1,6 +1,6 @@
 /** Small worlds in which a cluster is scaled or upgraded, and the end that each must reach from every state. */
-import { isHeld } from '../../../src/core/nodes/run/node-step.ts'
-import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
+import { isHeld } from '../../../src/core/nodes/state/node-progress.ts'
+import { hasEnded } from '../../../src/core/nodes/state/operation.ts'
 import { T0 } from '../../support/fixtures/builders.ts'
 import { aManagedCluster, aMember, aNodeOperation } from '../../support/fixtures/node-builders.ts'
 import type { Model } from '../engine/model.ts'

@@ -4,7 +4,7 @@ import type { OperationHolder } from '../../../src/api/v1alpha1/managed-cluster-
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { DrainAction } from '../../../src/core/drain/model.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { drainOf, REFUSAL, uidOf } from './observe.ts'
 import type { Service, Worker } from './service.ts'
 import { changePods, isLive, isReady, minAvailableOf, readyCount, updated } from './service.ts'

@@ -1,7 +1,7 @@
 /** Applies provider requests to a simulated cluster, including requests that are refused or get no response. */
 
 import { assertNever } from '../../../src/base/assert-never.ts'
-import type { MachineAction } from '../../../src/core/nodes/run/action.ts'
+import type { MachineAction } from '../../../src/core/nodes/state/action.ts'
 import { checkApply, checkStop } from './invariants.ts'
 import { changeMachine, memberNamed, type NodesWorld, type SimMember } from './world.ts'
 

@@ -5,8 +5,8 @@
 
 import { earliest } from '../../../src/base/earliest.ts'
 import { planManagedCluster } from '../../../src/core/nodes/cluster/plan-managed-cluster.ts'
-import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
-import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
+import { planNodeOperation } from '../../../src/core/nodes/cluster/plan-node-operation.ts'
+import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { sameStatus } from '../../../src/core/status-equality.ts'
 import { carryOut, writeOperation } from './effects.ts'
 import { observeCluster, observeOperation } from './observe.ts'

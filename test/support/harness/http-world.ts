@@ -20,8 +20,8 @@ import {
   NODE_OPERATIONS,
 } from '../../../src/api/v1alpha1/resources.ts'
 import type { LeaseObserved } from '../../../src/core/lease/observed.ts'
-import type { ClusterInsight } from '../../../src/core/nodes/preview/cluster-insight.ts'
-import { withSettings } from '../../../src/core/nodes/settings/store-settings.ts'
+import type { ClusterInsight } from '../../../src/core/nodes/state/cluster-insight.ts'
+import { withSettings } from '../../../src/core/nodes/targets/store-settings.ts'
 import type { PoolObserved } from '../../../src/core/pool/observed.ts'
 import { createApp } from '../../../src/http/app.ts'
 import type { Caches, HttpDeps } from '../../../src/http/deps.ts'

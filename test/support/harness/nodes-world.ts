@@ -10,7 +10,7 @@ import type { ManagedCluster, NodeSettings } from '../../../src/api/v1alpha1/man
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { createClusterInsight } from '../../../src/controllers/cluster/insight.ts'
-import type { ClusterInsight } from '../../../src/core/nodes/preview/cluster-insight.ts'
+import type { ClusterInsight } from '../../../src/core/nodes/state/cluster-insight.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { type Clock, systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'

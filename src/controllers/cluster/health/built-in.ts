@@ -3,7 +3,7 @@
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { budgetName, budgetState } from '../../../core/drain/budgets.ts'
 import { quorumOf } from '../../../core/nodes/limits/quorum.ts'
-import { hasNode, isRunning } from '../../../core/nodes/run/run-facts.ts'
+import { hasNode, isRunning } from '../../../core/nodes/state/run-facts.ts'
 import { type CheckInput, isWorkOfRun, listed, type SyncCheck } from './check.ts'
 
 const namesOf = (members: readonly { readonly name: string }[]): string[] => members.map(({ name }) => name)

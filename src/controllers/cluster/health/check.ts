@@ -1,8 +1,8 @@
 /** A health check inspects a cluster and returns what is wrong with it. */
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterFacts, Member } from '../../../core/nodes/model.ts'
-import { isInLedger } from '../../../core/nodes/replace/ledger.ts'
-import { isOrphan } from '../../../core/nodes/run/run-facts.ts'
+import { isInLedger } from '../../../core/nodes/state/ledger.ts'
+import { isOrphan } from '../../../core/nodes/state/run-facts.ts'
 import type { ObjectRef } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { ClusterSession } from '../sessions.ts'

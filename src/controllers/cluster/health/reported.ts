@@ -14,7 +14,7 @@ import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/mana
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { HealthFacts } from '../../../core/nodes/model.ts'
-import { truncate } from '../../../core/nodes/run/step-view.ts'
+import { truncate } from '../../../core/nodes/state/step-view.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { getIfPresent } from '../../../kube/get-if-present.ts'
 

@@ -16,8 +16,8 @@ import type { KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { ownerName } from '../../../core/drain/pod.ts'
 import { nameWithKind, selectsObject } from '../../../core/nodes/availability/workloads.ts'
-import { toleratesUnavailable } from '../../../core/nodes/preview/foreseen-health.ts'
-import { isServing } from '../../../core/nodes/run/run-facts.ts'
+import { toleratesUnavailable } from '../../../core/nodes/limits/foreseen-health.ts'
+import { isServing } from '../../../core/nodes/state/run-facts.ts'
 import { type AsyncCheck, type CheckFailure, type CheckInput, listed } from './check.ts'
 
 export const workloads: AsyncCheck = async (check, input, attempt) => {

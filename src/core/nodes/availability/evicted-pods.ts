@@ -15,9 +15,9 @@ import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { someOf } from '../../some-of.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
-import type { Problem } from '../limits/problem.ts'
-import { isReplace } from '../replace/strategy.ts'
-import type { RunFacts } from '../run/run-facts.ts'
+import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
 import { failureOf, hasCrashedBefore, isUnready, lacksNode } from './pod-health.ts'
 
 type Evicted = NonNullable<OperationHolder['evicted']>[number]

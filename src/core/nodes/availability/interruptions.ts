@@ -9,9 +9,9 @@ import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-stat
 import { isLongJob } from '../../drain/filters.ts'
 import { ownerName } from '../../drain/pod.ts'
 import { someOf } from '../../some-of.ts'
-import { jobDeadline } from '../limits/long-jobs.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { isForced, momentOf } from '../run/run-facts.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isForced, momentOf } from '../state/run-facts.ts'
+import { jobDeadline } from './long-jobs.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes } from './workloads.ts'
 
 type Interrupted = NonNullable<OperationHolder['interrupted']>

@@ -13,10 +13,10 @@ import { budgetsOf } from '../../drain/budgets.ts'
 import { controllerOf, isFinished, ownerName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
-import type { Problem } from '../limits/problem.ts'
 import type { Member } from '../model.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { isServing } from '../run/run-facts.ts'
+import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isServing } from '../state/run-facts.ts'
 import { isUnready } from './pod-health.ts'
 
 export type Workload = {

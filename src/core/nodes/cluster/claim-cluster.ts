@@ -6,28 +6,28 @@ import type { ManagedCluster, OperationHolder } from '../../../api/v1alpha1/mana
 import { type OperationOutcome, OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { missingData, type Problem } from '../limits/problem.ts'
-import { nodeTimeoutOf } from '../limits/timeouts.ts'
+import { rivalOperation } from '../limits/rival-operation.ts'
 import type { NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
 import { replaceRefusal } from '../replace/refusal.ts'
-import { isReplace } from '../replace/strategy.ts'
-import { awaitPredecessor } from '../rotation/plan-requests.ts'
-import { cancellation, isCancelled } from '../run/cancellation.ts'
-import { fitStatus } from '../run/outcome.ts'
-import { overrideNotes, overrideRefusal } from '../run/overrides.ts'
-import { nodeDeadline, runFacts } from '../run/run-facts.ts'
-import { note, POLL_MS, report, type Step } from '../run/step.ts'
-import { scaleRefusal, scaleTarget } from '../scale/scale-target.ts'
-import { RESTART_SETTINGS } from '../settings/out-of-date.ts'
-import { refuseStored } from '../settings/store-settings.ts'
+import { cancellation, isCancelled } from '../state/cancellation.ts'
+import { entryOf } from '../state/cluster-state.ts'
+import { holderOf, setCluster, stateOf } from '../state/held-cluster.ts'
+import { RESTART_SETTINGS } from '../state/out-of-date.ts'
+import { fitStatus } from '../state/outcome.ts'
+import { overrideNotes, overrideRefusal } from '../state/overrides.ts'
+import { missingData, type Problem } from '../state/problem.ts'
+import { nodeDeadline, runFacts } from '../state/run-facts.ts'
+import { note, POLL_MS, report, type Step } from '../state/step.ts'
+import { isReplace } from '../state/strategy.ts'
+import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { withLeadingV } from '../state/version.ts'
+import { storedRequest } from '../targets/rotate-request.ts'
+import { scaleRefusal, scaleTarget } from '../targets/scale-target.ts'
+import { refuseStored } from '../targets/store-settings.ts'
 import { skippedMinorNotes } from '../upgrade/skipped-minors.ts'
 import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
-import { withLeadingV } from '../upgrade/version.ts'
-import { entryOf } from './cluster-state.ts'
-import { holderOf, setCluster, stateOf } from './held-cluster.ts'
-import { rivalOperation } from './rival-operation.ts'
 import { selectionRefusal } from './selection.ts'
 
 /** Every reason why the stored settings cannot be rolled out. Not checked while the requester is still storing them. */
@@ -210,4 +210,15 @@ function take(observed: NodesObserved, now: number): Step {
 /** Pins the current settings. Later changes to the spec apply to the next run. */
 export function wantedNow({ cluster }: NodesObserved): NonNullable<OperationHolder['wanted']> {
   return cluster.spec.nodeGroups.map(({ name, settings }) => ({ name, settings: settings satisfies Settings }))
+}
+
+/** Any other operation fails on a busy cluster; a requested rotation waits for the one that it supersedes. */
+function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefined {
+  const holder = holderOf(cluster)
+  if (holder === undefined || storedRequest(operation) === undefined) return undefined
+  return {
+    phase: 'Pending',
+    reason: NodeReason.ClusterBusy,
+    message: `waiting for operation ${holder.name} to release the cluster`,
+  }
 }

@@ -1,10 +1,10 @@
 /** A selection that matches nothing is probably a typo, and must not end as a successful rollout. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Problem } from '../limits/problem.ts'
-import { missingData, named } from '../limits/problem.ts'
 import type { NodesObserved } from '../model.ts'
-import { isSelected } from '../run/run-facts.ts'
+import type { Problem } from '../state/problem.ts'
+import { missingData, named } from '../state/problem.ts'
+import { isSelected } from '../state/run-facts.ts'
 
 export function selectionRefusal(observed: NodesObserved): Problem | undefined {
   const message =

@@ -2,8 +2,8 @@
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'
-import { hasRestarted, neverWentDown } from '../run/node-step.ts'
-import { hasNode, isServing, type RunFacts } from '../run/run-facts.ts'
+import { hasRestarted, neverWentDown } from '../state/node-progress.ts'
+import { hasNode, isServing, type RunFacts } from '../state/run-facts.ts'
 
 /** Resolves a number or a percentage of the group. It rounds down, but returns at least 1. */
 export const resolveAmount = (amount: number | string, of: number): number =>

@@ -3,7 +3,7 @@ import { parseDuration } from '../../../api/duration.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
-import { drainTimeoutOf } from './timeouts.ts'
+import { drainTimeoutOf } from '../state/timeouts.ts'
 
 export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
   const { retryInterval, gracePeriodSeconds, deleteEmptyDirData, force, onTimeout } = spec.drain

@@ -3,8 +3,8 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, Member } from '../model.ts'
-import { hasNode, isRunning, isServing } from '../run/run-facts.ts'
-import { missingData, named, type Problem } from './problem.ts'
+import { missingData, named, type Problem } from '../state/problem.ts'
+import { hasNode, isRunning, isServing } from '../state/run-facts.ts'
 import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 
 /** Undefined if every machine is running, every node is Ready and etcd is healthy. Missing data is a problem. */

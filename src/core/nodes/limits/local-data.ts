@@ -5,12 +5,12 @@ import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn, retainedOn } from '../
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { Note } from '../../plan.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { isReplace } from '../replace/strategy.ts'
-import type { NodeAction } from '../run/action.ts'
-import { overridesOf } from '../run/overrides.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { note, POLL_MS, type Step } from '../run/step.ts'
-import type { Problem } from './problem.ts'
+import type { NodeAction } from '../state/action.ts'
+import { overridesOf } from '../state/overrides.ts'
+import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { note, POLL_MS, type Step } from '../state/step.ts'
+import { isReplace } from '../state/strategy.ts'
 
 const terminates = (observed: NodesObserved): boolean => observed.operation.spec.type === 'Scale' || isReplace(observed)
 

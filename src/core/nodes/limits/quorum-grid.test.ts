@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
+import { preflight } from '../batches/preflight.ts'
 import type { EtcdMemberFacts, Member } from '../model.ts'
-import { runFacts } from '../run/run-facts.ts'
-import { preflight } from './preflight.ts'
+import { runFacts } from '../state/run-facts.ts'
 import { quorumOf } from './quorum.ts'
 
 /** The states of a machine's etcd member. A `zombie` has the machine's name but belongs to a machine that is gone. */

@@ -1,8 +1,8 @@
 /** Whether etcd can lose one member. Also what makes a type of node impossible to roll. */
 import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, EtcdMemberFacts, Member } from '../model.ts'
-import { isReplace } from '../replace/strategy.ts'
-import type { RunFacts } from '../run/run-facts.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
 
 export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
 

@@ -16,8 +16,8 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
 
 const MINUTE = 60_000
 const capabilities = { ...CAN_RESTART, replace: true, etcdMembership: true }

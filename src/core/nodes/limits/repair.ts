@@ -8,11 +8,11 @@ import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import type { DrainFacts, Member } from '../model.ts'
-import { isInLedger, notInService } from '../replace/ledger.ts'
-import { isReplace } from '../replace/strategy.ts'
-import { isAutomatic } from '../rotation/gate.ts'
-import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget, runFacts } from '../run/run-facts.ts'
-import { named, type Problem } from './problem.ts'
+import { isInLedger, notInService } from '../state/ledger.ts'
+import { isAutomatic } from '../state/operation.ts'
+import { named, type Problem } from '../state/problem.ts'
+import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget, runFacts } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
 
 /** An upgrade repairs nothing: it needs every node. */
 export function isDead(facts: RunFacts, member: Member): boolean {

@@ -9,15 +9,15 @@ import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placemen
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { Member } from '../model.ts'
-import { notInService } from '../replace/ledger.ts'
-import { isReplace } from '../replace/strategy.ts'
-import { isSpareMember, surges } from '../replace/surge.ts'
-import { overridesOf } from '../run/overrides.ts'
-import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../run/run-facts.ts'
-import { isWork } from '../run/work.ts'
-import { inheritanceOf } from '../successors/inheritance.ts'
+import { inheritanceOf } from '../state/inheritance.ts'
+import { notInService } from '../state/ledger.ts'
+import { overridesOf } from '../state/overrides.ts'
+import type { Problem } from '../state/problem.ts'
+import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
+import { isSpareMember, surges } from '../state/surge.ts'
 import { podsGivenUp } from './local-data.ts'
-import type { Problem } from './problem.ts'
+import { isWork } from './work.ts'
 
 export function placementRequest(facts: RunFacts, going: readonly Member[]): PlacementRequest {
   const { observed } = facts

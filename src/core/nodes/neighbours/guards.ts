@@ -11,8 +11,8 @@ import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { DEFAULT_LOAD_BALANCER_DELAY } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Cordon, Member, NodeFacts, NodeGuards } from '../model.ts'
-import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../run/action.ts'
-import type { RunFacts } from '../run/run-facts.ts'
+import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../state/action.ts'
+import type { RunFacts } from '../state/run-facts.ts'
 
 const GUARDS: readonly Guard[] = ['loadBalancers', 'scaleDown']
 

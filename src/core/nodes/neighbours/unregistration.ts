@@ -8,14 +8,14 @@
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
-import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import type { ManagedClusterObserved, NodeFacts } from '../model.ts'
-import { untaintNode } from '../replace/node-labels.ts'
-import { type NodeWrite, releaseNode } from '../run/action.ts'
-import { isHeld } from '../run/node-step.ts'
-import { hasEnded } from '../run/operation-status.ts'
-import { momentOf, nodeTimeoutMs, PROVIDER_PATIENCE_MS } from '../run/run-facts.ts'
+import { type NodeWrite, releaseNode } from '../state/action.ts'
+import { holderOf, stateOf } from '../state/held-cluster.ts'
+import { isHeld } from '../state/node-progress.ts'
+import { hasEnded } from '../state/operation.ts'
+import { momentOf, nodeTimeoutMs, PROVIDER_PATIENCE_MS } from '../state/run-facts.ts'
 import { unguardNode } from './guards.ts'
+import { untaintNode } from './node-labels.ts'
 
 /**
  * Returns one write for each node that still carries something Kobe set. A node that is down is released too, because nothing would release

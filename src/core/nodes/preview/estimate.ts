@@ -8,10 +8,10 @@ import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { plural } from '../../../base/plural.ts'
-import { drainTimeoutOf, nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { ManagedClusterObserved } from '../model.ts'
 import type { Capabilities } from '../provider-facts.ts'
-import { nodeTimeoutMs } from '../run/run-facts.ts'
+import { nodeTimeoutMs } from '../state/run-facts.ts'
+import { drainTimeoutOf, nodeTimeoutOf } from '../state/timeouts.ts'
 
 export interface Pace {
   /** Milliseconds. */

@@ -16,7 +16,7 @@ import {
 } from '../../../../test/support/fixtures/placement.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import type { Member } from '../model.ts'
-import type { RolloutPlan, RolloutRequest } from './cluster-insight.ts'
+import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 import { planRollout } from './rollout-plan.ts'
 
 const WORKERS = ['w1', 'w2', 'w3']

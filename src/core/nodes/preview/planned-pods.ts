@@ -4,9 +4,9 @@ import type { PodPlacement, SchedulingFacts, Verdict } from '../../placement/mod
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
-import type { Problem } from '../limits/problem.ts'
-import { note } from '../run/step.ts'
-import type { PlannedNode } from './cluster-insight.ts'
+import type { PlannedNode } from '../state/cluster-insight.ts'
+import type { Problem } from '../state/problem.ts'
+import { note } from '../state/step.ts'
 
 /** Pods are previewed for the first nodes only: the cluster will have changed before it is the turn of later ones. */
 export const MOST_PREVIEWED_NODES = 500

@@ -29,10 +29,10 @@ import {
 } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
 import type { Member } from '../model.ts'
-import { allowsSurge, isReplace } from '../replace/strategy.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { isForced, isServing } from '../run/run-facts.ts'
-import { note } from '../run/step.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isForced, isServing } from '../state/run-facts.ts'
+import { note } from '../state/step.ts'
+import { allowsSurge, isReplace } from '../state/strategy.ts'
 
 interface DrainedTogether {
   readonly members: readonly Member[]

@@ -4,15 +4,15 @@
  */
 
 import type { PodPlacement } from '../../placement/model.ts'
-import { jobsProblem } from '../limits/long-jobs.ts'
-import { type BatchSelection, pickBatch, type Work } from '../limits/pick-batch.ts'
-import { preflight } from '../limits/preflight.ts'
-import type { Problem } from '../limits/problem.ts'
+import { jobsProblem } from '../availability/long-jobs.ts'
+import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch.ts'
+import { preflight } from '../batches/preflight.ts'
+import type { Stage } from '../batches/stages.ts'
 import { roomProblem } from '../limits/room.ts'
-import type { Stage } from '../limits/stages.ts'
 import type { Member } from '../model.ts'
 import { spent } from '../run/plan-next.ts'
-import { isServing, type RunFacts } from '../run/run-facts.ts'
+import type { Problem } from '../state/problem.ts'
+import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { createProjection, type ProjectedCluster } from './projected-cluster.ts'
 
 export interface PredictedBatch {

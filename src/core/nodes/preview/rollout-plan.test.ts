@@ -17,7 +17,7 @@ import { seededRandom } from '../../../../test/support/fixtures/seeded-random.ts
 import type { ManagedClusterInput, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import type { Member } from '../model.ts'
-import type { RolloutPlan, RolloutRequest } from './cluster-insight.ts'
+import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 import { planRollout, type RolloutObserved, withFindings } from './rollout-plan.ts'
 
 const observed = (

@@ -7,20 +7,14 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { fnv1a32 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { isPostponed } from '../availability/long-jobs.ts'
 import { beforeBatch } from '../availability/records.ts'
-import { setCluster } from '../cluster/held-cluster.ts'
-import { newMachineName } from '../cluster/machine-name.ts'
-import { isPostponed } from '../limits/long-jobs.ts'
-import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../limits/pick-batch.ts'
-import { named } from '../limits/problem.ts'
+import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../batches/pick-batch.ts'
+import { leavesOut } from '../limits/left-out.ts'
 import { imageChangesWith } from '../limits/repair.ts'
+import { needsRepair } from '../limits/work.ts'
 import type { Member } from '../model.ts'
-import { leavesOut } from '../run/left-out.ts'
-import { differs, hasMachine, type RunFacts } from '../run/run-facts.ts'
-import { report, type Step } from '../run/step.ts'
-import { needsRepair } from '../run/work.ts'
-import { launchedAtOf } from '../settings/out-of-date.ts'
-import { withExpectations } from '../successors/expectations.ts'
+import { setCluster } from '../state/held-cluster.ts'
 import {
   aliveIn,
   baseSize,
@@ -33,9 +27,15 @@ import {
   scalingGroupOf,
   settledLedger,
   successorOf,
-} from './ledger.ts'
+} from '../state/ledger.ts'
+import { newMachineName } from '../state/machine-name.ts'
+import { launchedAtOf } from '../state/out-of-date.ts'
+import { named } from '../state/problem.ts'
+import { differs, hasMachine, type RunFacts } from '../state/run-facts.ts'
+import { report, type Step } from '../state/step.ts'
+import { isSpareMember, surges } from '../state/surge.ts'
+import { withExpectations } from './expectations.ts'
 import { newestOf, othersInGroup } from './new-machines.ts'
-import { isSpareMember, surges } from './surge.ts'
 
 /** Nodes that are down go first, then a spare of an earlier batch is used or removed, then the regular order applies. */
 export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | undefined {

@@ -4,26 +4,15 @@ import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster-sta
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { missingData, type Problem } from '../limits/problem.ts'
+import { isLeftover } from '../limits/left-out.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
 import { guardNode } from '../neighbours/guards.ts'
 import type { MachineFailure, NewMachine, ScalingGroupFacts } from '../provider-facts.ts'
-import { lastFailure, type NodeAction, type ProviderAction } from '../run/action.ts'
-import { isLeftover } from '../run/left-out.ts'
 import { askProvider, isPermanent } from '../run/machine-step.ts'
-import {
-  batchDeadline,
-  differs,
-  momentOf,
-  PROVIDER_PATIENCE_MS,
-  type RunFacts,
-  reasonsToUpdate,
-} from '../run/run-facts.ts'
 import { terminateMachine } from '../run/terminate.ts'
-import { launchedAtOf } from '../settings/out-of-date.ts'
-import { carryOver } from '../successors/inheritance.ts'
-import { withLeadingV } from '../upgrade/version.ts'
+import { lastFailure, type NodeAction, type ProviderAction } from '../state/action.ts'
+import { carryOver } from '../state/inheritance.ts'
 import {
   aliveIn,
   baseSize,
@@ -36,7 +25,18 @@ import {
   scalingGroupOf,
   successorOf,
   surgeOf,
-} from './ledger.ts'
+} from '../state/ledger.ts'
+import { launchedAtOf } from '../state/out-of-date.ts'
+import { missingData, type Problem } from '../state/problem.ts'
+import {
+  batchDeadline,
+  differs,
+  momentOf,
+  PROVIDER_PATIENCE_MS,
+  type RunFacts,
+  reasonsToUpdate,
+} from '../state/run-facts.ts'
+import { withLeadingV } from '../state/version.ts'
 import { isStaying, launchLimits, oldMemberOf } from './old-node-step.ts'
 
 export interface Supply {

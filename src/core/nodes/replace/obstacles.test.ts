@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, CAN_RESTART, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { ObstacleFacts } from '../model.ts'
 import type { ProviderObstacle } from '../provider-facts.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
 
 const TAINTED = { labels: { [Label.rotation]: 'old' }, taints: [{ key: Label.rotation, effect: 'PreferNoSchedule' }] }
 const providerData = { networks: 'net' }

@@ -2,16 +2,16 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
-import { workOf } from '../limits/pick-batch.ts'
-import { missingData, type Problem } from '../limits/problem.ts'
+import { workOf } from '../batches/pick-batch.ts'
 import type { Member } from '../model.ts'
 import type { ProviderObstacle } from '../provider-facts.ts'
-import { fitStatus } from '../run/outcome.ts'
-import { hasMachine, type RunFacts } from '../run/run-facts.ts'
-import { note } from '../run/step.ts'
-import { scaleTarget } from '../scale/scale-target.ts'
-import { isReplace } from './strategy.ts'
-import { isSpareMember, surges } from './surge.ts'
+import { fitStatus } from '../state/outcome.ts'
+import { missingData, type Problem } from '../state/problem.ts'
+import { hasMachine, type RunFacts } from '../state/run-facts.ts'
+import { note } from '../state/step.ts'
+import { isReplace } from '../state/strategy.ts'
+import { isSpareMember, surges } from '../state/surge.ts'
+import { scaleTarget } from '../targets/scale-target.ts'
 
 const concerns = ({ group, machineIds }: ProviderObstacle, member: Member): boolean =>
   member.group === group && (machineIds?.includes(member.machine?.id ?? '') ?? true)

@@ -10,8 +10,8 @@ import {
   observedNodes,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member } from '../model.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
 
 const over = {
   capabilities: { ...CAN_RESTART, restart: false, replace: true, scalingGroups: true, ownedBy: 'Cluster API' },

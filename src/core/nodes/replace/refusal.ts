@@ -1,7 +1,7 @@
 /** Why a rotation cannot start. */
 
 import type { NodesObserved } from '../model.ts'
-import { isBehind, parseVersion } from '../upgrade/version.ts'
+import { isBehind, parseVersion } from '../state/version.ts'
 
 export function replaceRefusal({
   operation: { spec },

@@ -15,12 +15,12 @@ import {
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { BlockCause } from '../../drain/model.ts'
+import type { NodeOperationPlan } from '../cluster/plan-node-operation.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import { workloadOf } from '../limits/workload.ts'
 import type { DrainFacts, Member, NodesObserved, WorkloadFacts } from '../model.ts'
-import type { RolloutPlan, RolloutRequest } from '../preview/cluster-insight.ts'
 import { planRollout } from '../preview/rollout-plan.ts'
-import type { NodeOperationPlan } from '../run/plan-node-operation.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
+import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 
 const CAN_REPLACE = { ...CAN_RESTART, replace: true, etcdMembership: true }
 const IDLE = { longJobs: [], tier: 0, stateful: false }

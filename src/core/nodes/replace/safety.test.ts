@@ -12,8 +12,8 @@ import {
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { Batch, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
 
 const AT = formatTimestamp(T0)
 const labelled = (value: string) => ({

@@ -10,13 +10,12 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { backoffMs } from '../../../base/backoff.ts'
 import { fnv1a64 } from '../../../base/fnv.ts'
-import { missingData } from '../limits/problem.ts'
-import { hasEnded } from '../run/operation-status.ts'
-import { momentOf } from '../run/run-facts.ts'
-import { settingsDrift } from '../settings/out-of-date.ts'
-import { isAutomatic } from './gate.ts'
+import type { Hold } from '../schedule/windows.ts'
+import { hasEnded, isAutomatic } from '../state/operation.ts'
+import { settingsDrift } from '../state/out-of-date.ts'
+import { missingData } from '../state/problem.ts'
+import { momentOf } from '../state/run-facts.ts'
 import type { RotationObserved } from './model.ts'
-import type { Hold } from './windows.ts'
 
 const MINUTE_MS = 60_000
 const PAUSE_MS = { success: MINUTE_MS, cancel: 1440 * MINUTE_MS }

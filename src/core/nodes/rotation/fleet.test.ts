@@ -3,8 +3,8 @@ import { aMember, aNodeOperation, heldNodes } from '../../../../test/support/fix
 import { NOON, Scenario, V2, workers } from '../../../../test/support/harness/policy-scenario.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
-import { fleetFacts } from './waves.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
+import { fleetFacts } from '../schedule/waves.ts'
 
 const ASKING = { members: workers({ annotations: { [Annotation.restartRequired]: 'true' } }) }
 const RESTARTS = { restarts: { enabled: true } }

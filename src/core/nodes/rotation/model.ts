@@ -5,8 +5,8 @@ import type { ManagedCluster, NodeGroup } from '../../../api/v1alpha1/managed-cl
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { Note } from '../../plan.ts'
 import type { FleetPeer, Freeze, ManagedClusterObserved } from '../model.ts'
-import type { RotationCheck } from '../preview/cluster-insight.ts'
 import type { Capabilities } from '../provider-facts.ts'
+import type { RotationCheck } from '../state/cluster-insight.ts'
 
 export interface RotationObserved extends ManagedClusterObserved {
   readonly capabilities: Capabilities

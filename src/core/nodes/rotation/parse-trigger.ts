@@ -2,7 +2,7 @@
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import type { NodeSelector } from '../../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { RotateRequest } from '../preview/cluster-insight.ts'
+import type { RotateRequest } from '../state/cluster-insight.ts'
 import { invalidOption } from './validate-request.ts'
 
 const KEYS = [

@@ -12,9 +12,9 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
+import { fleetFacts } from '../schedule/waves.ts'
 import type { RotationObserved } from './model.ts'
-import { fleetFacts } from './waves.ts'
 
 describe('R3: the target is stated once', () => {
   const inPlace = { capabilities: { ...CAN_RESTART, upgrade: true } }

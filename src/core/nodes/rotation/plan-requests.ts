@@ -1,14 +1,10 @@
 /** The newest rotate request supersedes every other rotation. Once it holds the cluster, its image is stored in the spec. */
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { holderOf } from '../cluster/held-cluster.ts'
-import type { NodesObserved } from '../model.ts'
-import { hasEnded } from '../run/operation-status.ts'
-import type { Step } from '../run/step.ts'
-import { withSettings } from '../settings/store-settings.ts'
-import { isAutomatic } from './gate.ts'
+import { holderOf } from '../state/held-cluster.ts'
+import { hasEnded, isAutomatic } from '../state/operation.ts'
+import { imageChanges, requestedRotations } from '../targets/rotate-request.ts'
+import { withSettings } from '../targets/store-settings.ts'
 import type { RotationAction, RotationObserved } from './model.ts'
-import { imageChanges, requestedRotations, storedRequest } from './rotate-request.ts'
 
 /** Whether the operation has neither ended nor been asked to stop. */
 export function isActive(operation: NodeOperation): boolean {
@@ -33,15 +29,4 @@ export function planRequests({ cluster, operations }: RotationObserved): Rotatio
   const { nodeGroups, problems } = withSettings(cluster.spec.nodeGroups, imageChanges(request))
   if (problems[0] !== undefined) return [{ kind: 'CancelOperation', operation, reason: problems[0].message }]
   return [...supersede, { kind: 'StoreSettings', nodeGroups }, { kind: 'ConfirmSettings', operation }]
-}
-
-/** Any other operation fails on a busy cluster; a requested rotation waits for the one that it supersedes. */
-export function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefined {
-  const holder = holderOf(cluster)
-  if (holder === undefined || storedRequest(operation) === undefined) return undefined
-  return {
-    phase: 'Pending',
-    reason: NodeReason.ClusterBusy,
-    message: `waiting for operation ${holder.name} to release the cluster`,
-  }
 }

@@ -9,11 +9,11 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { fnv1a64 } from '../../../base/fnv.ts'
 import type { Note } from '../../plan.ts'
-import { note } from '../run/step.ts'
-import { isTriggerFor, triggerCluster, triggerKind } from './freeze.ts'
+import { isTriggerFor, triggerCluster, triggerKind } from '../state/freeze.ts'
+import { note } from '../state/step.ts'
+import { jsonAnnotation, renderRotation, requestedRotations } from '../targets/rotate-request.ts'
 import type { RotationAction, RotationObserved, RotationStep } from './model.ts'
 import { parseRotateTrigger } from './parse-trigger.ts'
-import { jsonAnnotation, renderRotation, requestedRotations } from './rotate-request.ts'
 
 const revisionOf = ({ metadata, data = {} }: ConfigMap): string => `${metadata.uid}/${fnv1a64(canonicalJson(data))}`
 

@@ -2,11 +2,11 @@
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_SELECTED_NAMES } from '../../../api/v1alpha1/node-group.ts'
-import { named } from '../limits/problem.ts'
 import type { Member } from '../model.ts'
-import { requestedRestart } from '../run/restart.ts'
+import { named } from '../state/problem.ts'
+import { requestedRestart } from '../state/restart.ts'
+import type { OperationOptions } from '../targets/rotate-request.ts'
 import type { RotationObserved } from './model.ts'
-import type { OperationOptions } from './rotate-request.ts'
 
 /** A request that a restart does not clear would restart its node for as long as the window is open. Less than a day, so that the next daily window is not missed. */
 const REST_HOURS = 20

@@ -2,8 +2,8 @@
 import { parseDuration } from '../../../api/duration.ts'
 import { parseObject } from '../../../api/parse.ts'
 import { API_VERSION, NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
-import type { RotateRequest } from '../preview/cluster-insight.ts'
-import { optionsOf } from './rotate-request.ts'
+import type { RotateRequest } from '../state/cluster-insight.ts'
+import { optionsOf } from '../targets/rotate-request.ts'
 
 export interface InvalidOption {
   readonly field: string

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
 import { NIGHTLY, Scenario, started, V2, workers } from '../../../../test/support/harness/policy-scenario.ts'
+import { fleetFacts } from '../schedule/waves.ts'
 import { blockedWork } from './waiting.ts'
-import { fleetFacts } from './waves.ts'
 
 const HOUR = 60
 const PINNED = { members: workers({ doNotDisrupt: true }) }

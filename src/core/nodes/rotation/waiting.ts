@@ -11,11 +11,11 @@ import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { missingData } from '../limits/problem.ts'
-import { momentOf } from '../run/run-facts.ts'
+import { totalBakeMs } from '../schedule/waves.ts'
+import { missingData } from '../state/problem.ts'
+import { momentOf } from '../state/run-facts.ts'
 import type { Drift } from './drift.ts'
 import type { RotationObserved } from './model.ts'
-import { totalBakeMs } from './waves.ts'
 
 type Waiting = NonNullable<PolicyStatus['waiting']>
 type Stall = NonNullable<Waiting['stall']>

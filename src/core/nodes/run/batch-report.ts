@@ -6,9 +6,9 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
-import type { NodeAction } from './action.ts'
-import { aboutNode, note } from './step.ts'
-import { type StepView, truncate } from './step-view.ts'
+import type { NodeAction } from '../state/action.ts'
+import { aboutNode, note } from '../state/step.ts'
+import { type StepView, truncate } from '../state/step-view.ts'
 
 const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   MarkNode: NodeReason.Marking,

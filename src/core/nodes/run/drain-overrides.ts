@@ -5,11 +5,11 @@ import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
 import { keptPods } from '../availability/last-replica.ts'
-import { jobDeadline } from '../limits/long-jobs.ts'
+import { jobDeadline } from '../availability/long-jobs.ts'
 import type { Member } from '../model.ts'
-import { overridesOf } from './overrides.ts'
-import type { RunFacts } from './run-facts.ts'
-import { isForced, momentOf } from './run-facts.ts'
+import { overridesOf } from '../state/overrides.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isForced, momentOf } from '../state/run-facts.ts'
 
 export function drainOverrides(facts: RunFacts, member: Member): Partial<DrainPolicy> | undefined {
   const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined

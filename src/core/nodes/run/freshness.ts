@@ -1,7 +1,7 @@
 /** What must be read again, bypassing the caches, before an action may run. The operation and its ManagedCluster always are. */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeAction } from './action.ts'
-import { takesNodeDown } from './action.ts'
+import type { NodeAction } from '../state/action.ts'
+import { takesNodeDown } from '../state/action.ts'
 
 export const Freshness = {
   /** Nothing else: the action is fenced by a resourceVersion, or by PodDisruptionBudgets. */

@@ -10,12 +10,12 @@ import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
-import type { Problem } from '../limits/problem.ts'
 import type { MachineFacts, MachineFailure, MachineRequestKind, Settings } from '../provider-facts.ts'
-import { changesOf, hasSettings, outOfDate } from '../settings/out-of-date.ts'
-import { lastFailure, type MachineAction, type ProviderAction } from './action.ts'
-import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from './run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, truncate } from './step-view.ts'
+import { lastFailure, type MachineAction, type ProviderAction } from '../state/action.ts'
+import { changesOf, hasSettings, outOfDate } from '../state/out-of-date.ts'
+import type { Problem } from '../state/problem.ts'
+import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
+import { failStep, type MemberWithMachine, type NextStep, truncate } from '../state/step-view.ts'
 
 const VERBS: Readonly<Record<MachineRequestKind, string>> = {
   UpgradeCluster: 'upgrade the cluster from',

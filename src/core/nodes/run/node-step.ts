@@ -17,16 +17,15 @@ import { DEFAULT_REBOOT_TIMEOUT } from '../../../api/v1alpha1/provider-settings.
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { daemonsProblem } from '../availability/daemons.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
-import { missingData } from '../limits/problem.ts'
+import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import { guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { MachineFacts } from '../provider-facts.ts'
-import { nodeFence, releaseNode } from './action.ts'
-import { drainStep, giveBack, timedOut } from './drain-step.ts'
-import { isLeftover } from './left-out.ts'
-import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
-import { completedRestart, isRestart, restartIdOf } from './restart.ts'
+import { nodeFence, releaseNode } from '../state/action.ts'
+import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
+import { missingData } from '../state/problem.ts'
+import { completedRestart, isRestart, restartIdOf } from '../state/restart.ts'
 import {
   batchDeadline,
   differs,
@@ -37,8 +36,10 @@ import {
   PROVIDER_PATIENCE_MS,
   type RunFacts,
   reasonsToUpdate,
-} from './run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, type StepView } from './step-view.ts'
+} from '../state/run-facts.ts'
+import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../state/step-view.ts'
+import { drainStep, giveBack, timedOut } from './drain-step.ts'
+import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 
 export function stepOf(facts: RunFacts, entry: BatchNode): StepView {
   const member = facts.byName.get(entry.name)
@@ -77,20 +78,6 @@ function withoutMachine({ observed }: RunFacts, { name, machineId }: BatchNode, 
     waits: 'the provider does not list its machine; if the machine was removed, delete the Node to continue',
   }
 }
-
-/** Only a new boot ID proves a restart; Ready may be left over from before the stop. */
-export function hasRestarted(entry: BatchNode, { type, node }: Member): boolean {
-  return type !== 'etcd' && node !== undefined && node.bootId !== entry.bootId
-}
-
-/** Changed settings prove that the machine was stopped. A plain restart changes none, so the batch records its stop. */
-export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Member): boolean =>
-  member.machine?.state === 'Running' &&
-  !hasRestarted(entry, member) &&
-  entry.restoring !== true &&
-  entry.upgrade === undefined &&
-  entry.stopped !== true &&
-  (isRestart(facts) || facts.holder.type !== 'Rollout' || differs(facts, member))
 
 function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
   const { member } = on
@@ -189,9 +176,6 @@ export const uncordon = ({ node }: Member): NextStep =>
   node !== undefined && isHeld(node)
     ? { step: 'Uncordoning', action: releaseNode(node) }
     : { step: 'Uncordoning', done: true }
-
-export const isHeld = (node: NodeFacts): boolean =>
-  node.mark !== undefined || node.cordon === 'ours' || node.guards?.loadBalancers === 'ours'
 
 function cleanUp(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'

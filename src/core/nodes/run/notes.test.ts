@@ -7,7 +7,7 @@ import {
   type MemberOptions,
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
-import { planNodeOperation } from './plan-node-operation.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const marked = { mark: 'boot-1', cordon: 'ours' as const }

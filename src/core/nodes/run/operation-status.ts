@@ -12,21 +12,13 @@ import type {
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
-import { stateOf } from '../cluster/held-cluster.ts'
-import { workOf } from '../limits/pick-batch.ts'
-import { scaleCounts } from '../scale/scale-progress.ts'
-import { fitStatus } from './outcome.ts'
-import { hasMachine, momentOf, type RunFacts } from './run-facts.ts'
-import type { Step } from './step.ts'
-
-const ENDS: ReadonlySet<OperationPhase> = new Set([
-  OperationPhase.Succeeded,
-  OperationPhase.Failed,
-  OperationPhase.Cancelled,
-  OperationPhase.Superseded,
-])
-
-export const hasEnded = ({ status }: NodeOperation): boolean => status?.phase !== undefined && ENDS.has(status.phase)
+import { workOf } from '../batches/pick-batch.ts'
+import { stateOf } from '../state/held-cluster.ts'
+import { ENDS } from '../state/operation.ts'
+import { fitStatus } from '../state/outcome.ts'
+import { hasMachine, momentOf, type RunFacts } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
+import { scaleCounts } from '../targets/scale-progress.ts'
 
 export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
 

@@ -11,9 +11,9 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member } from '../model.ts'
-import type { NodeAction } from './action.ts'
-import { planNodeOperation } from './plan-node-operation.ts'
+import type { NodeAction } from '../state/action.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const rest = [...control, aMember('w8', upToDate), aMember('w9', upToDate)]

@@ -10,9 +10,9 @@ import {
   observedNodes,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { ClusterState, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import type { NodeAction } from './action.ts'
-import { planNodeOperation } from './plan-node-operation.ts'
+import type { NodeAction } from '../state/action.ts'
 
 const CAN_DESTROY = { ...CAN_RESTART, replace: true }
 const members = ['c1', 'c2', 'w1', 'w2', 'e1'].map((name) => aMember(name))

@@ -8,9 +8,9 @@ import {
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import type { NodeAction } from './action.ts'
-import { planNodeOperation } from './plan-node-operation.ts'
+import type { NodeAction } from '../state/action.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const ours = { mark: 'boot-1', cordon: 'ours' as const }

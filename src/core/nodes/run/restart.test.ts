@@ -10,7 +10,7 @@ import {
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
-import { planNodeOperation } from './plan-node-operation.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 
 function plan(restart: RestartRequest, { machine, node = {} }: MemberOptions, now = T0) {
   const members = [aMember('w1', { node, machine: { ...upToDate.machine, ...machine } }), aMember('w2', upToDate)]

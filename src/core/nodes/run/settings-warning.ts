@@ -2,12 +2,12 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
-import { named } from '../limits/problem.ts'
 import type { Settings } from '../provider-facts.ts'
-import { isReplace } from '../replace/strategy.ts'
-import type { RunFacts } from './run-facts.ts'
-import type { Step } from './step.ts'
-import { note } from './step.ts'
+import { named } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
+import { note } from '../state/step.ts'
+import { isReplace } from '../state/strategy.ts'
 
 export function withSettingsWarning(facts: RunFacts, step: Step): Step {
   if (facts.observed.operation.spec.supersededBy !== undefined) return step

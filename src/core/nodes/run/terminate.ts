@@ -1,9 +1,9 @@
 /** The last steps of a node that a rotation or a Scale removes: terminate its machine, then delete its Node. */
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { NodeFacts } from '../model.ts'
-import { type MachineAction, nodeFence } from './action.ts'
-import type { RunFacts } from './run-facts.ts'
-import type { NextStep } from './step-view.ts'
+import { type MachineAction, nodeFence } from '../state/action.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import type { NextStep } from '../state/step-view.ts'
 
 export const terminateMachine = (node: string, machineId: string, shrinkTo?: number): MachineAction =>
   omitUndefined({ kind: 'TerminateMachine', node, machineId, shrinkTo })

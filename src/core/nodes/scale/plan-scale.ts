@@ -1,14 +1,14 @@
 /** One pass of a Scale. Until its work has begun it can be cancelled or frozen, and waits for the cluster to be readable. */
 
 import { plural } from '../../../base/plural.ts'
-import { rivalOperation } from '../cluster/rival-operation.ts'
-import { missingData } from '../limits/problem.ts'
-import { fail, succeed } from '../run/outcome.ts'
+import { rivalOperation } from '../limits/rival-operation.ts'
 import { cancelled, freezesOf, frozen, wait } from '../run/plan-next.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import type { Step } from '../run/step.ts'
+import { fail, succeed } from '../state/outcome.ts'
+import { missingData } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
+import type { ScaleTarget } from '../targets/scale-target.ts'
 import { beginScaleDown, planScaleDown } from './scale-down.ts'
-import type { ScaleTarget } from './scale-target.ts'
 import { beginScaleUp, planScaleUp } from './scale-up.ts'
 
 export function planScale(facts: RunFacts, scale: ScaleTarget): Step {

@@ -1,10 +1,10 @@
 /** The single batch of a Scale, for a dry run. */
 
-import { missingData } from '../limits/problem.ts'
-import type { PlannedBatch } from '../preview/cluster-insight.ts'
-import type { RunFacts } from '../run/run-facts.ts'
+import type { PlannedBatch } from '../state/cluster-insight.ts'
+import { missingData } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { scaleTarget } from '../targets/scale-target.ts'
 import { removalBlockers } from './scale-down.ts'
-import { scaleTarget } from './scale-target.ts'
 import { newMachines } from './scale-up.ts'
 
 export function previewScale(facts: RunFacts, estimateMs: number): PlannedBatch[] {

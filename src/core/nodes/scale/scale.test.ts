@@ -12,8 +12,8 @@ import {
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { DrainFacts, Member, NodesObserved } from '../model.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
 
 const capabilities = { ...CAN_RESTART, replace: true }
 const MEMBERS = ['c1', 'w1', 'w2', 'w3'].map((name) => aMember(name))

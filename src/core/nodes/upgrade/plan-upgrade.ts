@@ -1,14 +1,14 @@
 /** One pass of an upgrade. It is a rollout whose work is the nodes behind the target version, with two more gates between batches. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { workOf } from '../batches/pick-batch.ts'
 import { clusterProblem } from '../limits/health.ts'
-import { workOf } from '../limits/pick-batch.ts'
-import { isCancelled } from '../run/cancellation.ts'
-import { fail } from '../run/outcome.ts'
 import { planBatch } from '../run/plan-batch.ts'
 import { healthyLeftovers, planNext, wait } from '../run/plan-next.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import type { Step } from '../run/step.ts'
+import { isCancelled } from '../state/cancellation.ts'
+import { fail } from '../state/outcome.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
 import { upgradeStepOf } from './upgrade-step.ts'
 
 export function planUpgrade(facts: RunFacts): Step {

@@ -1,10 +1,10 @@
 /** Warns of workers that an upgrade takes across several minor versions. A refusal would leave them no way forward. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
-import { named } from '../limits/problem.ts'
 import type { NodesObserved } from '../model.ts'
-import { note } from '../run/step.ts'
-import { parseVersion } from './version.ts'
+import { named } from '../state/problem.ts'
+import { note } from '../state/step.ts'
+import { parseVersion } from '../state/version.ts'
 
 export function skippedMinorNotes({ operation: { spec }, members }: NodesObserved): Note[] {
   const target = spec.type === 'Upgrade' ? parseVersion(spec.version) : undefined

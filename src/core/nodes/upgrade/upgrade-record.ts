@@ -1,8 +1,8 @@
 /** `status.upgrade`: the target of an unfinished upgrade, which the next upgrade has to resume. */
 import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
-import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import type { ClusterFacts, Member } from '../model.ts'
-import { isBehind, sameVersion } from './version.ts'
+import { holderOf, stateOf } from '../state/held-cluster.ts'
+import { isBehind, sameVersion } from '../state/version.ts'
 
 export const isPartlyUpgraded = (members: readonly Member[], target: string): boolean =>
   members.some(({ node }) => sameVersion(node?.kubeletVersion, target)) &&

@@ -1,14 +1,14 @@
 /** Why an upgrade may not start. The first rule that objects wins. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { stateOf } from '../cluster/held-cluster.ts'
-import { missingData, named, type Problem } from '../limits/problem.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { countByType, isRunning, isServing } from '../run/run-facts.ts'
-import type { NodeVersion, UpgradeFacts } from './upgrade-facts.ts'
+import { stateOf } from '../state/held-cluster.ts'
+import { missingData, named, type Problem } from '../state/problem.ts'
+import { countByType, isRunning, isServing } from '../state/run-facts.ts'
+import { compareVersions, isBehind, parseVersion, sameVersion } from '../state/version.ts'
+import type { NodeVersion, UpgradeFacts } from '../upgrade-facts.ts'
 import { isPartlyUpgraded, unfinishedUpgrade } from './upgrade-record.ts'
-import { compareVersions, isBehind, parseVersion, sameVersion } from './version.ts'
 
 interface Question {
   readonly observed: NodesObserved

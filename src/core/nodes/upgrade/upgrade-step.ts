@@ -9,16 +9,17 @@
 
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { preflight } from '../limits/preflight.ts'
-import { missingData } from '../limits/problem.ts'
+import { preflight } from '../batches/preflight.ts'
 import type { Member, NodeFacts } from '../model.ts'
-import { releaseNode } from '../run/action.ts'
 import { drainStep, giveBack } from '../run/drain-step.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
-import { awaitDaemons, awaitHealth, isHeld, markAndCordon, stepOf, uncordon } from '../run/node-step.ts'
-import { isServing, type RunFacts } from '../run/run-facts.ts'
-import { type MemberWithMachine, type NextStep, type StepView, withoutSkipping } from '../run/step-view.ts'
-import { isAtVersion, withLeadingV } from './version.ts'
+import { awaitDaemons, awaitHealth, markAndCordon, stepOf, uncordon } from '../run/node-step.ts'
+import { releaseNode } from '../state/action.ts'
+import { isHeld } from '../state/node-progress.ts'
+import { missingData } from '../state/problem.ts'
+import { isServing, type RunFacts } from '../state/run-facts.ts'
+import { type MemberWithMachine, type NextStep, type StepView, withoutSkipping } from '../state/step-view.ts'
+import { isAtVersion, withLeadingV } from '../state/version.ts'
 
 interface UpgradingNode extends MemberWithMachine {
   readonly node: NodeFacts

@@ -12,9 +12,9 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planManagedCluster } from '../cluster/plan-managed-cluster.ts'
+import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { planNodeOperation } from '../run/plan-node-operation.ts'
-import { compareVersions, sameVersion } from './version.ts'
+import { compareVersions, sameVersion } from '../state/version.ts'
 
 const [OLD, NEW] = ['v1.33.4', 'v1.34.3']
 const at = (kubeletVersion: string, name: string, over: MemberOptions = {}) =>

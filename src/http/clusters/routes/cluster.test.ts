@@ -9,7 +9,7 @@ import type {
   Refusal,
   RolloutRequest,
   SettingsCheck,
-} from '../../../core/nodes/preview/cluster-insight.ts'
+} from '../../../core/nodes/state/cluster-insight.ts'
 
 const ROWS: readonly NodeRow[] = [
   {

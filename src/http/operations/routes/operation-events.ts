@@ -3,7 +3,7 @@
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
+import { hasEnded } from '../../../core/nodes/state/operation.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { requireVisible, visibleOperation } from '../../clusters/find-cluster.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'

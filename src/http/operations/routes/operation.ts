@@ -3,7 +3,7 @@
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { optional, text } from '../../../api/field.ts'
-import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
+import { hasEnded } from '../../../core/nodes/state/operation.ts'
 import { cancelAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { visibleOperation, visibleOperationNow } from '../../clusters/find-cluster.ts'

@@ -10,7 +10,7 @@ import {
 } from '../../../../test/support/harness/http-world.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
-import type { ClusterInsight, Refusal, SettingsCheck } from '../../../core/nodes/preview/cluster-insight.ts'
+import type { ClusterInsight, Refusal, SettingsCheck } from '../../../core/nodes/state/cluster-insight.ts'
 import { KubeError } from '../../../kube/errors.ts'
 
 /** A rollout that has taken its cluster, and starts nothing. */

@@ -1,0 +1,195 @@
+/**
+ * Which nodes go next. Evaluation order:
+ * tiers as `order` says · first group with work · what is left out is noted · nodes that are down already, then those that are
+ * not Ready, then marked ones, then the rest; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
+ */
+
+import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
+import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/last-replica.ts'
+import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
+import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
+import { copiesAtRisk } from '../limits/local-data.ts'
+import { notRestarted } from '../limits/not-restarted.ts'
+import { isDead } from '../limits/repair.ts'
+import { placementsOf, podsWithoutRoom } from '../limits/room.ts'
+import { isWork } from '../limits/work.ts'
+import type { Member } from '../model.ts'
+import { surgeRoom } from '../state/ledger.ts'
+import { completedRestart, isRestart } from '../state/restart.ts'
+import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
+import { surges } from '../state/surge.ts'
+import { blockageOf, discoverNoRoom } from './blocked-nodes.ts'
+import { inStages, type Stage } from './stages.ts'
+
+export interface Work {
+  /** Candidates of each group, in the order in which they go; groups in the order of their tiers. */
+  readonly queue: readonly Stage[]
+  readonly leftOut: readonly LeftOut[]
+}
+
+const TYPES = ['etcd', 'control', 'worker'] as const
+
+/** The groups in the order in which they are worked on. */
+export function orderedGroups({ spec, holder }: RunFacts): NodeGroup[] {
+  const left = new Set(spec.nodeGroups)
+  const ordered: NodeGroup[] = []
+  for (const entry of [...spec.order, ...TYPES]) {
+    const byName = spec.nodeGroups.filter((group) => group.name === entry)
+    const tier = byName.length > 0 ? byName : spec.nodeGroups.filter((group) => group.type === entry)
+    for (const group of tier) {
+      if (left.delete(group)) ordered.push(group)
+    }
+  }
+  // No kubelet may be newer than an API server, whatever `order` says.
+  if (holder.type === 'Upgrade') ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
+  return ordered
+}
+
+export function workOf(facts: RunFacts): Work {
+  const leftOut: LeftOut[] = []
+  const queue: { group: NodeGroup; candidates: Member[] }[] = []
+  for (const group of orderedGroups(facts)) {
+    const work = (facts.byGroup.get(group.name) ?? []).filter((member) => isWork(facts, member))
+    const candidates = work.filter((member) => {
+      const why = leavesOut(facts, member)
+      if (why !== undefined) leftOut.push({ name: member.name, ...why })
+      return why === undefined
+    })
+    leftOut.push(...undecidedRestarts(facts, group.name))
+    if (candidates.length > 0) queue.push({ group, candidates: inOrder(candidates) })
+  }
+  return { queue: inStages(facts, queue), leftOut: [...leftOut, ...notRestarted(facts)] }
+}
+
+const inOrder = (candidates: readonly Member[]): Member[] =>
+  candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : Number(a.name > b.name)))
+
+function rankOf(member: Member): number {
+  if (isStopped(member)) return 0
+  if (!isServing(member)) return 1
+  if (member.node?.mark !== undefined) return 2
+  return member.node?.holdsOperator === true ? 4 : 3
+}
+
+export interface BatchSelection {
+  readonly group: NodeGroup
+  readonly members: readonly Member[]
+  /** Why the batch is not larger, with the numbers. */
+  readonly message: string
+}
+
+/** The next batch, before preflight; undefined when nothing is left, `members` empty when the budget is spent. */
+export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | undefined {
+  const [first] = queue
+  if (first === undefined) return undefined
+  if (first.tier === undefined || !first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
+  const stages = queue.filter(({ tier }) => tier === first.tier)
+  const blockage = blockageOf(facts)
+  for (;;) {
+    const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))
+    const isNext = (member: Member): boolean => blockage(member) === least
+    const stage = stages.find(({ candidates }) => candidates.some(isNext)) ?? first
+    const open = stage.candidates.filter(isNext)
+    if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)
+  }
+}
+
+function pickFrom(facts: RunFacts, next: Stage, open: readonly Member[]): BatchSelection {
+  const { group, candidates } = next
+  const eligible = eligibleIn(facts, { group, candidates: open })
+  const surge = surgeSize(facts, next)
+  if (surge > 0) {
+    const members = safeTogether(facts, eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates))))
+    return {
+      group,
+      members,
+      message: `${members.length} of ${candidates.length} left in group ${group.name}; at most ${surge} extra`,
+    }
+  }
+  const budget = budgetOf(facts, group.name)
+  const unavailable = unavailableIn(facts, group.name)
+  const size = Math.min(budget, MAX_BATCH, canarySize(facts, group, candidates))
+  const names = new Set(unavailable.map(({ name }) => name))
+  const affordable: Member[] = []
+  let down = unavailable.length
+  for (const candidate of sparingOneWorker(facts, eligible)) {
+    if (affordable.length >= size) break
+    // A node that is already down does not use more of the budget.
+    if (!names.has(candidate.name)) {
+      if (down + 1 > budget) break
+      down += 1
+    }
+    affordable.push(candidate)
+  }
+  const members = safeTogether(facts, affordable)
+  const message = `${members.length} of ${candidates.length} left in group ${group.name}; at most ${budget} unavailable, ${unavailable.length} are`
+  return { group, members, message }
+}
+
+/** Nodes that cannot go together may still go one by one. A single node is kept, so that the preflight says what blocks it. */
+function safeTogether(facts: RunFacts, members: readonly Member[]): readonly Member[] {
+  if (members.length <= 1) return members
+  const placements = placementsOf(facts, members)
+  const blocked = new Set([
+    ...podsWithoutRoom(facts, placements).map(({ from }) => from),
+    ...nodesSharingWorkloads(facts, placements),
+    ...(isReplace(facts.observed) && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
+    ...copiesAtRisk(facts.observed, members).map(({ node }) => node),
+  ])
+  if (blocked.size === 0) return members
+  const rest = members.filter(({ name }) => !blocked.has(name))
+  return rest.length === 0 ? members.slice(0, 1) : safeTogether(facts, rest)
+}
+
+function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly Member[] {
+  const dead = candidates.filter((member) => isDead(facts, member))
+  return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, candidates))
+}
+
+/** The budget counts cordoned workers too, so it alone would let one batch take all that are schedulable. */
+function sparingOneWorker(facts: RunFacts, candidates: readonly Member[]): readonly Member[] {
+  if (facts.schedulableWorkers === facts.counts.worker) return candidates
+  let left = Math.max(1, facts.schedulableWorkers - 1)
+  return candidates.filter((member) => !isSchedulableWorker(member) || !isServing(member) || left-- > 0)
+}
+
+/** How many replacements may join before their predecessors go; 0 if nodes go down first. */
+function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
+  const { observed, byGroup } = facts
+  if (!isReplace(observed) || !candidates.every(isServing)) return 0
+  const { maxSurge, maxUnavailable = group.maxUnavailable } = observed.operation.spec
+  const asked =
+    group.type === 'worker' ? resolveAmount(maxSurge ?? maxUnavailable, byGroup.get(group.name)?.length ?? 0) : 1
+  return Math.min(asked, surgeRoom(observed, group.name), MAX_BATCH)
+}
+
+/** A drain moves one pod with a volume at a time. Two drains would move two. */
+function oneStatefulNode({ observed }: RunFacts, candidates: readonly Member[]): readonly Member[] {
+  const first = isReplace(observed) ? candidates.find(({ workload }) => workload?.stateful) : undefined
+  return first === undefined
+    ? candidates
+    : candidates.filter((member) => member === first || !member.workload?.stateful)
+}
+
+/** Whether no node of the group serves with the desired settings yet, so that they still have to be shown to work. */
+const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
+  !(facts.byGroup.get(group.name) ?? []).some(
+    (member) => isServing(member) && !differs(facts, member) && (!isRestart(facts) || completedRestart(facts, member)),
+  )
+
+function canarySize(facts: RunFacts, group: NodeGroup, candidates: readonly Member[]): number {
+  const { canary } = facts.spec.pace
+  if (canary === 'Off' || !isUntried(facts, group)) return candidates.length
+  return canary === 'One' ? 1 : new Set(candidates.map(({ zone }) => zone)).size
+}
+
+function oneZoneEach(facts: RunFacts, group: NodeGroup, candidates: readonly Member[]): readonly Member[] {
+  if (facts.spec.pace.canary !== 'OnePerZone' || !isUntried(facts, group)) return candidates
+  const seen = new Set<string | undefined>()
+  return candidates.filter(({ zone }) => !seen.has(zone) && seen.add(zone))
+}
+
+/** The boot ID before the restart, against which the restart is verified. */
+export const bootIdOf = (member: Member): { bootId?: string } =>
+  hasNode(member) && member.node !== undefined ? { bootId: member.node.bootId } : {}

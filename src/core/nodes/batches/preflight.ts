@@ -1,0 +1,143 @@
+/**
+ * What the rest of the cluster must satisfy before nodes go down. Checked before a batch is claimed and before every step up
+ * to the stop. All failures are collected. The repair of dead nodes only has to keep the control plane and the data.
+ */
+
+import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
+import { hasDisplacedPods, isEvicting } from '../availability/evicted-pods.ts'
+import { recoveryProblem } from '../availability/recovery.ts'
+import { unreadableWorkloads } from '../availability/workloads.ts'
+import { budgetOf } from '../limits/budget.ts'
+import { isLeftover } from '../limits/left-out.ts'
+import { dataProblem } from '../limits/local-data.ts'
+import { cannotLose, holdsEtcd, quorumRisk } from '../limits/quorum.ts'
+import { isRepair } from '../limits/repair.ts'
+import { roomProblem } from '../limits/room.ts'
+import type { Member } from '../model.ts'
+import { notInService } from '../state/ledger.ts'
+import { overridesOf } from '../state/overrides.ts'
+import { missingData, named, type Problem } from '../state/problem.ts'
+import { hasNode, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
+
+interface PreflightInput {
+  readonly facts: RunFacts
+  /** The members to take down. */
+  readonly going: readonly Member[]
+  readonly names: ReadonlySet<string>
+  /** All other members, except leftovers of an earlier run that this run will bring back. */
+  readonly others: readonly Member[]
+}
+
+export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] {
+  const { members } = facts.observed
+  const unreadable = missingData(facts.observed)
+  if (unreadable !== undefined) return [unreadable]
+  const names = new Set(going.map(({ name }) => name))
+  const others = members.filter((member) => !names.has(member.name) && !isLeftover(facts, member))
+  // A control plane that is too small can never pass the checks that protect its availability.
+  const { allowApiDowntime } = facts.observed.operation.spec
+  const guarded = allowApiDowntime ? going.filter(({ type }) => cannotLose(type, facts.counts) === undefined) : going
+  const question = { facts, going: guarded, names, others }
+  const repairs = isRepair(facts, going)
+  return [
+    ...(repairs ? CONTROL_PLANE_CHECKS : CHECKS).map((check) => check(question)),
+    dataProblem(facts.observed, going),
+    awaitsEvictedPods(facts, going) ? recoveryProblem(facts) : undefined,
+    facts.batch === undefined || repairs ? undefined : unreadableWorkloads(facts),
+    roomProblem(facts, going),
+  ].filter((problem) => problem !== undefined)
+}
+
+/** Only between batches. Nodes that are out of service go regardless: they may be why the pods have no place. */
+const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly Member[]): boolean =>
+  batch === undefined && going.some((member) => notInService(observed, member) === undefined)
+
+type Check = (question: PreflightInput) => Problem | undefined
+
+const CONTROL_PLANE_CHECKS: readonly Check[] = [
+  function quorumStays({ facts, going }) {
+    for (const member of going) {
+      if (!holdsEtcd(facts, member) || hasNoVoteToLose(facts, member)) continue
+      const risk = quorumRisk(facts, member)
+      if (risk !== undefined) return { reason: NodeReason.QuorumAtRisk, message: `${member.name}: ${risk}` }
+    }
+    return undefined
+  },
+  function anotherControlNodeServes({ facts, going, names }) {
+    if (!going.some((member) => member.type !== 'worker' && !isDown(member))) return undefined
+    for (const name of facts.observed.serving) if (!names.has(name)) return undefined
+    return { reason: NodeReason.PreflightFailed, message: 'no other control node serves the API' }
+  },
+]
+
+const CHECKS: readonly Check[] = [
+  function everyOtherMachineRuns({ others }) {
+    const down = others.filter((member) => !isRunning(member))
+    if (down.length === 0) return undefined
+    const unlisted = down.find(({ machine }) => machine === undefined)?.name
+    const isOneJoining = down.some(({ machine, node }) => machine?.state === 'Creating' && node === undefined)
+    const advice = isOneJoining ? 'it may belong to a machine that is being created' : 'if it is gone, delete its Node'
+    const hint = unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; ${advice})`
+    return {
+      reason: NodeReason.PreflightFailed,
+      message: `${plural(down.length, 'other machine is', 'other machines are')} not running: ${named(down)}${hint}`,
+    }
+  },
+  function everyOtherNodeIsReady({ facts, going, others }) {
+    const all = others.filter((member) => isRunning(member) && hasNode(member) && !member.node?.ready)
+    const notReady = facts.spec.repair?.unreadyWorkers === 'CountInGroup' ? beyondBudget(facts, going, all) : all
+    if (notReady.length === 0) return undefined
+    const message = `${plural(notReady.length, 'other node is', 'other nodes are')} not Ready: ${named(notReady)}`
+    return { reason: NodeReason.PreflightFailed, message }
+  },
+  ...CONTROL_PLANE_CHECKS,
+  ({ facts }) => failingCheck(facts),
+]
+
+export function failingCheck(facts: RunFacts): Problem | undefined {
+  const { consecutive } = facts.spec.pace
+  const results = new Map(facts.observed.health.map((result) => [result.name, result]))
+  const { skipHealthChecks = [] } = overridesOf(facts.observed)
+  for (const { name, type } of facts.spec.healthChecks) {
+    const { passes, message } = results.get(name) ?? { passes: 0, message: 'no data' }
+    if (passes >= consecutive || skipHealthChecks.includes(name) || mayBeOwnDoing(facts, type)) continue
+    const count = `${passes} of ${consecutive} passes in a row`
+    return { reason: NodeReason.HealthCheckFailing, message: `health check ${name}: ${count}: ${message}` }
+  }
+  return undefined
+}
+
+const INFRASTRUCTURE: ReadonlySet<NodeHealthCheck['type']> = new Set([
+  'nodesReady',
+  'machinesRunning',
+  'controlPlane',
+  'etcdQuorum',
+])
+
+/** A check may fail for lack of the pods that the running batch evicted. A pause would keep them from coming back. */
+function mayBeOwnDoing(facts: RunFacts, type: NodeHealthCheck['type']): boolean {
+  if (INFRASTRUCTURE.has(type)) return false
+  return hasDisplacedPods(facts) || ((type === 'workloads' || type === 'pdbHeadroom') && isEvicting(facts))
+}
+
+/** Returns the NotReady nodes that block the batch: all that are not workers, and this group's workers if they exceed its budget. */
+function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: readonly Member[]): Member[] {
+  const group = going[0]?.group ?? ''
+  const down = notReady.filter((member) => member.group === group).length
+  const isCovered = !going.some(isServing) || down + going.length <= budgetOf(facts, group)
+  return notReady.filter((member) => member.type !== 'worker' || (member.group === group && !isCovered))
+}
+
+/** Whether the machine is already down, so that working on it costs no capacity. */
+const isDown = ({ machine }: Member): boolean =>
+  machine === undefined || machine.state === 'Stopped' || machine.state === 'Terminating'
+
+/** Removing an etcd member cannot be undone, so etcd has to confirm that a stopped machine is down. */
+function hasNoVoteToLose({ observed }: RunFacts, member: Member): boolean {
+  const { machine } = member
+  if (!isReplace(observed) || machine?.state !== 'Stopped') return isDown(member)
+  return observed.etcd?.members.every(({ machineId, healthy }) => machineId !== machine.id || !healthy) ?? false
+}

@@ -1,0 +1,75 @@
+/**
+ * Splits the work into stages; a batch never spans two. Nodes that are down go first, across the groups. Each group goes by
+ * service tier. Nodes with long jobs follow the other groups of their type. A rotation also alternates between zones, and ends
+ * with the operator's node.
+ */
+
+import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
+import { isPostponed } from '../availability/long-jobs.ts'
+import type { Member } from '../model.ts'
+import { notInService } from '../state/ledger.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isServing } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
+
+export interface Stage {
+  readonly group: NodeGroup
+  readonly candidates: readonly Member[]
+  /** Stages of workers with the same value may change places, because `order` does not rank them. */
+  readonly tier?: string | undefined
+}
+
+const DOWN = -1
+
+export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
+  const replaces = isReplace(facts.observed)
+  // An upgrade keeps its order, because no kubelet may be newer than an API server.
+  const downGoFirst =
+    facts.holder.type !== 'Upgrade' && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
+  const stages = groups.flatMap(({ group, candidates }, index) => {
+    const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
+    const positionOf = (member: Member): number => {
+      if (downGoFirst && !isServing(member)) return index - groups.length
+      if (goesLast(facts, member)) return groups.length
+      return isPostponed(facts, member) ? endOfType : index
+    }
+    return [...Map.groupBy(candidates, positionOf)].flatMap(([position, members]) =>
+      [...Map.groupBy(members, (member) => tierOf(facts, member))].map(([tier, own]) => ({
+        position,
+        tier,
+        group,
+        own,
+      })),
+    )
+  })
+  return stages
+    .sort((a, b) => a.position - b.position || a.tier - b.tier)
+    .map(({ group, own, tier }) => ({
+      group,
+      candidates: replaces ? acrossZones(own) : own,
+      tier:
+        group.type !== 'worker' || tier === DOWN || own.some((member) => isPostponed(facts, member))
+          ? undefined
+          : `${orderOf(facts, group)}/${tier}`,
+    }))
+}
+
+const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
+  spec.order.findIndex((entry) => entry === name || entry === type)
+
+const goesLast = (facts: RunFacts, member: Member): boolean =>
+  isReplace(facts.observed) && member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
+
+function tierOf({ observed }: RunFacts, member: Member): number {
+  if (isReplace(observed) && notInService(observed, member) !== undefined) return DOWN
+  return isServing(member) ? (member.workload?.tier ?? 0) : 0
+}
+
+/** The zone with the most nodes left goes next, which needs no memory of earlier batches. */
+function acrossZones(members: readonly Member[]): Member[] {
+  return [...Map.groupBy(members, ({ zone }) => zone ?? '')]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([, own]) => own.map((member, index) => ({ member, left: own.length - index })))
+    .sort((a, b) => b.left - a.left)
+    .map(({ member }) => member)
+}

@@ -1,0 +1,132 @@
+/**
+ * One pass over a NodeOperation. First match: ended -> release the cluster, then the finalizer; no claim -> claim or refuse;
+ * outcome stored -> clean up; settings not stored yet -> wait; batch claimed -> one step per node; otherwise pick the next
+ * batch.
+ */
+
+import { ConditionType } from '../../../api/v1alpha1/conditions.ts'
+import { Finalizer } from '../../../api/v1alpha1/labels.ts'
+import type { Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
+import { type OperationOutcome, OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { Plan } from '../../plan.ts'
+import { requeueAt } from '../../requeue.ts'
+import { withRecords } from '../availability/records.ts'
+import { protectData } from '../limits/local-data.ts'
+import { withDeadNodesDrained } from '../limits/repair.ts'
+import type { NodesObserved } from '../model.ts'
+import { obstacleRefusal } from '../replace/obstacles.ts'
+import { planReplace } from '../replace/plan-replace.ts'
+import { operationStatus } from '../run/operation-status.ts'
+import { planBatch } from '../run/plan-batch.ts'
+import { freezesOf, planNext } from '../run/plan-next.ts'
+import { planPower } from '../run/plan-power.ts'
+import { lastAction, planRelease, releaseActions } from '../run/release.ts'
+import { withSettingsWarning } from '../run/settings-warning.ts'
+import { planScale } from '../scale/plan-scale.ts'
+import type { NodeAction } from '../state/action.ts'
+import { cancellation, isCancelled, withCancellation } from '../state/cancellation.ts'
+import { holderOf, setHolder } from '../state/held-cluster.ts'
+import { hasEnded } from '../state/operation.ts'
+import { end, fail } from '../state/outcome.ts'
+import { nodeDeadline, type RunFacts, runFacts } from '../state/run-facts.ts'
+import { note, report, type Step } from '../state/step.ts'
+import { isReplace } from '../state/strategy.ts'
+import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { planUpgrade } from '../upgrade/plan-upgrade.ts'
+import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from './claim-cluster.ts'
+
+export type NodeOperationPlan = Plan<NodeAction, NodeOperationStatus>
+
+export function planNodeOperation(observed: NodesObserved, now: number): NodeOperationPlan {
+  const holder = holderOf(observed.cluster)
+  const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid
+  const facts = mine ? withDeadNodesDrained(runFacts(observed, holder, now)) : undefined
+  if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
+  const step =
+    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planGuarded(facts)))
+  return omitUndefined({
+    actions: step.actions ?? [],
+    notes: step.notes ?? [],
+    status: operationStatus(omitUndefined({ operation: observed.operation, step, now, facts })),
+    requeueAfterMs: requeueAt(now, step.wakeAt ?? []),
+  })
+}
+
+/** Housekeeping while frozen, and the cleanup after a cancellation, must not look like a resume. */
+function stayFrozen(facts: RunFacts, step: Step): Step {
+  const { phase, conditions } = facts.observed.operation.status ?? {}
+  if (phase !== OperationPhase.Frozen || step.phase !== undefined) return step
+  const goesOn = !isCancelled(facts.observed) && facts.holder.outcome === undefined && facts.holder.freeze === undefined
+  if (goesOn && freezesOf(facts).length === 0) return step
+  const reason = conditions?.find(({ type }) => type === ConditionType.Ready)?.reason as NodeReason | undefined
+  return { ...step, phase, reason: reason ?? NodeReason.Frozen }
+}
+
+/** The status is final. Releases the claim, then the finalizer. */
+function afterTheEnd({ operation }: NodesObserved, facts: RunFacts | undefined): NodeOperationPlan {
+  const status = operation.status ?? {}
+  if (facts !== undefined) {
+    const outcome = facts.holder.outcome ?? outcomeOf(status)
+    const back = releaseActions(facts)
+    const actions = back.length > 0 ? back : [lastAction(facts, outcome)]
+    return { actions, notes: [note(NodeReason.Released, 'releasing the cluster')], status }
+  }
+  const held = (operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
+  return { actions: held ? [{ kind: 'RemoveFinalizer' }] : [], notes: [], status }
+}
+
+const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
+  phase: (phase ?? 'Failed') as OperationOutcome,
+  reason: NodeReason.Released,
+  message: message ?? '',
+})
+
+/** Applies the safeguards that every planner needs before it evicts or terminates. */
+const planGuarded = (facts: RunFacts): Step =>
+  withCancellation(facts.observed, protectData(facts, withRecords(facts, planHeld(facts))))
+
+function planHeld(facts: RunFacts): Step {
+  const { outcome, type, batch } = facts.holder
+  if (outcome !== undefined) return planRelease(facts, outcome)
+  if (facts.holder.scale !== undefined) return planScale(facts, facts.holder.scale)
+  if (type === 'Upgrade') return planUpgrade(facts)
+  if (type !== 'Rollout') return planPower(facts)
+  const storing = whileStoring(facts)
+  if (storing !== undefined) return storing
+  if (isReplace(facts.observed)) return planReplace(facts)
+  return batch === undefined ? planNext(facts) : planBatch(facts, batch)
+}
+
+/** The cluster is held while its requester stores the settings; they are fixed once that is done. */
+function whileStoring(facts: RunFacts): Step | undefined {
+  const { observed, holder, now } = facts
+  if (holder.wanted !== undefined) return undefined
+  const giveUp = (phase: Outcome['phase'], message: string): Step =>
+    end(facts, { phase, reason: NodeReason.StoringSettings, message })
+  const stopped = cancellation(observed, 'before the settings were stored')
+  if (isCancelled(observed)) return giveUp(stopped.phase, stopped.message)
+  const { settingsStored } = observed.operation.spec
+  const until = nodeDeadline(facts, holder.startedAt)
+  const unchecked = settingsStored ? cannotCheckYet(observed) : undefined
+  if (unchecked !== undefined) return now < until ? waitForData(unchecked, now) : giveUp('Failed', unchecked)
+  if (settingsStored) return pinSettings(facts)
+  if (now >= until) return giveUp('Failed', `the settings were not stored within ${nodeTimeoutOf(facts.spec)}`)
+  return { ...report(NodeReason.StoringSettings, 'waiting for the requester to store the settings'), wakeAt: [until] }
+}
+
+/** A provider that cannot tell its obstacles refuses nothing here: the first batch waits for it. */
+function pinSettings(facts: RunFacts): Step {
+  const { observed, now } = facts
+  const holder = { ...facts.holder, wanted: wantedNow(observed) }
+  const refused = settingsRefusal(observed) ?? obstacleRefusal(runFacts(observed, holder, now))
+  if (refused !== undefined && refused.reason !== NodeReason.NoData) return fail(facts, refused)
+  const message = 'the settings of the groups are fixed for this run'
+  return {
+    actions: [setHolder(observed.cluster, holder)],
+    reason: NodeReason.StoringSettings,
+    message,
+  }
+}

@@ -1,0 +1,37 @@
+/** What a preview expects of the health checks. */
+import type { NodeHealthCheck } from '../../../api/v1alpha1/health-check.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { Note } from '../../plan.ts'
+import type { NodesObserved } from '../model.ts'
+import { note } from '../state/step.ts'
+
+/** A check that passes now will have passed as often as it has to; Jobs are only made while a run changes nodes. */
+export function foreseenHealth({
+  cluster,
+  health,
+}: Pick<NodesObserved, 'cluster' | 'health'>): NodesObserved['health'] {
+  const jobs = new Set(cluster.spec.healthChecks.filter(({ type }) => type === 'job').map(({ name }) => name))
+  const known = health.map((one) => (one.passes > 0 ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one))
+  const foreseen = [...jobs].map((name) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: 'not run yet' }))
+  return [...known.filter(({ name }) => !jobs.has(name)), ...foreseen]
+}
+
+export const jobCheckNotes = ({ spec }: NodesObserved['cluster']): Note[] =>
+  spec.healthChecks
+    .filter(({ type }) => type === 'job')
+    .map(({ name }) =>
+      note(NodeReason.NoData, `health check ${name} is not part of this plan: its Job runs only during the operation`),
+    )
+
+/** In a shared cluster, something is nearly always broken. A check that selects its workloads names those that must work. */
+export const toleratesUnavailable = ({ type, workloads = {} }: NodeHealthCheck): boolean =>
+  type === 'workloads' &&
+  (workloads.tolerateUnavailable ?? (workloads.namespaces ?? workloads.matchLabels) === undefined)
+
+/** A check that tolerates unavailable workloads passes when an operation begins, even if it fails on the idle cluster. */
+export function healthAtStart(observed: Pick<NodesObserved, 'cluster' | 'health'>): NodesObserved['health'] {
+  const tolerant = observed.cluster.spec.healthChecks.filter(toleratesUnavailable).map(({ name }) => name)
+  return foreseenHealth(observed).map((one) =>
+    tolerant.includes(one.name) && !one.pending ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one,
+  )
+}

@@ -1,0 +1,95 @@
+/** The nodes that an operation skips, and why. It rolls all others, and reports these in `lastError` at the end. */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../some-of.ts'
+import type { Member } from '../model.ts'
+import { isAlive, surgeRoom } from '../state/ledger.ts'
+import { isRestart, restartUndecided } from '../state/restart.ts'
+import {
+  hasFailedToJoin,
+  isSchedulableWorker,
+  isSelected,
+  isServing,
+  isStopped,
+  type RunFacts,
+} from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
+import { cannotReplace } from './cannot-replace.ts'
+import { dataAtRisk } from './local-data.ts'
+import { cannotLose } from './quorum.ts'
+import { isDead } from './repair.ts'
+import { isWork } from './work.ts'
+
+export interface LeftOut {
+  readonly name: string
+  readonly reason: NodeReason
+  readonly message: string
+}
+
+/** Why a node with work is left out of the whole run. */
+export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
+  const { operation } = facts.observed
+  const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
+  if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
+  const unsupported = providerLimit(facts, member)
+  if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
+  if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
+    return {
+      reason: NodeReason.LastWorker,
+      message: `the only ${facts.counts.worker === 1 ? '' : 'schedulable '}worker, and allowLastWorker is not set`,
+    }
+  if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
+  return protection(facts, member)
+}
+
+function protection(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
+  const veto = disruptionVeto(member, isDead(facts, member))
+  if (veto !== undefined) return { reason: NodeReason.DoNotDisrupt, message: `it ${veto}` }
+  const data = dataAtRisk(facts.observed, [member])
+  // The caller puts the name of the node before this message.
+  return data && { ...data, message: data.message.replace(member.name, 'it') }
+}
+
+/** Returns why the node must not be disrupted, as a clause that follows its name. Pods on a dead node do not count. */
+export function disruptionVeto({ node, workload }: Member, dead = node?.ready === false): string | undefined {
+  if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
+  const pods = dead ? [] : (workload?.protectedPods ?? [])
+  return pods.length === 0 ? undefined : `runs pods that are annotated do-not-disrupt: ${someOf(pods)}`
+}
+
+function providerLimit(facts: RunFacts, member: Member): string | undefined {
+  const skipped = member.type === 'worker' ? undefined : facts.observed.capabilities.controlPlaneSkipped
+  return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : undefined)
+}
+
+function leavesNoWorker(facts: RunFacts, member: Member): boolean {
+  const { observed, counts, schedulableWorkers } = facts
+  const isLast = counts.worker === 1 || (schedulableWorkers === 1 && isSchedulableWorker(member))
+  if (member.type !== 'worker' || !isLast || isDead(facts, member)) return false
+  return isReplace(observed) ? isServing(member) && surgeRoom(observed, member.group) === 0 : !isStopped(member)
+}
+
+const skipMessage = ({ holder }: RunFacts, { name }: Member): string =>
+  holder.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
+
+/** Whether an earlier run left the node stopped, dead or marked, and this run is going to bring it back. */
+export const isLeftover = (facts: RunFacts, member: Member): boolean =>
+  (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member) || isDead(facts, member)) &&
+  isWork(facts, member) &&
+  leavesOut(facts, member) === undefined
+
+const isBeyondRepair = (facts: RunFacts, member: Member): boolean =>
+  isReplace(facts.observed) && (!isAlive(member) || member.machine?.state === 'Error' || hasFailedToJoin(facts, member))
+
+/** Nodes of the group for which the provider cannot tell whether they need a restart. */
+export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {
+  if (!isRestart(facts)) return []
+  return (facts.byGroup.get(group) ?? []).flatMap((member) => {
+    const why = restartUndecided(facts, member)
+    if (why === undefined || !isSelected(facts.observed, member) || isWork(facts, member)) return []
+    return {
+      name: member.name,
+      reason: NodeReason.RestartUnknown,
+      message: `cannot tell whether it needs a restart: ${why}`,
+    }
+  })
+}

@@ -1,0 +1,106 @@
+/** The label, soft taint and optional cordon of nodes outside of the batch. The taint steers evicted pods to nodes that will stay. */
+
+import { Label } from '../../../api/v1alpha1/labels.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import type { BatchSelection } from '../batches/pick-batch.ts'
+import { workOf } from '../batches/pick-batch.ts'
+import type { Member, NodeFacts, RotationLabel } from '../model.ts'
+import type { NodeAction, NodeWrite } from '../state/action.ts'
+import { nodeFence, releaseNode } from '../state/action.ts'
+import { carryOver } from '../state/inheritance.ts'
+import { notInService, replacementRecordOf } from '../state/ledger.ts'
+import { replacementReasons } from '../state/out-of-date.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { differs, hasMachine, isCordonedInAdvance, isSelected } from '../state/run-facts.ts'
+import type { Step } from '../state/step.ts'
+import { isReplace } from '../state/strategy.ts'
+import { unguardNode } from './guards.ts'
+
+/** Bounds the concurrent writes to the API server. */
+const WRITES_PER_PASS = 50
+
+/** Undefined if the node already has this label, and the taint that goes with it. */
+export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite | undefined {
+  const tainted = rotation !== 'updated' && rotation !== 'uninitialized'
+  if (node.labels?.[Label.rotation] === rotation && hasRotationTaint(node) === tainted) return undefined
+  return { ...taintNode(node, tainted), rotation }
+}
+
+function taintNode(node: NodeFacts, tainted: boolean): Extract<NodeWrite, { kind: 'LabelNode' }> {
+  const others = (node.taints ?? []).filter(({ key }) => key !== Label.rotation)
+  const taints = tainted ? [...others, { key: Label.rotation, value: 'old', effect: 'PreferNoSchedule' }] : others
+  return { kind: 'LabelNode', ...nodeFence(node), taints }
+}
+
+/** Only rotations label nodes, so a node that a restart has tainted gets no label. */
+export function untaintNode(node: NodeFacts): NodeWrite | undefined {
+  if (!hasRotationTaint(node)) return undefined
+  const label = node.labels?.[Label.rotation]
+  return label === undefined || label === 'updated' ? taintNode(node, false) : labelNode(node, 'uninitialized')
+}
+
+/** Runs before each batch of a restart or an upgrade, so that evicted pods prefer the workers that are done. */
+export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection): NodeAction[] {
+  if (!facts.observed.scheduling?.pods.some(needsNewPlace)) return []
+  const waiting = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
+  return forNodes(facts, (node, member) => {
+    if (!waiting.has(member)) return untaintNode(node)
+    const needsTaint = member.type === 'worker' && !hasRotationTaint(node) && !members.includes(member)
+    return needsTaint ? taintNode(node, true) : undefined
+  })
+}
+
+const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === Label.rotation)
+
+function forNodes(
+  facts: RunFacts,
+  actionFor: (node: NodeFacts, member: Member) => NodeAction | undefined,
+): NodeAction[] {
+  return facts.observed.members
+    .flatMap((member) => (member.node && actionFor(member.node, member)) ?? [])
+    .slice(0, WRITES_PER_PASS)
+}
+
+/** Runs before each batch. */
+export function markOldNodes(facts: RunFacts): NodeAction[] {
+  const old = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
+  const { cordonAllOld } = facts.observed.operation.spec
+  return forNodes(facts, (node, member) => {
+    if (!old.has(member)) return unmark(facts, node, member)
+    const cordon = cordonAllOld && node.cordon === 'none'
+    return labelNode(node, 'old') ?? (cordon ? { kind: 'CordonNode', ...nodeFence(node) } : undefined)
+  })
+}
+
+/** Runs at the end of every operation, so that the taints and guards of a force-deleted rotation are removed too. */
+export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
+  forNodes(facts, (node, member) => unguardNode(node) ?? unmark(facts, node, member))
+
+function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | undefined {
+  if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)
+  const rotation = labelAtRest(facts, node, member)
+  // A replacement may have joined after its batch was given up.
+  return (
+    carryOver(node, replacementRecordOf(facts.observed, member)) ??
+    (rotation ? labelNode(node, rotation) : untaintNode(node))
+  )
+}
+
+/** Returns undefined to keep the node's label. A node can be outdated even if the operation does not select it. */
+function labelAtRest(facts: RunFacts, node: NodeFacts, member: Member): RotationLabel | undefined {
+  const { observed, wanted, groups } = facts
+  const isOutdated = (): boolean =>
+    replacementReasons(member, { settings: groups.get(member.group)?.settings ?? {} }).length > 0
+  if (isReplace(observed) && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member))
+    return differs(facts, member) || isOutdated() || notInService(observed, member) ? 'uninitialized' : 'updated'
+  const isStale = node.labels?.[Label.rotation] === 'updated' && isOutdated()
+  return isStale ? 'uninitialized' : undefined
+}
+
+/** A freeze may last for days, and pods must be able to schedule meanwhile. */
+export const liftAdvanceCordons = (facts: RunFacts): NodeAction[] =>
+  forNodes(facts, (node) => (isCordonedInAdvance(node) ? releaseNode(node) : undefined))
+
+export const labelling = (actions: readonly NodeAction[], message: string): Step | undefined =>
+  actions.length === 0 ? undefined : { actions, reason: NodeReason.Labelling, message }

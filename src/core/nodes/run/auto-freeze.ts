@@ -1,0 +1,59 @@
+/**
+ * A hard failure freezes a rotation. Each arrow is one write, so a crash at any point neither loses the freeze nor repeats it:
+ *
+ *   failure stored -> freeze object created -> `created` stored -> (somebody deletes the object) -> failure cleared
+ */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { freezeName } from '../state/freeze.ts'
+import { setHolder } from '../state/held-cluster.ts'
+import type { Problem } from '../state/problem.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
+import { report, type Step } from '../state/step.ts'
+import { truncate } from '../state/step-view.ts'
+
+/** Phase Frozen waits this long for the batch to uncordon its nodes. An unreachable cluster must not delay the alert further. */
+const CLEANUP_MS = 30_000
+
+export const withFailure = ({ holder, now }: RunFacts, { reason, message }: Problem): OperationHolder => ({
+  ...holder,
+  freeze: { reason, message: truncate(message), at: formatTimestamp(now) },
+})
+
+/** `cleanup` is what the rotation still has to do for its nodes. */
+export function planAutoFreeze(
+  facts: RunFacts,
+  freeze: NonNullable<OperationHolder['freeze']>,
+  cleanup: Step | undefined,
+): Step {
+  const { cluster, freezes } = facts.observed
+  const name = freezeName(cluster, 'autofreeze')
+  const exists = freezes.some((one) => one.name === name)
+  const reason = freeze.reason as NodeReason
+  const freezing = { reason, message: `freezing: ${freeze.message}` }
+  if (!freeze.created) {
+    if (exists)
+      return { ...freezing, actions: [setHolder(cluster, { ...facts.holder, freeze: { ...freeze, created: true } })] }
+    return { ...freezing, actions: [{ kind: 'CreateFreeze', name, reason: `${reason}: ${freeze.message}` }] }
+  }
+  if (!exists) return resume(facts)
+  const showAt = momentOf(freeze.at, facts.now) + CLEANUP_MS
+  if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
+  const message = `frozen: ${freeze.message}. To continue, fix the cause and run \`kobe node unfreeze ${cluster.metadata.name}\``
+  return { ...cleanup, ...report(reason, message, 'Warning'), phase: OperationPhase.Frozen }
+}
+
+function resume({ holder, observed, now }: RunFacts): Step {
+  const { freeze: _lifted, holdSince: _restarted, batch, resumes = 0, ...rest } = holder
+  const next = omitUndefined<OperationHolder>({
+    ...rest,
+    resumes: resumes + 1,
+    batch: batch && { ...batch, startedAt: formatTimestamp(now) },
+  })
+  const message = 'the freeze was deleted: resuming with fresh timeouts'
+  return { ...report(NodeReason.Resumed, message), actions: [setHolder(observed.cluster, next)] }
+}

@@ -1,0 +1,25 @@
+/** A failure is over when its nodes are repaired, not when some later operation succeeds. */
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Member } from '../model.ts'
+import { replacementReasons } from '../state/out-of-date.ts'
+import { completedRestart, requestedRestart } from '../state/restart.ts'
+import { isServing, type RunFacts } from '../state/run-facts.ts'
+
+/** Nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
+export function unrepairedNodes(facts: RunFacts): Member[] {
+  const { status } = facts.observed.cluster
+  return (status?.failedNodes ?? []).flatMap((name) => {
+    const member = facts.byName.get(name)
+    if (member === undefined) return []
+    const target = { settings: facts.groups.get(member.group)?.settings ?? {}, version: status?.upgrade?.version }
+    const awaitsRestart = requestedRestart(member) !== undefined && !completedRestart(facts, member)
+    return !isServing(member) || awaitsRestart || replacementReasons(member, target).length > 0 ? member : []
+  })
+}
+
+/** Returns the failed nodes to record in the cluster's status when this operation releases it. */
+export function failedNodesAfter(facts: RunFacts): string[] | undefined {
+  const failed = facts.batch?.nodes.filter((entry) => entry.failed !== undefined) ?? []
+  const names = [...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))]
+  return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
+}

@@ -1,0 +1,99 @@
+/** Waves: a cluster of a fleet waits for every cluster with a lower `policy.wave`. */
+import type { ConfigMap } from '../../../api/builtin/core.ts'
+import { formatDuration, parseDuration } from '../../../api/duration.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { FleetPeer } from '../model.ts'
+import { freezeReason, freezesFor } from '../state/freeze.ts'
+import { momentOf } from '../state/run-facts.ts'
+import type { Hold } from './windows.ts'
+
+const DEFAULT_BAKE_MS = 60_000
+
+export const fleetOf = ({ metadata }: ManagedCluster): string | undefined => metadata.labels?.[Label.fleet] || undefined
+
+export const waveOf = ({ spec }: ManagedCluster): number => spec.policy.wave ?? 0
+
+/** The other clusters of the fleet, earliest wave first. */
+export function fleetFacts(
+  cluster: ManagedCluster,
+  clusters: readonly ManagedCluster[],
+  triggers: readonly ConfigMap[],
+): { fleet: ManagedCluster[]; earlierWaves: FleetPeer[] } {
+  const name = fleetOf(cluster)
+  const fleet = clusters
+    .filter((other) => name !== undefined && fleetOf(other) === name && other.metadata.name !== cluster.metadata.name)
+    .sort((a, b) => waveOf(a) - waveOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))
+  const earlierWaves = fleet
+    .filter((other) => waveOf(other) < waveOf(cluster))
+    .map((other) => ({ cluster: other, freezes: freezesFor(other, triggers) }))
+  return { fleet, earlierWaves }
+}
+
+/** First match: a frozen cluster, one that has not settled, the one that bakes longest. */
+export function waveHold(cluster: ManagedCluster, earlier: readonly FleetPeer[], now: number): Hold | undefined {
+  const peers = earlier.map((peer) => peer.cluster)
+  const bakes = peers.map((peer) => bakeOf(cluster, peer, now)).filter(({ until }) => until > now)
+  return [...earlier.flatMap(frozen), ...peers.flatMap(unsettled), ...bakes.sort((a, b) => b.until - a.until)][0]
+}
+
+/** What holds a restart in addition to `waveHold`. Other work does not wait for restarts, which may come every day. */
+export function restartHold(cluster: ManagedCluster, earlier: readonly FleetPeer[], now: number): Hold | undefined {
+  const peers = earlier.map((peer) => peer.cluster)
+  const reason = NodeReason.WaveWaiting
+  const busy = peers.find(({ status }) => status?.policy?.restarting)
+  if (busy !== undefined) return { reason, message: `${describe(busy)} has not finished its restarts` }
+  const dueSince = momentOf(cluster.status?.policy?.waiting?.since, now)
+  const holds = peers.flatMap((peer) => [
+    bakeFrom(cluster, peer, momentOf(peer.status?.policy?.restartedAt, 0)),
+    // A patch that reaches all clusters at once may be noticed here first.
+    {
+      reason,
+      message: `${describe(peer)} goes first if its nodes request a restart too`,
+      until: dueSince + Math.min(bakeMsOf(cluster, peer), DEFAULT_BAKE_MS),
+    },
+  ])
+  return holds.filter(({ until }) => until > now).sort((a, b) => b.until - a.until)[0]
+}
+
+/** How long a change bakes on its way through the earlier waves. */
+export function totalBakeMs(cluster: ManagedCluster, earlier: readonly FleetPeer[]): number {
+  const waves = Map.groupBy(earlier, (peer) => waveOf(peer.cluster))
+  return [...waves.values()].reduce((sum, wave) => sum + bakeMsOf(cluster, ...wave.map((peer) => peer.cluster)), 0)
+}
+
+const bakeMsOf = (...clusters: ManagedCluster[]): number =>
+  Math.max(...clusters.map(({ spec }) => parseDuration(spec.policy.bakeTime ?? '') ?? 0)) || DEFAULT_BAKE_MS
+
+const describe = (peer: ManagedCluster): string => `cluster ${peer.metadata.name} of wave ${waveOf(peer)}`
+
+/** The freeze's reason is not repeated: whoever reads this status may have no access to that cluster. */
+function frozen({ cluster, freezes }: FleetPeer): Hold[] {
+  if (freezeReason(cluster, freezes) === undefined) return []
+  return [{ reason: NodeReason.WaveFrozen, message: `${describe(cluster)} is frozen` }]
+}
+
+function unsettled(peer: ManagedCluster): Hold[] {
+  const { observedGeneration, settledSince, reason } = peer.status?.policy ?? {}
+  const isCurrent = observedGeneration === peer.metadata.generation && reason !== NodeReason.NoData
+  if (isCurrent && settledSince !== undefined) return []
+  return [{ reason: NodeReason.WaveWaiting, message: `${describe(peer)} is not on target and healthy yet` }]
+}
+
+/**
+ * Baking starts no earlier than the change of this cluster's own target. Manifests are applied in any order, and the earlier
+ * wave looks settled until its own arrives.
+ */
+function bakeOf(cluster: ManagedCluster, peer: ManagedCluster, now: number): Required<Hold> {
+  const starts = [peer.status?.policy?.settledSince, cluster.status?.policy?.targetSince]
+  return bakeFrom(cluster, peer, Math.max(...starts.map((since) => momentOf(since, now))))
+}
+
+function bakeFrom(cluster: ManagedCluster, peer: ManagedCluster, start: number): Required<Hold> {
+  const bakeMs = bakeMsOf(cluster, peer)
+  const until = start + bakeMs
+  const message = `${describe(peer)} bakes for ${formatDuration(bakeMs)}, until ${formatTimestamp(until)}`
+  return { reason: NodeReason.WaveWaiting, message, until }
+}

@@ -1,0 +1,120 @@
+/**
+ * Maintenance windows. A window opens when the local wall clock first reaches its start and closes when it first reaches its end,
+ * so it opens once a day even when daylight saving repeats an hour. A skipped hour does not exist. Windows that touch or overlap form one.
+ */
+import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { type MaintenanceWindow, type RotationPolicy, WEEKDAYS } from '../../../api/v1alpha1/rotation-policy.ts'
+import type { Problem } from '../state/problem.ts'
+import { nodeTimeoutMs } from '../state/run-facts.ts'
+import { DAY_MS, type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
+
+/** The reason why automatic work may not start. */
+export interface Hold extends Problem {
+  /** When the hold expires. */
+  readonly until?: number
+}
+
+/** Windows repeat weekly; the extra weeks cover one that has begun and one that daylight saving shortens. */
+const SEARCH_MS = 22 * DAY_MS
+
+/** A batch's deadline is `nodeTimeout` after its start, so that much of the window must be left. */
+export function windowHold(cluster: ManagedCluster, now: number): Hold | undefined {
+  const { policy, nodeTimeout } = cluster.spec
+  const unknown = policy.windows?.find(({ timeZone }) => timeZone !== undefined && !isTimeZone(timeZone))
+  if (unknown !== undefined) {
+    const message = `policy.windows has the unknown time zone "${unknown.timeZone}": use an IANA name such as Europe/Berlin`
+    return { reason: NodeReason.PolicyInvalid, message }
+  }
+  const until = earliestStart(policy, now, nodeTimeoutMs(cluster))
+  if (until === now) return undefined
+  if (until === undefined) {
+    const message = `no window is longer than nodeTimeout (${nodeTimeout}), the time a batch may take: widen a window or lower nodeTimeout`
+    return { reason: NodeReason.WindowTooShort, message }
+  }
+  const message = `${whyClosed(cluster, now)}; the next window opens at ${describeOpening(policy, until)}`
+  return { reason: NodeReason.WindowClosed, message, until }
+}
+
+/** In UTC, and on the clock of the window that it belongs to. */
+export function describeOpening({ windows = [] }: RotationPolicy, opening: number): string {
+  const instant = { start: opening, end: opening + 1 }
+  const timeZone = windows.find((window) => union(occurrences(window, instant)).length > 0)?.timeZone
+  const local = timeZone === undefined || timeZone === 'UTC' ? '' : ` (${localTime(timeZone, opening)})`
+  return `${formatTimestamp(opening)}${local}`
+}
+
+function whyClosed({ spec: { policy, nodeTimeout } }: ManagedCluster, now: number): string {
+  const exception = exceptionsOf(policy).find(({ start, end }) => start <= now && now < end)
+  if (exception !== undefined) return `maintenance is suspended (${exception.reason ?? 'policy.exceptions'})`
+  return earliestStart(policy, now, 0) === now
+    ? `the window closes within nodeTimeout (${nodeTimeout})`
+    : 'no maintenance window is open'
+}
+
+/** The first instant from `now` on after which a window stays open for more than `neededMs`; undefined if there is none. */
+export function earliestStart(policy: RotationPolicy, now: number, neededMs: number): number | undefined {
+  for (const { start, end } of betweenExceptions(policy, now)) {
+    const range = { start, end: Math.min(end, start + SEARCH_MS + neededMs) }
+    const fitting = openIntervals(policy, range).find((open) => open.end - open.start > neededMs)
+    if (fitting !== undefined) return fitting.start
+  }
+  return undefined
+}
+
+/** An unreadable bound widens the exception. */
+const exceptionsOf = ({ exceptions = [] }: RotationPolicy) =>
+  exceptions.map(({ start, end, reason }) => ({
+    start: parseTimestamp(start) ?? Number.NEGATIVE_INFINITY,
+    end: parseTimestamp(end) ?? Number.POSITIVE_INFINITY,
+    reason,
+  }))
+
+function betweenExceptions(policy: RotationPolicy, now: number): Interval[] {
+  const gaps: Interval[] = []
+  let start = now
+  for (const exception of union(exceptionsOf(policy))) {
+    gaps.push({ start, end: exception.start })
+    start = Math.max(start, exception.end)
+  }
+  return union([...gaps, { start, end: Number.POSITIVE_INFINITY }])
+}
+
+function openIntervals({ windows = [] }: RotationPolicy, range: Interval): Interval[] {
+  if (windows.length === 0) return [range]
+  return union(windows.flatMap((window) => occurrences(window, range)))
+}
+
+const timeOfDayMs = (text: string): number => (Number(text.slice(0, 2)) * 60 + Number(text.slice(3))) * 60_000
+
+function occurrences(window: MaintenanceWindow, { start, end }: Interval): Interval[] {
+  const opens = timeOfDayMs(window.start)
+  const length = (timeOfDayMs(window.end) - opens + DAY_MS) % DAY_MS || DAY_MS
+  // The margin covers a window that opened yesterday, in any zone.
+  const margin = 2 * DAY_MS
+  const pieces = offsetIntervals(window.timeZone ?? 'UTC', { start: start - margin, end })
+  const firstReached = (local: number): number => {
+    const piece = pieces.find((one) => local < one.end + one.offsetMs)
+    return piece === undefined ? end : Math.max(start, piece.start, local - piece.offsetMs)
+  }
+  const intervals: Interval[] = []
+  for (let day = Math.floor((start - margin) / DAY_MS); day * DAY_MS < end + DAY_MS; day += 1) {
+    // Day 0 of the epoch was a Thursday.
+    if (window.days?.some((name) => name === WEEKDAYS[(day + 3) % 7]) === false) continue
+    const opening = day * DAY_MS + opens
+    intervals.push({ start: firstReached(opening), end: firstReached(opening + length) })
+  }
+  return intervals
+}
+
+/** Sorted and merged, without empty intervals. */
+function union(intervals: readonly Interval[]): Interval[] {
+  const merged: { start: number; end: number }[] = []
+  for (const { start, end } of intervals.filter((one) => one.start < one.end).sort((a, b) => a.start - b.start)) {
+    const last = merged.at(-1)
+    if (last !== undefined && start <= last.end) last.end = Math.max(last.end, end)
+    else merged.push({ start, end })
+  }
+  return merged
+}

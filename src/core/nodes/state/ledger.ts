@@ -1,0 +1,170 @@
+/**
+ * The ledger is `status.replacements` and `status.surges`: the machines that a rotation asked for. A batch may end at any point,
+ * and the ledger tells what that left behind:
+ *
+ *   spare     a new machine whose predecessor is still there
+ *   missing   the predecessor is gone and the new machine does not exist
+ *   failed    the new machine exists but never went into service
+ */
+
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
+import { missingDaemons } from '../../placement/daemons.ts'
+import { someOf } from '../../some-of.ts'
+import type { ClusterFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
+import type { ScalingGroupFacts, Settings } from '../provider-facts.ts'
+import { holderOf } from './held-cluster.ts'
+import { carryOver, sameTaint } from './inheritance.ts'
+import { launchedAtOf } from './out-of-date.ts'
+import { allowsSurge } from './strategy.ts'
+
+export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
+
+export const scalingGroupOf = (
+  { scalingGroups }: Pick<ClusterFacts, 'scalingGroups'>,
+  group: string,
+): ScalingGroupFacts | undefined => scalingGroups?.find(({ name }) => name === group)
+
+/** Where the node group names no image, the one that its scaling group launches is the target. */
+export function withGroupImage(facts: Pick<ClusterFacts, 'scalingGroups'>, group: string, wanted: Settings): Settings {
+  const image = scalingGroupOf(facts, group)?.settings.image
+  return image === undefined ? wanted : { image, ...wanted }
+}
+
+export const replacementsOf = ({ cluster }: Pick<ClusterView, 'cluster'>): readonly Replacement[] =>
+  cluster.status?.replacements ?? []
+
+export const surgeOf = ({ cluster }: Pick<ClusterView, 'cluster'>, group: string): Surge | undefined =>
+  cluster.status?.surges?.find((surge) => surge.group === group)
+
+export const isAlive = (member: Member | undefined): boolean =>
+  member?.machine !== undefined && member.machine.state !== 'Terminating'
+
+export const aliveIn = ({ members }: ClusterFacts, group: string): Member[] =>
+  members.filter((member) => member.group === group && isAlive(member))
+
+export const successorOf = ({ members }: ClusterFacts, { name }: Replacement): Member | undefined =>
+  members.find(({ machine }) => machine?.name === name)
+
+export const predecessorOf = ({ members }: ClusterFacts, { replaces }: Replacement): Member | undefined =>
+  members.find(({ name }) => name === replaces)
+
+export const isSpare = (view: ClusterView, replacement: Replacement): boolean =>
+  isAlive(predecessorOf(view, replacement)) && isAlive(successorOf(view, replacement))
+
+export const isMissing = (view: ClusterView, replacement: Replacement): boolean =>
+  !isAlive(predecessorOf(view, replacement)) && !isAlive(successorOf(view, replacement))
+
+/** The size of a scaling group without our surge. Growth beyond the peak is somebody else's, and is kept. */
+export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): number {
+  const surge = surgeOf(view, name)
+  return surge === undefined ? size : size - Math.max(0, Math.min(size, surge.peak) - surge.size)
+}
+
+/** How many machines may be added to the group. */
+export function surgeRoom(observed: NodesObserved, group: string): number {
+  if (!allowsSurge(observed.operation.spec)) return 0
+  const scaling = scalingGroupOf(observed, group)
+  if (scaling?.ownSurge !== undefined) return scaling.ownSurge
+  return scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
+}
+
+/** What keeps a machine from doing its job; undefined if it is in service. */
+export function notInService(view: ClusterView, member: Member): string | undefined {
+  return notWorking(view, member) ?? (member.node && takesNoPods(view, member, member.node))
+}
+
+/** A new node is Ready long before it takes pods, and with a broken network plugin it never does. */
+function takesNoPods(view: ClusterView, member: Member, node: NodeFacts): string | undefined {
+  if (!isInLedger(view, member)) return undefined
+  const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints
+  const repelling = (node.taints ?? []).filter(
+    ({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CORDON_TAINT,
+  )
+  const taint = expected && repelling.find((one) => !expected.some((other) => sameTaint(one, other)))
+  if (taint !== undefined)
+    return `it takes no pods: it has the taint ${taint.key}:${taint.effect}, which its predecessor did not have`
+  const missing = view.scheduling && missingDaemons(view.scheduling, node.name, view.cluster.status?.daemonSets ?? [])
+  return missing?.length ? `it has no Ready pod of DaemonSet ${someOf(missing)}` : undefined
+}
+
+/** A cordon is somebody's decision, not a defect for which the machine should be replaced. */
+const CORDON_TAINT = 'node.kubernetes.io/unschedulable'
+
+function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: Member): string | undefined {
+  if (machine?.state !== 'Running') return `its machine is ${machine?.state ?? 'gone'}`
+  if (type !== 'etcd' && node === undefined) return 'its Node has not registered'
+  if (node?.ready === false) return 'its Node is not Ready'
+  if (type === 'worker' || (type === 'control' && members.some((other) => other.type === 'etcd'))) return undefined
+  const own = etcd?.members.find(({ machineId }) => machineId === machine.id)
+  return etcd === undefined || own?.voter ? undefined : 'it is not a voting member of etcd'
+}
+
+const isLaunchedSince = (member: Member, time: string | undefined): boolean =>
+  (launchedAtOf(member) ?? 0) >= (parseTimestamp(time) ?? Number.POSITIVE_INFINITY)
+
+export const replacementRecordOf = (view: Pick<ClusterView, 'cluster'>, { machine }: Member): Replacement | undefined =>
+  replacementsOf(view).find(({ name }) => name === machine?.name)
+
+export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: Member): boolean =>
+  replacementRecordOf(view, member) !== undefined || isLaunchedSince(member, surgeOf(view, member.group)?.startedAt)
+
+/** An earlier batch created it, and it is not in service. */
+export function isFailedReplacement(view: ClusterView, member: Member): boolean {
+  if (!isAlive(member) || !isInLedger(view, member) || notInService(view, member) === undefined) return false
+  const batch = holderOf(view.cluster)?.batch
+  const record = replacementRecordOf(view, member)
+  if (record === undefined) return !isLaunchedSince(member, batch?.startedAt)
+  return !batch?.nodes.some(({ name }) => name === record.replaces)
+}
+
+export interface Ledger {
+  readonly replacements: Replacement[] | undefined
+  readonly surges: Surge[] | undefined
+}
+
+/** Returns the ledger without its completed entries. Do not store the result while a batch is running. */
+export function settledLedger(view: ClusterView): Ledger {
+  const { replacements, surges } = view.cluster.status ?? {}
+  if (!view.machinesKnown || !view.nodesKnown) return { replacements, surges }
+  const open = replacements?.filter((replacement) => isOpen(view, replacement))
+  const grown = surges?.flatMap((surge) => {
+    const group = scalingGroupOf(view, surge.group)
+    if (group === undefined) return []
+    const size = baseSize(view, group)
+    const isComplete =
+      size === group.size && aliveIn(view, group.name).every((member) => notInService(view, member) === undefined)
+    return isComplete ? [] : { ...surge, size, peak: group.size }
+  })
+  return { replacements: open?.length ? open : undefined, surges: grown?.length ? grown : undefined }
+}
+
+function isOpen(view: ClusterView, replacement: Replacement): boolean {
+  if (!view.cluster.spec.nodeGroups.some(({ name }) => name === replacement.group)) return false
+  const successor = successorOf(view, replacement)
+  if (successor === undefined || !isAlive(successor)) return isMissing(view, replacement)
+  if (successor.node !== undefined && carryOver(successor.node, replacement) !== undefined) return true
+  return predecessorOf(view, replacement) !== undefined || notInService(view, successor) !== undefined
+}
+
+/** For the final message of a rotation. */
+export function describeLedger(view: ClusterView): string[] {
+  const { replacements = [], surges = [] } = settledLedger(view)
+  const describe = (replacement: Replacement): string => {
+    const { name, replaces, group } = replacement
+    if (isMissing(view, replacement)) return `group ${group} lacks a replacement for ${replaces}`
+    return isSpare(view, replacement)
+      ? `group ${group} has the extra machine ${name}`
+      : `${name} has not taken over from ${replaces}`
+  }
+  return [
+    ...replacements.map(describe),
+    ...surges.map(({ group, size, peak }) =>
+      peak > size
+        ? `group ${group} has size ${peak} instead of ${size}`
+        : `group ${group} has a machine that is not in service`,
+    ),
+  ]
+}

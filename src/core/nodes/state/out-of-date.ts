@@ -1,0 +1,116 @@
+/** Whether a machine differs from what its group wants. */
+
+import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { Member } from '../model.ts'
+import type { MachineFacts, Settings } from '../provider-facts.ts'
+import { named } from './problem.ts'
+import { isBehind } from './version.ts'
+
+/**
+ * Returns the changes that a restart would make to the machine, as text. A disk that is larger than desired is accepted, as is any setting
+ * that the group omits or the provider does not report. Images are not compared, because a restart never changes them. Groups that dedicate
+ * hosts are not among `affinityGroups`.
+ */
+export function outOfDate(machine: MachineFacts | undefined, wanted: Settings): string[] {
+  if (machine === undefined) return []
+  return DIFFERENCES.flatMap((difference) => difference(machine.settings, wanted) ?? [])
+}
+
+/** Like `outOfDate`, with the image. */
+export function settingsDrift(has: Settings | undefined, wanted: Settings): string[] {
+  if (has === undefined) return []
+  const otherImage = wanted.image !== undefined && has.image !== undefined && has.image !== wanted.image
+  const others = DIFFERENCES.flatMap((difference) => difference(has, wanted) ?? [])
+  return otherImage ? [`image ${has.image}, wanted ${wanted.image}`, ...others] : others
+}
+
+/** The settings that a restart can change. */
+export const RESTART_SETTINGS = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
+
+/** Wanted settings that the provider does not report of a running machine. It is neither out of date nor known to be up to date. */
+const unreportedSettings = ({ machine }: Member, wanted: Settings): string[] =>
+  machine?.state === 'Running'
+    ? RESTART_SETTINGS.filter((field) => wanted[field] !== undefined && machine.settings[field] === undefined)
+    : []
+
+/** Undefined if the provider reports every setting that the groups name. */
+export function describeUnreported(
+  members: readonly Member[],
+  groups: readonly { readonly name: string; readonly settings: Settings }[],
+): string | undefined {
+  const wanted = new Map(groups.map(({ name, settings }) => [name, settings]))
+  const fieldsOf = (member: Member): string[] => unreportedSettings(member, wanted.get(member.group) ?? {})
+  const unknown = members.filter((member) => fieldsOf(member).length > 0)
+  if (unknown.length === 0) return undefined
+  const fields = [...new Set(unknown.flatMap(fieldsOf))].join(' or ')
+  return `the provider reports no ${fields} for ${named(unknown)}, so it is unknown whether the settings are met`
+}
+
+export interface ReplacementTarget {
+  readonly settings: Settings
+  readonly version?: string | undefined
+  /** Epoch milliseconds. */
+  readonly createdBefore?: number | undefined
+}
+
+const createdAtOf = ({ machine, node }: Member): number | undefined =>
+  machine?.createdAt ?? parseTimestamp(node?.createdAt)
+
+/** Tells the machines that a rotation caused from those that were there before. */
+export const launchedAtOf = (member: Member): number | undefined => member.machine?.launchedAt ?? createdAtOf(member)
+
+/** Why a rotation would replace the node; empty when it would not. */
+export function replacementReasons(member: Member, { settings, version, createdBefore }: ReplacementTarget): string[] {
+  if (member.machine === undefined) return []
+  const reasons = settingsDrift(member.machine.settings, settings)
+  // Otherwise a rotation to a new image would succeed without replacing anything.
+  if (settings.image !== undefined && member.machine.state === 'Running' && member.machine.settings.image === undefined)
+    reasons.push(`the provider reports no image, wanted ${settings.image}`)
+  if (version !== undefined && isBehind(member, version))
+    reasons.push(`kubelet ${member.node?.kubeletVersion}, wanted ${version}`)
+  if (createdBefore !== undefined && (createdAtOf(member) ?? createdBefore) < createdBefore)
+    reasons.push(`created before ${formatTimestamp(createdBefore)}`)
+  return reasons
+}
+
+type Difference = (has: Settings, wanted: Settings) => string | undefined
+
+const DIFFERENCES: readonly Difference[] = [
+  function offering(has, wanted) {
+    if (wanted.offering === undefined || has.offering === undefined || has.offering === wanted.offering)
+      return undefined
+    return `offering ${has.offering}, wanted ${wanted.offering}`
+  },
+  function rootDisk(has, wanted) {
+    if (wanted.rootDiskSizeGB === undefined || has.rootDiskSizeGB === undefined) return undefined
+    if (has.rootDiskSizeGB >= wanted.rootDiskSizeGB) return undefined
+    return `root disk of ${has.rootDiskSizeGB} GB, wanted ${wanted.rootDiskSizeGB} GB`
+  },
+  function affinityGroups(has, wanted) {
+    if (wanted.affinityGroups === undefined || has.affinityGroups === undefined) return undefined
+    if (sameSet(has.affinityGroups, wanted.affinityGroups)) return undefined
+    return `affinity groups ${listed(has.affinityGroups)}, wanted ${listed(wanted.affinityGroups)}`
+  },
+]
+
+const listed = (groups: readonly string[]): string => (groups.length === 0 ? 'none' : [...groups].sort().join(', '))
+
+export function sameSet(left: readonly string[], right: readonly string[]): boolean {
+  const both = new Set(right)
+  return left.length === both.size && left.every((group) => both.has(group))
+}
+
+/** Returns all wanted settings except the image if any of them differs, and none otherwise. */
+export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
+  const { image: _never, ...settings } = wanted
+  return outOfDate(machine, wanted).length === 0 ? {} : settings
+}
+
+/** The settings that can be restored if the machine does not start. A disk that has grown cannot shrink. */
+export const restorable = ({ offering, affinityGroups }: Settings): Settings =>
+  omitUndefined({ offering, affinityGroups })
+
+/** Whether it has all of these settings, disks aside. */
+export const hasSettings = (machine: MachineFacts, settings: Settings): boolean =>
+  outOfDate(machine, restorable(settings)).length === 0

@@ -1,0 +1,192 @@
+/** The facts that the rules of a run share. They are computed once in each pass. */
+
+import { parseDuration } from '../../../api/duration.ts'
+import { labelsMatch } from '../../../api/label-selector.ts'
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
+import type {
+  Batch,
+  BatchNode,
+  ManagedClusterSpec,
+  NodeGroup,
+  NodeSelector,
+  OperationHolder,
+} from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { Member, NodeFacts, NodesObserved } from '../model.ts'
+import type { Settings } from '../provider-facts.ts'
+import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledger.ts'
+import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
+import type { Problem } from './problem.ts'
+import { isReplace } from './strategy.ts'
+import { nodeTimeoutOf } from './timeouts.ts'
+import { isBehind } from './version.ts'
+
+export interface RunFacts {
+  readonly observed: NodesObserved
+  readonly now: number
+  readonly spec: ManagedClusterSpec
+  readonly holder: OperationHolder
+  readonly groups: ReadonlyMap<string, NodeGroup>
+  readonly byName: ReadonlyMap<string, Member>
+  readonly byGroup: ReadonlyMap<string, readonly Member[]>
+  /** Members of each type. */
+  readonly counts: Readonly<Record<NodeGroup['type'], number>>
+  /** Workers that nobody else has cordoned. */
+  readonly schedulableWorkers: number
+  /** Whether etcd runs on machines of its own. */
+  readonly externalEtcd: boolean
+  readonly wanted: ReadonlyMap<string, Settings>
+  readonly batch: Batch | undefined
+  readonly entries: ReadonlyMap<string, BatchNode>
+  /** Names of nodes that a drain has left out in this run. */
+  readonly skipped: ReadonlySet<string>
+}
+
+export function runFacts(observed: NodesObserved, holder: OperationHolder, now: number): RunFacts {
+  const { spec } = observed.cluster
+  const counts = countByType(observed.members)
+  return {
+    observed,
+    now,
+    spec,
+    holder,
+    groups: new Map(spec.nodeGroups.map((group) => [group.name, group])),
+    byName: new Map(observed.members.map((member) => [member.name, member])),
+    byGroup: Map.groupBy(observed.members, ({ group }) => group),
+    counts,
+    schedulableWorkers: observed.members.filter(isSchedulableWorker).length,
+    externalEtcd: counts.etcd > 0,
+    wanted: new Map((holder.wanted ?? []).map(({ name, settings }) => [name, settings])),
+    batch: holder.batch,
+    entries: new Map((holder.batch?.nodes ?? []).map((entry) => [entry.name, entry])),
+    skipped: new Set((holder.skipped ?? []).map(({ name }) => name)),
+  }
+}
+
+export function countByType(members: readonly Member[]): RunFacts['counts'] {
+  const counts = { control: 0, worker: 0, etcd: 0 }
+  for (const { type } of members) counts[type] += 1
+  return counts
+}
+
+/** Our own cordons end with their batch, and a worker that is down is expected back. */
+export const isSchedulableWorker = ({ type, node }: Member): boolean => type === 'worker' && node?.cordon !== 'foreign'
+
+/** Whether `cordonAllOld` set the cordon. A batch's cordon always comes with a mark. */
+export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
+
+/** The settings are pinned when the work starts, so a group that appears later waits for the next run. */
+export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
+
+/** Machines that were created before this time are outdated. An instant in the future would make the replacements outdated too. */
+export function ageLimitOf({ observed, holder }: RunFacts): number | undefined {
+  const { createdBefore } = observed.operation.spec
+  return createdBefore === undefined ? undefined : Math.min(momentOf(createdBefore, 0), momentOf(holder.startedAt, 0))
+}
+
+export function replacementTarget(facts: RunFacts, member: Member): ReplacementTarget {
+  return {
+    settings: withGroupImage(facts.observed, member.group, wantedOf(facts, member)),
+    version: facts.observed.operation.spec.version,
+    createdBefore: ageLimitOf(facts),
+  }
+}
+
+export function reasonsToUpdate(facts: RunFacts, member: Member): string[] {
+  const { version } = facts.observed.operation.spec
+  if (facts.holder.type === 'Upgrade') return replacementReasons(member, { settings: {}, version })
+  return isReplace(facts.observed)
+    ? replacementReasons(member, replacementTarget(facts, member))
+    : outOfDate(member.machine, wantedOf(facts, member))
+}
+
+/** The Node of a machine that somebody else terminated. Our label shows that the provider listed the machine before. */
+export const isOrphan = ({ machine, node }: Member): boolean =>
+  machine === undefined && node?.ready === false && node.labels?.[Label.rotation] !== undefined
+
+export const differs = (facts: RunFacts, member: Member): boolean =>
+  facts.holder.type === 'Upgrade'
+    ? isBehind(member, facts.observed.operation.spec.version ?? '')
+    : reasonsToUpdate(facts, member).length > 0
+
+export const hasMachine = ({ machine }: Member): boolean => machine !== undefined
+
+export const isRunning = ({ machine }: Member): boolean => machine?.state === 'Running'
+
+export const isStopped = ({ machine }: Member): boolean => machine?.state === 'Stopped'
+
+/** Machines of an external etcd have no Node. */
+export const hasNode = ({ type }: Member): boolean => type !== 'etcd'
+
+/** Whether the machine runs and its Node is Ready. A cordoned node still serves the pods that it has. */
+export const isServing = (member: Member): boolean =>
+  isRunning(member) && (!hasNode(member) || (member.node?.ready ?? false))
+
+/** Whether the operation selects this member. */
+export function isSelected(observed: NodesObserved, member: Member): boolean {
+  const { selector } = observed.operation.spec
+  return coversGroup(observed, member.group) && (selector === undefined || fits(selector, member))
+}
+
+/** A group that is called like a type takes precedence over the type, as it does for settings. */
+export function coversGroup({ operation, cluster }: NodesObserved, group: string): boolean {
+  const { groups } = operation.spec
+  if (groups === undefined || groups.includes(group)) return true
+  const { nodeGroups } = cluster.spec
+  const type = nodeGroups.find(({ name }) => name === group)?.type ?? ''
+  return groups.includes(type) && !nodeGroups.some(({ name }) => name === type)
+}
+
+export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<Member, 'group'>): boolean {
+  if (names !== undefined && !names.includes(member.name) && !names.includes(member.machine?.name ?? '')) return false
+  if (zones !== undefined && !zones.includes(member.zone ?? '')) return false
+  return labelsMatch(matchLabels, member.node?.labels)
+}
+
+/** In a scaling group, a new machine may be the autoscaler's. If it is on target, it gets `nodeTimeout` to join. */
+export function hasFailedToJoin(facts: RunFacts, member: Member): boolean {
+  if (!isFailedReplacement(facts.observed, member)) return false
+  if (replacementRecordOf(facts.observed, member) !== undefined || member.machine?.state === 'Error') return true
+  return differs(facts, member) || facts.now >= (launchedAtOf(member) ?? 0) + nodeTimeoutMs(facts)
+}
+
+const NODE_TIMEOUT_MS = 1_800_000
+
+export const nodeTimeoutMs = ({ spec }: Pick<RunFacts, 'spec'>): number =>
+  parseDuration(nodeTimeoutOf(spec)) ?? NODE_TIMEOUT_MS
+
+export const momentOf = (text: string | undefined, otherwise: number): number => parseTimestamp(text) ?? otherwise
+
+/** When `nodeTimeout` has passed since a stored timestamp. */
+export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: string | undefined): number =>
+  momentOf(since, facts.now) + nodeTimeoutMs(facts)
+
+/** An operation's own `drainTimeout` comes on top once the drain has begun; a long one could never expire otherwise. */
+export function batchDeadline(facts: RunFacts): number {
+  const { startedAt, surge, drainStartedAt } = facts.batch ?? {}
+  const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
+  return nodeDeadline(facts, startedAt) + (parseDuration(drainTimeout ?? '') ?? 0)
+}
+
+/** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */
+export const PROVIDER_PATIENCE_MS = 120_000
+
+/** The provider has been down for so long that the Nodes alone show which machines are up. */
+export const isProviderLost = ({ observed }: RunFacts): boolean =>
+  (observed.providerDownMs ?? 0) >= PROVIDER_PATIENCE_MS
+
+export const notDoneInTime = (
+  { spec }: RunFacts,
+  what: string,
+  reason: NodeReason = NodeReason.NodeTimeout,
+): Problem => ({
+  reason,
+  message: `not done within ${nodeTimeoutOf(spec)}: ${what}`,
+})
+
+export const drainStart = ({ batch, now }: RunFacts): number => momentOf(batch?.drainStartedAt ?? batch?.startedAt, now)
+
+/** Whether the operation's drains delete what is left at their deadline. */
+export const isForced = ({ spec, observed }: RunFacts): boolean =>
+  spec.drain.onTimeout === 'Force' || observed.operation.spec.drainTimeout !== undefined
