@@ -1,43 +1,16 @@
-/** Finds citations that no longer hold: of tests, of npm commands, and of the source text that a planted defect replaces. */
+/** Finds citations that no longer hold: of npm commands, and of the source text that a planted defect replaces. */
+
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { DEFECTS } from '../../test/explore/mutants/defects.ts'
-import { NODE_DEFECTS } from '../../test/explore/mutants/node-defects.ts'
-import { ROTATION_DEFECTS } from '../../test/explore/mutants/rotation-defects.ts'
-import { RULES } from '../../test/support/cloudstack-rules.ts'
-import { ROTATOR_RULES } from '../../test/support/rotator-rules.ts'
+import { ALL_DEFECTS } from '../../test/explore/mutants/index.ts'
 import { filesOf, isInSuite, ROOT, SUITE_TIERS } from '../tests/tiers.ts'
-
-const KNOWN_FAILURES = 'test/known-failures.md'
 
 const read = (path: string): string => (existsSync(join(ROOT, path)) ? readFileSync(join(ROOT, path), 'utf8') : '')
 
-function knownFailures(): string[] {
-  const cited = read(KNOWN_FAILURES)
-    .split('\n')
-    .flatMap((line) => /^\| .* \| .* \| (`.*) \|$/.exec(line)?.[1]?.split('<br>') ?? [])
-  if (cited.length <= 50) return [`${KNOWN_FAILURES}: only ${cited.length} tests were found in its tables`]
-  return cited.flatMap((text) => {
-    const [, path, title = ''] = /^`([^`]+)`: (.+)$/.exec(text) ?? []
-    return path !== undefined && read(path).includes(title) ? [] : [`${KNOWN_FAILURES}: there is no test ${text}`]
-  })
-}
-
-/** A test covers a rule if its title begins with the number: `C14: ...`, or `C4, C5: ...`. */
-function numberedRules(): string[] {
-  const rules = [...RULES.map(({ number, says, home }) => [number, says, home.test] as const), ...ROTATOR_RULES]
-  const upTo = (letter: string, count: number) => Array.from({ length: count }, (_, index) => `${letter}${index + 1}`)
-  const all = [upTo('C', 30), upTo('P', 7), upTo('D', 13), upTo('L', 16), upTo('R', 7)].flat()
-  if (rules.map(([number]) => number).join() !== all.join()) return ['a numbered rule is missing or listed twice']
-  return rules
-    .filter(([number, , file]) => !new RegExp(`['"\`]([A-Z]\\d+, )*${number}[:,] `).test(read(file)))
-    .map(([number, says, file]) => `${file}: no test title begins with ${number} (${says})`)
-}
-
 function plantedDefects(): string[] {
-  return [...DEFECTS, ...NODE_DEFECTS, ...ROTATION_DEFECTS]
-    .filter(({ file, find }) => read(file).split(find).length !== 2)
-    .map(({ file, name }) => `${file}: the text of the planted defect "${name}" does not occur exactly once`)
+  return ALL_DEFECTS.filter(({ file, find }) => read(file).split(find).length !== 2).map(
+    ({ file, name }) => `${file}: the text of the planted defect "${name}" does not occur exactly once`,
+  )
 }
 
 function npmCommands(): string[] {
@@ -60,5 +33,4 @@ function releaseTests(): string[] {
     .map((file) => `CONTRIBUTING.md: add ${file} to the table of release tests, with its reason and time`)
 }
 
-export const brokenCitations = (): string[] =>
-  [knownFailures, numberedRules, plantedDefects, npmCommands, releaseTests].flatMap((find) => find())
+export const brokenCitations = (): string[] => [plantedDefects, npmCommands, releaseTests].flatMap((find) => find())

@@ -15,15 +15,13 @@
  *   --json          one JSON object on standard output
  * Exit code 1 when anything is violated, a world is not complete, or a defect is not caught.
  */
+
 import { parseArgs } from 'node:util'
 import { FAULT_KINDS, runCrash } from './crash/run-crash.ts'
 import type { Exploration } from './engine/model.ts'
 import { SUBJECTS } from './models.ts'
-import { DEFECTS } from './mutants/defects.ts'
-import { NODE_DEFECTS } from './mutants/node-defects.ts'
-import { ROTATION_DEFECTS } from './mutants/rotation-defects.ts'
+import { ALL_DEFECTS } from './mutants/index.ts'
 import { runMutants } from './mutants/run-mutants.ts'
-import { SYNCER_DEFECTS } from './mutants/syncer-defects.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/update.ts'
 
@@ -54,7 +52,7 @@ export async function main(args: readonly string[]): Promise<number> {
     return 2
   }
   if (values.mutants) {
-    const defects = [...DEFECTS, ...NODE_DEFECTS, ...ROTATION_DEFECTS, ...SYNCER_DEFECTS].filter(
+    const defects = ALL_DEFECTS.filter(
       (defect) => positionals.length === 0 || defect.worlds.some((name) => worlds.includes(name)),
     )
     return runMutants({ defects, lanes: LANES, json: values.json })
