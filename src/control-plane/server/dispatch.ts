@@ -49,6 +49,9 @@ export function createDispatch(deps: DispatchDeps): Dispatch {
   return async (http, response) => {
     try {
       const answer = await answerTo(deps, http, response)
+      // Watches flush in the next tick. If the answer left first, this write's event would leave just before that of the client's next
+      // write, and two informers could read them in either order.
+      await new Promise((resolve) => process.nextTick(resolve))
       if (answer !== undefined) await sendAnswer(http, response, answer)
     } catch (failure) {
       await sendFailure(deps, http, response, failure)

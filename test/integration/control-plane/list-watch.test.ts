@@ -1,4 +1,6 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import type { ServerResponse } from 'node:http'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { startTestServer, type TestServer, type WatchEvent } from './harness.ts'
 
 let server: TestServer
@@ -252,4 +254,26 @@ describe('watch', () => {
   it('reports nothing unforeseen', () => {
     expect(server.errors).toEqual([])
   })
+})
+
+it('sends the event of a write before its answer', async () => {
+  // A client cannot tell the order of two connections, so this looks at the server's side of them.
+  let watching: ServerResponse | undefined
+  const flushedAtAnswer: number[] = []
+  const onRequest = (message: unknown) => {
+    const { response } = message as { response: ServerResponse }
+    if (response.req.socket.localPort !== server.controlPlane.port) return
+    watching ??= response
+    const { socket } = watching.req
+    const before = socket.bytesWritten
+    response.on('prefinish', () => flushedAtAnswer.push(socket.writableCorked ? 0 : socket.bytesWritten - before))
+  }
+  subscribe('http.server.request.start', onRequest)
+  onTestFinished(() => {
+    unsubscribe('http.server.request.start', onRequest)
+  })
+  const watch = await server.watch('/api/v1/namespaces?watch=true&fieldSelector=metadata.name=announced')
+  const { text } = await server.post('/api/v1/namespaces', { metadata: { name: 'announced' } })
+  watch.stop()
+  expect(flushedAtAnswer[0]).toBeGreaterThan(text.length)
 })
