@@ -181,3 +181,11 @@ describe('close', () => {
     await expect(ask(`${running.httpUrl}/livez`)).rejects.toMatchObject({ code: 'ECONNREFUSED' })
   })
 })
+
+it('closes while a client is in its TLS handshake', async () => {
+  const socket = connect(Number(new URL(running.httpsUrl).port), '127.0.0.1').resume()
+  await once(socket, 'connect')
+  // Connections are accepted in order, so the first has arrived once this one is answered.
+  await ask(`${running.httpsUrl}/livez`)
+  await Promise.all([running.close(), once(socket, 'close')])
+})
