@@ -111,12 +111,13 @@ module.exports = {
       '^src/vkobe/server/',
       ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
     ),
-    only(
-      'envtest',
-      "envtest/ only starts the control plane, and a member's simulation, from envtest's flags.",
-      '^src/envtest/',
-      ['^src/(control-plane|simulation|net|backends/embedded/programs)/', '^src/config\\.ts$'],
-    ),
+    only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [
+      '^src/(standalone|net)/',
+      '^src/config\\.ts$',
+    ]),
+    only('standalone', "standalone/ only adds a member's simulation to the control plane.", '^src/standalone/', [
+      '^src/(control-plane|simulation|backends/embedded/programs)/',
+    ]),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',
       '^src/api/',

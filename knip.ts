@@ -9,7 +9,7 @@ const production = process.argv.includes('--production')
 export default {
   entry: [
     'bin/*.js!',
-    'src/{main,client/index,control-plane/index}.ts!',
+    'src/{main,client/index,standalone/index}.ts!',
     // These are loaded by a computed path.
     'src/backends/embedded/programs/{member-process,shared-process,workloads}.ts!',
     'src/control-plane/{yaml/yaml-worker,cel/index,admission/policy/validate}.ts!',

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { errorMessage } from '../base/error-message.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { processEnv, readWebhookAllow } from '../config.ts'
-import { ADMISSION_PLUGINS, type ControlPlaneOptions, createPki, startControlPlane } from '../control-plane/index.ts'
+import { ADMISSION_PLUGINS, type ControlPlaneOptions, createPki, startControlPlane } from '../standalone/index.ts'
 import { askForDataDir } from './etcd.ts'
 import { type Flags, lastOf, listOf, required } from './flags.ts'
 import { unsupportedFlags } from './server-flags.ts'
@@ -20,8 +20,7 @@ export async function serveApi(flags: Flags, setup: Setup, report: Report): Prom
     ...(await optionsOf(flags, setup)),
     onError: (error: unknown, context: string) => report('failed', `${context}: ${errorMessage(error)}`),
   }
-  const start = setup.workloads ? (await import('./workloads.ts')).startWithWorkloads : startControlPlane
-  report('started', (await start(options)).url)
+  report('started', (await startControlPlane(options)).url)
 }
 
 async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup): Promise<ControlPlaneOptions> {
@@ -48,6 +47,7 @@ async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup):
     serviceRange: listOf(flags, 'service-cluster-ip-range').findLast((range) => !range.includes(':')),
     admissionPlugins: Object.fromEntries(ADMISSION_PLUGINS.map((name) => [name, !disabled.includes(name)])),
     garbageCollection: garbageCollection || workloads,
+    workloads,
     controllers: workloads,
     furnishNamespaces: workloads,
     webhooks: {

@@ -1,5 +1,5 @@
 /** Which flags of kube-apiserver the embedded server can honour. */
-import { ADMISSION_PLUGINS } from '../control-plane/index.ts'
+import { ADMISSION_PLUGINS } from '../standalone/index.ts'
 import { type Flags, listOf } from './flags.ts'
 
 /** `api-server.ts` turns these into options. */

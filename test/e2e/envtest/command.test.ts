@@ -1,5 +1,5 @@
 /** `kobe envtest` of the built package, with the commands of its guide. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -198,4 +198,12 @@ test('with --workloads, a bound claim and its volume grow', async () => {
   await admin('PUT', `${claims}/data`, claim('2Gi', volumeName))
   await expect.poll(read, PATIENTLY).toMatchObject({ status: { capacity: { storage: '2Gi' } } })
   expect((await admin('GET', `/api/v1/persistentvolumes/${volumeName}`)).json.spec.capacity.storage).toBe('2Gi')
+})
+
+test.each([
+  [{}, '0 nodes, 0 ready'],
+  [{ workloads: true }, '3 nodes, 1 ready'],
+])('kobe/control-plane with %j has %s', async (settings, stdout) => {
+  copyFileSync(join(import.meta.dirname, 'library.fixture.mjs'), join(project, 'library.mjs'))
+  expect(await run(NODE, ['library.mjs', JSON.stringify(settings)], options)).toEqual({ code: 0, stdout, stderr: '' })
 })

@@ -7,32 +7,34 @@ import { initialObjects } from '../simulation/initial-objects.ts'
 
 const NODES = 3
 
-export async function startWithWorkloads(
-  options: ControlPlaneOptions & Required<Pick<ControlPlaneOptions, 'onError'>>,
-): Promise<ControlPlane> {
+export async function startWithWorkloads(options: ControlPlaneOptions): Promise<ControlPlane> {
+  const { tokens = [], version, onError = () => undefined } = options
   const token = randomUUID()
-  // envtest keeps the key of its CA to itself, so CertificateSigningRequests need another.
+  // The caller keeps the key of its CA, so CertificateSigningRequests need another.
   const authority = await createPki({ hosts: [] })
   const server = await startControlPlane({
     ...options,
     clientCa: `${options.clientCa}\n${authority.caCert}`,
-    tokens: [{ token, user: 'system:kube-controller-manager', groups: ['system:masters'] }],
-    initialObjects: () => initialObjects(memberNodes(NODES, undefined), Date.now()),
+    tokens: [...tokens, { token, user: 'system:kube-controller-manager', groups: ['system:masters'] }],
+    initialObjects: () => [
+      ...(options.initialObjects?.() ?? []),
+      ...initialObjects(memberNodes(NODES, version), Date.now()),
+    ],
   })
   const kubeconfig = JSON.stringify({
-    // The CA of the serving certificate is not on disk either. The peer is this very process.
+    // The CA of the serving certificate is not among the options. The peer is this very process.
     clusters: [{ name: 'self', cluster: { server: server.url, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'self', user: { token } }],
     contexts: [{ name: 'self', context: { cluster: 'self', user: 'self' } }],
     'current-context': 'self',
   })
-  runWorkloadsOnDemand(server, {
+  const workloads = runWorkloadsOnDemand(server, {
     kubeconfig: () => kubeconfig,
     authority: () => authority,
     simulatedNodes: NODES,
     hasInitialObjects: server.hasInitialObjects,
-    version: undefined,
-    onError: options.onError,
+    version,
+    onError,
   })
-  return server
+  return { ...server, close: () => workloads.stop().then(server.close) }
 }
