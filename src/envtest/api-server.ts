@@ -1,13 +1,14 @@
 /** Stands in for kube-apiserver. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { codeOf } from '../base/error-code.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { processEnv, readWebhookAllow } from '../config.ts'
 import { ADMISSION_PLUGINS, type ControlPlaneOptions, createPki, startControlPlane } from '../standalone/index.ts'
-import { askForDataDir } from './etcd.ts'
+import { askForDataDir, endWithEtcd } from './etcd.ts'
 import { type Flags, lastOf, listOf, required } from './flags.ts'
-import { unsupportedFlags } from './server-flags.ts'
+import { SERVICE_RANGE, unsupportedFlags } from './server-flags.ts'
 import { type Report, type Setup, Unsupported } from './setup.ts'
 
 export async function serveApi(flags: Flags, setup: Setup, report: Report): Promise<void> {
@@ -20,7 +21,11 @@ export async function serveApi(flags: Flags, setup: Setup, report: Report): Prom
     ...(await optionsOf(flags, setup)),
     onError: (error: unknown, context: string) => report('failed', `${context}: ${errorMessage(error)}`),
   }
-  report('started', (await startControlPlane(options)).url)
+  endWithEtcd(flags)
+  const { url } = await startControlPlane(options).catch((error: unknown) => {
+    throw codeOf(error) === 'Locked' ? new Unsupported('two API servers cannot share one etcd') : error
+  })
+  report('started', url)
 }
 
 async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup): Promise<ControlPlaneOptions> {
@@ -44,7 +49,7 @@ async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup):
     clientCa: clientCa ? read(clientCa) : (await createPki({ hosts: [] })).caCert,
     serviceAccountKey: signingKey && read(signingKey),
     serviceAccountIssuer: flags.get('service-account-issuer')?.[0],
-    serviceRange: listOf(flags, 'service-cluster-ip-range').findLast((range) => !range.includes(':')),
+    serviceRange: listOf(flags, 'service-cluster-ip-range').findLast((range) => SERVICE_RANGE.test(range)),
     admissionPlugins: Object.fromEntries(ADMISSION_PLUGINS.map((name) => [name, !disabled.includes(name)])),
     garbageCollection: garbageCollection || workloads,
     workloads,

@@ -16,18 +16,20 @@ const report: Report = (kind, message) => {
   process.stderr.write(line)
 }
 
+const isAbandoned = () => process.ppid !== Number(parent) || !existsSync(folder)
+
 // Every acknowledged write is stored already, so there is nothing to wait for.
 process.on('SIGTERM', () => process.exit(0))
 process.on('uncaughtException', (error) => {
-  report(error instanceof Unsupported ? 'refused' : 'failed', errorMessage(error))
+  if (!isAbandoned()) report(error instanceof Unsupported ? 'refused' : 'failed', errorMessage(error))
   process.exit(1)
 })
 // envtest gives each server a process group of its own, so neither Ctrl-C nor the end of a test reaches it.
 setInterval(() => {
-  if (process.ppid !== Number(parent) || !existsSync(folder)) process.exit(0)
+  if (isAbandoned()) process.exit(0)
 }, WATCH_MS)
 
-if (program === 'etcd') (await import('./etcd.ts')).serveEtcd(parseFlags(args), report)
+if (program === 'etcd') (await import('./etcd.ts')).serveEtcd(parseFlags(args), JSON.parse(setup), report)
 else {
   enableCompileCache(join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'kobe'))
   await (await import('./api-server.ts')).serveApi(parseFlags(args), JSON.parse(setup), report)

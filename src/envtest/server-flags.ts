@@ -33,13 +33,15 @@ const ALWAYS_ON = ['NamespaceLifecycle', 'Priority', 'DefaultTolerationSeconds']
 
 const anyOf = (...values: readonly string[]): RegExp => new RegExp(`^(${values.join('|')})$`)
 
+export const SERVICE_RANGE = /^[\d.]+\/(1[2-9]|2\d)$/
+
 /** Each item of these flags must match. */
 const LIMITED = new Map([
   ['allow-privileged', anyOf('true')],
   ['anonymous-auth', anyOf('true')],
   ['authorization-mode', anyOf('RBAC')],
   ['enable-priority-and-fairness', anyOf('false')],
-  ['service-cluster-ip-range', /^[\d.]+\/(1[2-9]|2\d)$/],
+  ['service-cluster-ip-range', SERVICE_RANGE],
   ['enable-admission-plugins', anyOf(...ADMISSION_PLUGINS, ...ALWAYS_ON)],
   ['disable-admission-plugins', anyOf(...ADMISSION_PLUGINS)],
   ['feature-gates', anyOf()],

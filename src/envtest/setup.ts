@@ -3,7 +3,7 @@
 export interface Setup {
   readonly garbageCollection: boolean
   readonly workloads: boolean
-  /** Flags of kube-apiserver, without their dashes, that the user has chosen to do without. */
+  /** Flags of either server, without their dashes, that the user has chosen to do without. */
   readonly ignoredFlags: readonly string[]
 }
 

@@ -1,6 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
 import { plural } from '../../base/plural.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
@@ -38,7 +38,7 @@ export const envtestCommand = defineCommand({
     { flags: '--workloads', description: 'implies --gc: simulate nodes, pods and their controllers' },
     {
       flags: '--ignore-flag <name>',
-      description: 'start although this flag of kube-apiserver is not supported',
+      description: 'start although this flag of kube-apiserver or etcd is not supported',
       repeatable: true,
     },
     {
@@ -96,6 +96,9 @@ async function runSuite(context: CommandContext, command: readonly string[], set
   const folder = writingTo(tmpdir(), () => mkdtempSync(resolve(tmpdir(), 'kobe-envtest-')))
   try {
     const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
+    // Go caches a test's result without regard to the variables that TestMain reads, so a pass on Kobe would count for real binaries
+    // too, and the reverse. GODEBUG is always part of the key, and unknown settings are ignored.
+    variables['GODEBUG'] = [processEnv()['GODEBUG'], `kobe=${basename(folder)}`].filter(Boolean).join(',')
     const exitCode = await runChild(context, command, { variables, gracePeriodMs: DEFAULT_GRACE_PERIOD_MS })
     return conclude(context, folder, exitCode)
   } finally {
@@ -106,8 +109,8 @@ async function runSuite(context: CommandContext, command: readonly string[], set
 
 const NOT_STARTED = {
   message: 'no test started an API server of Kobe',
-  why: 'no test reached envtest, Go reused cached results, or the suite sets Path, DownloadBinaryAssets or UseExistingCluster',
-  fix: 'set GOFLAGS=-count=1, and leave those fields unset',
+  why: 'no test reached envtest, or the suite sets Path, DownloadBinaryAssets or UseExistingCluster',
+  fix: 'check that the command runs the suite, and leave those fields unset',
 }
 
 /** Prints what the stand-ins have reported, and returns the exit code. */

@@ -155,6 +155,36 @@ test('reports a client of etcd', async () => {
   await expect.poll(() => readFileSync(log, 'utf8'), PATIENTLY).toContain('refused: a program connected to etcd')
 })
 
+test('refuses a second API server on one etcd, and ends the first with its etcd', async () => {
+  const variables = await install()
+  await using environment = await startEnvironment(variables)
+  const { stderr } = await shell(`kobe envtest -- ${PACKAGE} --etcd-servers=${environment.etcdUrl}`)
+  expect(stderr).toContain('kobe: two API servers cannot share one etcd')
+  await environment.stopEtcd()
+  const log = join(variables['KUBEBUILDER_ASSETS']!, 'kobe-envtest.log')
+  await expect.poll(() => readFileSync(log, 'utf8'), PATIENTLY).toContain('failed: etcd was stopped')
+  await expect(environment.admin('GET', DEFAULT)).rejects.toThrow()
+})
+
+test('names an unsupported flag of etcd', async () => {
+  const { code, stderr } = await shell(
+    `kobe envtest -- sh -c '"$TEST_ASSET_ETCD" --log-level=warn --max-request-bytes=9; true'`,
+  )
+  expect([code, stderr]).toEqual([125, expect.stringContaining('etcd does not support --max-request-bytes\n')])
+})
+
+test('starts with a Service range that it was told to ignore', async () => {
+  const flag = 'service-cluster-ip-range'
+  expect((await shell(`kobe envtest --ignore-flag ${flag} -- ${PACKAGE} --${flag}=10.0.0.0/8`)).code).toBe(0)
+})
+
+test("gives each run its own key in Go's test cache, and keeps the user's settings", async () => {
+  const setting = async () => (await shell('GODEBUG=panicnil=1 kobe envtest -- printenv GODEBUG')).stdout
+  const first = await setting()
+  expect(first).toMatch(/^panicnil=1,kobe=/)
+  expect(await setting()).not.toBe(first)
+})
+
 test.each([
   ['--gc', 'Pending'],
   ['--workloads', 'Running'],

@@ -21,6 +21,7 @@ async function launch(program: string, flags: readonly string[], isUp: () => Pro
 }
 
 async function end(child: ChildProcess): Promise<void> {
+  if (child.exitCode !== null) return
   child.ref()
   child.kill('SIGTERM')
   await once(child, 'exit')
@@ -73,12 +74,14 @@ export async function startEnvironment(env: Variables, extraFlags: readonly stri
     etcdUrl,
     admin: as({ cert: clients.adminCert, key: clients.adminKey }),
     addUser: async (user: string) => as(await issueClientCertificate({ ...clients, user, groups: [] })),
+    stopEtcd: () => end(etcd),
     async restart() {
       await end(server)
       server = await startServer()
     },
     async [Symbol.asyncDispose]() {
-      await Promise.all([end(server), end(etcd)])
+      await end(server)
+      await end(etcd)
       rmSync(dir, { recursive: true })
     },
   }
