@@ -26,6 +26,8 @@ import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/update.ts'
 
 const LANES = 2
+/** Loading and optimizing the planners takes longer than most worlds do. */
+const WORLDS_PER_WORKER = 10
 const MAX_STATES = 600_000
 
 export async function main(args: readonly string[]): Promise<number> {
@@ -77,12 +79,14 @@ async function crash({ scenario, fault, json }: CrashValues): Promise<number> {
 
 async function exploreAll(names: readonly string[], maxStates: number, json: boolean): Promise<number> {
   const startedAt = performance.now()
-  const explorations = await inParallel(names, LANES, async (world) => {
-    const [answer] = await exploreIn([{ world, maxStates }])
-    if (answer === undefined) throw new Error(`no answer for the world ${world}`)
-    if (!json) console.log(line(answer.exploration))
-    return answer.exploration
+  const shares = Math.max(LANES, Math.ceil(names.length / WORLDS_PER_WORKER))
+  const groups = [...Map.groupBy(names, (_, index) => Math.floor((index * shares) / names.length)).values()]
+  const answers = await inParallel(groups, LANES, async (worlds) => {
+    const own = await exploreIn(worlds.map((world) => ({ world, maxStates })))
+    if (!json) for (const { exploration } of own) console.log(line(exploration))
+    return own
   })
+  const explorations = answers.flat().map(({ exploration }) => exploration)
   const summary = summaryOf(explorations, performance.now() - startedAt)
   if (json) console.log(JSON.stringify({ ...summary, worlds: explorations }, undefined, 2))
   else sayAll(explorations, summary)
