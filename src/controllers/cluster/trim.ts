@@ -162,7 +162,10 @@ const WORKLOAD_FIELDS: Fields = {
   },
   spec: {
     ...each(['replicas', 'paused', 'strategy', 'podManagementPolicy', 'minReadySeconds']),
-    template: { metadata: { annotations: each([Annotation.restartedAt]) }, spec: { nodeName: true } },
+    template: {
+      metadata: { annotations: each([Annotation.restartedAt, Annotation.startFirst]) },
+      spec: { nodeName: true },
+    },
   },
   status: {
     ...each(['observedGeneration', 'replicas', 'updatedReplicas', 'availableReplicas', 'updateRevision']),

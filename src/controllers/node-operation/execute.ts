@@ -97,6 +97,7 @@ async function finalizer({ deps }: Executor, operation: NodeOperation, { kind }:
 /** Identifies an action regardless of its UID and resourceVersion. */
 function nameOf(action: NodeAction): string {
   if ('node' in action) return `${action.kind} ${action.node}`
+  if (action.kind === 'RestartDeployment') return `${action.kind} ${action.deployment.uid}`
   return isProviderAction(action) ? `${action.kind} ${requestKey(action)}` : action.kind
 }
 

@@ -27,7 +27,7 @@ export async function restartDeployment(client: KubeClient, { deployment, restar
 /** The result of a dry run is reused for this long, unless the Deployment changes. */
 const MAX_AGE_MS = 15_000
 
-/** The maximum number of dry runs for one observation. */
+/** The maximum number of dry runs at a time. */
 const MOST_TRIALS = 50
 
 const trialOf = memoize((_cached: Deployment): { at?: number; refusal?: string | undefined } => ({}))
@@ -39,12 +39,13 @@ export async function tryRestarts(
   now: number,
 ): Promise<Map<string, string>> {
   const age = ({ object }: DeploymentWorkload): number => now - (trialOf(object).at ?? 0)
-  const due = workloads.filter((one) => age(one) >= MAX_AGE_MS).sort((a, b) => age(b) - age(a))
-  await Promise.all(
-    due.slice(0, MOST_TRIALS).map(async ({ object }) => {
-      Object.assign(trialOf(object), { at: now, refusal: await tryRestart(client, object, now) })
-    }),
-  )
+  const due = workloads.filter((one) => age(one) >= MAX_AGE_MS)
+  while (due.length > 0)
+    await Promise.all(
+      due.splice(0, MOST_TRIALS).map(async ({ object }) => {
+        Object.assign(trialOf(object), { at: now, refusal: await tryRestart(client, object, now) })
+      }),
+    )
   return new Map(
     workloads.flatMap(({ uid, object }) => {
       const { refusal } = trialOf(object)

@@ -20,6 +20,7 @@ import { workloadNotes } from '../preview/planned-workloads.ts'
 import { successorWait } from '../run/drain-overrides.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
+import { currentGaps } from './interruptions.ts'
 import { keptPods } from './last-replica.ts'
 import { recoveryProblem } from './recovery.ts'
 import { optedInWorkloads, whyNotFirst } from './start-first.ts'
@@ -181,6 +182,27 @@ test('a plan names a replica that the drain leaves on its node', () => {
   const facts = factsOf([pod('a', 'w1', { labels })], {}, {})
   const [gap] = workloadNotes(facts, [{ members: facts.observed.members, placements: [] }])
   expect(gap?.message).toContain('Deployment default/web (the drain does not move its pods)')
+})
+
+test.each([
+  [true, ['Deployment default/web']],
+  [false, []],
+])('a Ready condition from before the boot does not end a gap (stopped: %s)', (stopped, expected) => {
+  const facts = factsOf([pod('a', 'w1')])
+  const entries = new Map([['w1', { ...facts.entries.get('w1')!, stopped }]])
+  expect(currentGaps({ ...facts, entries }).map(({ name }) => name)).toEqual(expected)
+})
+
+const OPT_IN = { annotations: { [Annotation.startFirst]: 'true' } }
+
+test.each([
+  ['a StatefulSet', { deployments: [], statefulSets: [web({}, OPT_IN)] }, { owner: 'web', ownerKind: 'StatefulSet' }],
+  ['a pod template', { deployments: [web({ template: { metadata: OPT_IN, spec: {} } })] }, { owner: 'web-1' }],
+])('a plan says that the annotation start-first has no effect on %s', (_, objects, input) => {
+  const facts = factsOf([pod('a', 'w1', input)], objects, {})
+  const placements = [{ pod: 'default/a', controllerUid: input.owner, from: 'w1', verdict: 'Fits' }] as never
+  const notes = workloadNotes(facts, [{ members: facts.observed.members, placements }])
+  expect(notes.find(({ reason }) => reason === 'StartFirst')?.message).toContain('only in the metadata of a Deployment')
 })
 
 describe('starting the new pod first', () => {

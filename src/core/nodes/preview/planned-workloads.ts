@@ -85,7 +85,7 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
 function forecast(
   facts: RunFacts,
   { members, placements }: DrainedTogether,
-): { gap?: string | undefined; start?: Note }[] {
+): { gap?: string | undefined; start?: Note | undefined }[] {
   const nodes = members.map(({ name }) => name)
   return [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
     ([workload, own]) => {
@@ -94,11 +94,20 @@ function forecast(
       if (workload === undefined || ready.length === 0 || !ready.every((pod) => moved.has(podName(pod)))) return []
       const why = causeOfGap(facts, workload, own)
       const gap = why && `${workload.name} (${why})`
-      if (!optsIn(facts, workload)) return { gap }
+      if (!optsIn(facts, workload)) return { gap, start: misplacedOptIn(workload) }
       const obstacle = whyNotFirst(facts, workload, nodes)
       return { gap: obstacle && gap, start: startFirstNote(workload, obstacle) }
     },
   )
+}
+
+const misplacedOptIn = (workload: Workload): Note | undefined => {
+  const { metadata, spec } = workload.object
+  const isSet = (annotations: Readonly<Record<string, string>> = {}): boolean =>
+    annotations[Annotation.startFirst]?.toLowerCase() === 'true'
+  if (workload.kind === 'Deployment' ? !isSet(spec.template.metadata?.annotations) : !isSet(metadata.annotations))
+    return undefined
+  return startFirstNote(workload, `${Annotation.startFirst} takes effect only in the metadata of a Deployment itself`)
 }
 
 function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): string | undefined {
