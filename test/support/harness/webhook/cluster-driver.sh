@@ -3,7 +3,7 @@
 # A node with a file `dead` in its folder is powered on and never boots; one with `deleted` is not listed.
 # A created machine boots as the next free nodeN, so its name and that of its Node differ. An image is only a label.
 set -eu
-cluster() { "$(dirname "$(realpath "$0")")/../../../scripts/cluster/cluster.sh" "$1" "$CLUSTER_DIR" "${@:2}"; }
+cluster() { "$(dirname "$(realpath "$0")")/../../../../scripts/cluster/cluster.sh" "$1" "$CLUSTER_DIR" "${@:2}"; }
 
 case $1 in
   list)
