@@ -76,6 +76,10 @@ export async function eventually<T>(
   }
 }
 
+/** Like `eventually`, for a check that may be synchronous and whose result only has to be truthy. */
+export const until = <T>(what: string, check: () => T | Promise<T>, deadlineMs = 180_000) =>
+  eventually(what, deadlineMs, async () => (await check()) || undefined)
+
 export interface Running {
   readonly child: ChildProcess
   readonly pid: number

@@ -1,4 +1,5 @@
 /** What the users of services see while three workers with real kubelets are rolled. The tests share one cluster, and run in order. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
@@ -19,11 +20,10 @@ import {
 } from '../../support/harness/real-nodes/services.ts'
 import { addKobe, PATIENCE_MS, type RealNodes } from '../../support/harness/real-nodes/world.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually } from '../../support/run.ts'
+import { until } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 const namespace = 'kobe-system'
-const until = (what: string, check: () => unknown) => eventually(what, 400_000, async () => Boolean(await check()))
 
 /** An emptyDir outlives a boot, so the pod fails from its second start on. */
 const DRIVER = `
@@ -92,14 +92,18 @@ describe.runIf(needs('kubectl', 'cluster'))('services on real workers', { timeou
   /** Follows the operation until it has ended or `check` passes. */
   const follow = (check: () => unknown = () => false) =>
     world.onHost((host) =>
-      until('the operation gets further', async () => {
-        const before = status?.message
-        status = (await host.list(NODE_OPERATIONS)).items.find(
-          ({ metadata }) => !earlier.includes(metadata.uid),
-        )?.status
-        if (status?.message && status.message !== before) say(`${new Date().toISOString()} ${status.message}`)
-        return status && (status.finishedAt || (await check()))
-      }),
+      until(
+        'the operation gets further',
+        async () => {
+          const before = status?.message
+          status = (await host.list(NODE_OPERATIONS)).items.find(
+            ({ metadata }) => !earlier.includes(metadata.uid),
+          )?.status
+          if (status?.message && status.message !== before) say(`${new Date().toISOString()} ${status.message}`)
+          return status && (status.finishedAt || (await check()))
+        },
+        400_000,
+      ),
     )
   async function killWhen(moment: string, check: () => unknown): Promise<void> {
     await follow(check)

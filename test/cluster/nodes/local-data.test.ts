@@ -1,4 +1,5 @@
 /** Pods and data on real kubelets. The tests share one cluster, and run in order. */
+
 import { writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
@@ -8,10 +9,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { PATIENCE_MS, type RealNodes, startRealNodes } from '../../support/harness/real-nodes/world.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually } from '../../support/run.ts'
-
-const until = <T>(what: string, check: () => T | Promise<T>) =>
-  eventually(what, 240_000, async () => (await check()) || undefined)
+import { until } from '../../support/run.ts'
 
 const DATABASE = `
 apiVersion: v1

@@ -1,4 +1,5 @@
 /** A real Prometheus scrapes two replicas that have served leases and rolled a node, and runs every query of the chart. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -10,10 +11,10 @@ import { CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import { createApi } from '../../../src/client/api.ts'
 import type { ClientFile } from '../../../src/client/target.ts'
 import { freezeName, renderFreeze } from '../../../src/core/nodes/state/freeze.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { NODE, ROOT, type Running, start } from '../../support/run.ts'
+import { NODE, ROOT, type Running, start, until } from '../../support/run.ts'
 import { DASHBOARDS, RULE_FILE, RULES } from './monitoring.ts'
 
 interface Sample {

@@ -1,4 +1,5 @@
 /** A host node that runs the server and the agent of a leased k3s member. */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -11,10 +12,10 @@ import { dataOf } from '../../../src/providers/simulated/machine-map.ts'
 import { startSimulatedWorld } from '../../../src/simulation/world.ts'
 import { demoCluster, demoMachines } from '../../../src/up/demo-nodes.ts'
 import { namespace, type PlayedHost, startPlayedHost } from '../../support/fakes/played-k3s-host.ts'
-import { MACHINES, PATIENCE_MS, until } from '../../support/harness/brisk-demo.ts'
+import { MACHINES, PATIENCE_MS } from '../../support/harness/brisk-demo.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { needs } from '../../support/needs.ts'
-import { KUBECTL, start } from '../../support/run.ts'
+import { KUBECTL, start, until } from '../../support/run.ts'
 
 const MEMBER = 'pool-k3s-1'
 const AGENT = { namespace, name: `${MEMBER}-agent-0` }

@@ -1,4 +1,5 @@
 /** Machines with the only copy of a volume. The tests share one demo, and run in order. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { EVENTS } from '../../../src/api/builtin/core.ts'
 import {
@@ -10,7 +11,8 @@ import {
   untilOperationSays,
   wasCordoned,
 } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { until } from '../../support/run.ts'
 
 const ONLY_COPY = 'holds the only copy of volume ledger (claim default/ledger, pod default/ledger-0)'
 

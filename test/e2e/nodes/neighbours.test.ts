@@ -1,4 +1,5 @@
 /** What load balancers, autoscalers and administrators see of node operations. The tests share one demo, and run in order. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { SERVICES } from '../../../src/api/builtin/core.ts'
 import type { Node } from '../../../src/api/builtin/node.ts'
@@ -11,7 +12,8 @@ import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { taintNextNode, timeOut, untilOperationSays } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { until } from '../../support/run.ts'
 
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers'
 const NO_SCALE_DOWN = 'cluster-autoscaler.kubernetes.io/scale-down-disabled'

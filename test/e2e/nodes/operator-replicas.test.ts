@@ -1,4 +1,5 @@
 /** Two `kobe operator` processes on different nodes of the cluster that they manage. The tests run in order. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,9 +13,9 @@ import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { ensureLocalAdmin } from '../../../src/up/seed.ts'
 import { type ScriptedServer, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { bindLocalVolume, holdDrain, untilOperationSays } from '../../support/fixtures/demo-workloads.ts'
-import { PATIENCE_MS, until } from '../../support/harness/brisk-demo.ts'
+import { PATIENCE_MS } from '../../support/harness/brisk-demo.ts'
 import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
-import { NODE, ROOT, run, start } from '../../support/run.ts'
+import { NODE, ROOT, run, start, until } from '../../support/run.ts'
 
 const BIN = join(ROOT, 'bin/kobe.js')
 

@@ -1,4 +1,5 @@
 /** Machines and providers that do not do what Kobe expects. The tests share one demo, and run in order. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DAEMON_SETS } from '../../../src/api/builtin/apps.ts'
 import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
@@ -10,8 +11,9 @@ import { createNodePower, NOT_YET } from '../../../src/providers/simulated/node-
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { wasCordoned } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, DEMO, MACHINES, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+import { type BriskDemo, DEMO, MACHINES, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
 import { newWebhookSecret } from '../../support/harness/webhook/reference-server.ts'
+import { until } from '../../support/run.ts'
 
 describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()

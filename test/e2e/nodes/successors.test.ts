@@ -1,11 +1,13 @@
 /** Pods and nodes that come after those an operation took away. The tests share one demo, and run in order. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DAEMON_SETS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { nodeNames, podOf, runApp, timeOut, untilReady, wasCordoned } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+import { type BriskDemo, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { until } from '../../support/run.ts'
 
 describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()

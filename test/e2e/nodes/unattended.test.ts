@@ -1,4 +1,5 @@
 /** What Kobe does, and says, while nobody watches. The tests share one demo, and run in order. */
+
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -10,8 +11,8 @@ import { dataOf, recordsOf } from '../../../src/providers/simulated/machine-map.
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { type ScriptedServer, startScriptedServer } from '../../support/fakes/scripted-server.ts'
-import { type BriskDemo, DEMO, MACHINES, PATIENCE_MS, startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
-import { ROOT } from '../../support/run.ts'
+import { type BriskDemo, DEMO, MACHINES, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { ROOT, until } from '../../support/run.ts'
 
 const { namespace } = DEMO
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { startBriskDemo, until } from '../../support/harness/brisk-demo.ts'
+import { startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { until } from '../../support/run.ts'
 
 test('the plan of an upgrade warns of a worker that would skip a minor version, which kubeadm does not support', async () => {
   await using cleanup = new AsyncDisposableStack()

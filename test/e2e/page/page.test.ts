@@ -1,15 +1,16 @@
 /** The web page of a real `kobe up`, in Chromium. The tests share one Kobe and run in order. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { ACCESS_POLICIES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
-import { PATIENCE_MS, until } from '../../support/harness/brisk-demo.ts'
+import { PATIENCE_MS } from '../../support/harness/brisk-demo.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
 import { type PageStage, startPageStage, UP_FLAGS } from '../../support/harness/page-stage.ts'
 import { needs } from '../../support/needs.ts'
-import { NODE, ok, ROOT } from '../../support/run.ts'
+import { NODE, ok, ROOT, until } from '../../support/run.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>'
 const PATIENT = { timeout: PATIENCE_MS }

@@ -1,4 +1,5 @@
 /** Rollouts over four workers with real kubelets. Each test stands alone: pick one with `-t`. */
+
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
@@ -11,12 +12,11 @@ import { SAFE_REBOOT } from '../../support/harness/real-nodes/machines.ts'
 import { deployWorkload, MIN_AVAILABLE } from '../../support/harness/real-nodes/workload.ts'
 import { PATIENCE_MS, PROVIDERS, type RealNodes, startRealNodes } from '../../support/harness/real-nodes/world.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually } from '../../support/run.ts'
+import { until } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 const WORKERS = ['node1', 'node2', 'node3', 'node4']
 const FAILED = 9
-const until = (what: string, check: () => unknown) => eventually(what, 180_000, async () => Boolean(await check()))
 
 describe.runIf(needs('kubectl', 'cluster'))(`real workers`, { timeout: PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()

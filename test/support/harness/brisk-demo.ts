@@ -8,16 +8,13 @@ import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { eventually, NODE, ROOT, run } from '../run.ts'
+import { NODE, ROOT, run, until } from '../run.ts'
 import { say } from '../say.ts'
 import { createTestKobe, type TestKobeOptions } from './kobe.ts'
 
 export const DEMO = { name: 'demo', namespace: 'kobe-system' }
 export const MACHINES = { ...DEMO, name: 'machines' }
 export const PATIENCE_MS = 120_000
-
-export const until = <T>(what: string, check: () => T | Promise<T>) =>
-  eventually(what, PATIENCE_MS, async () => (await check()) || undefined)
 
 export type BriskDemo = Awaited<ReturnType<typeof startBriskDemo>>
 

@@ -1,4 +1,5 @@
 /** A `kobe up --demo nodes` with pools and users, for the tests and the pictures of the web page. */
+
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +12,8 @@ import type { ClientFile } from '../../../src/client/target.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { encodeSecretData } from '../../../src/kube/secret-data.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { MACHINES, until } from './brisk-demo.ts'
+import { until } from '../run.ts'
+import { MACHINES } from './brisk-demo.ts'
 import { createTestKobe } from './kobe.ts'
 
 const namespace = 'kobe-system'

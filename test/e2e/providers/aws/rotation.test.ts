@@ -1,4 +1,5 @@
 /** docs/guides/aws.md with `kobe up` against moto. A simulated Node joins for each instance that appears. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -6,13 +7,12 @@ import { actionOf, type Moto, REGION, startMoto } from '../../../support/fakes/m
 import { repeat } from '../../../support/harness/real-nodes/machines.ts'
 import { type SimulatedGuest, startSimulatedGuest } from '../../../support/harness/simulated-guest.ts'
 import { needs } from '../../../support/needs.ts'
-import { eventually, kubectl, ROOT } from '../../../support/run.ts'
+import { kubectl, ROOT, until } from '../../../support/run.ts'
 
 const GROUP = 'prod-workers'
 const GUIDE = readFileSync(join(ROOT, 'docs/guides/aws.md'), 'utf8')
 const commands = (prefix: string) =>
   GUIDE.split('\n').flatMap((line) => (line.startsWith(prefix) ? line.replace(/^\w+ /, '') : []))
-const until = (what: string, check: () => unknown) => eventually(what, 120_000, async () => Boolean(await check()))
 
 describe.runIf(needs('kubectl', 'moto'))('an Auto Scaling group', { timeout: 300_000 }, () => {
   const cleanup = new AsyncDisposableStack()
