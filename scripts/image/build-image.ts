@@ -4,7 +4,7 @@ import { globSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { ensureTool } from '../assets/install-tools.ts'
-import { packLocalBase } from './local-base.ts'
+import { npmCacheVolume, packLocalBase } from './local-base.ts'
 
 export interface ImageBuild {
   /** The folder with the Dockerfile. */
@@ -23,7 +23,9 @@ export function buildImage({ context, base, tag, archive }: ImageBuild): void {
   try {
     const buildah = buildahIn(work)
     const from = `--build-arg=BASE=${base ?? `docker-archive:${packLocalBase(work)}`}`
-    buildah('build', '--isolation=chroot', '--network=host', ...currentLimits(), from, `--tag=${tag}`, context)
+    const volumes = base === undefined ? [`--volume=${npmCacheVolume()}`] : []
+    const sandbox = ['--isolation=chroot', '--network=host', ...volumes, ...currentLimits()]
+    buildah('build', ...sandbox, from, `--tag=${tag}`, context)
     mkdirSync(dirname(archive), { recursive: true })
     rmSync(`${archive}.new`, { force: true })
     buildah('push', tag, `docker-archive:${archive}.new:${tag}`)

@@ -1,11 +1,12 @@
 /** A base image for machines without a registry: this Node.js, its libraries, npm and busybox, laid out as in Node's image. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, realpathSync, symlinkSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ensureContainers, unpackBusybox } from '../assets/containers.ts'
 import { packImage } from '../assets/image-archive.ts'
 
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
+const NPM_CACHE = '/npm-cache'
 
 const output = (program: string, ...args: string[]): string => execFileSync(program, args, { encoding: 'utf8' }).trim()
 
@@ -25,6 +26,13 @@ export function unpackNode(files: string): void {
   symlinkSync('../bin', join(files, 'usr/bin'))
 }
 
+/** The volume that gives npm in this base the cache of this machine, so that a build downloads nothing twice. */
+export function npmCacheVolume(): string {
+  const cache = output('npm', 'config', 'get', 'cache')
+  mkdirSync(cache, { recursive: true })
+  return `${cache}:${NPM_CACHE}`
+}
+
 /** Returns the path of the archive, in `work`. */
 export function packLocalBase(work: string): string {
   const files = join(work, 'base')
@@ -36,6 +44,8 @@ export function packLocalBase(work: string): string {
   const Env = [
     'PATH=/usr/local/bin:/bin',
     `NODE_EXTRA_CA_CERTS=${SYSTEM_CAS}`,
+    `npm_config_cache=${NPM_CACHE}`,
+    'npm_config_prefer_offline=true',
     `npm_config_registry=${output('npm', 'config', 'get', 'registry')}`,
   ]
   const archive = join(work, 'base.tar')
