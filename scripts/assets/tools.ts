@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { GIVEN_CLUSTER, whyNoCluster, whyNoClusterNow, whyNotOnGivenCluster } from '../cluster/clusters.ts'
+import { ensureImage, imageArchive } from '../image/checkout-image.ts'
 import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
 import { actionlintPath, ensureActionlint } from './actionlint.ts'
 import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
@@ -82,6 +83,11 @@ export const TOOLS = {
       whyNoHostCluster() ??
       unless(whyNoCluster() ?? controlPlaneImages().every(existsSync), '`npm run e2e -- vkobe` packs them'),
     fetch: () => whyNoCluster() ?? ensureControlPlaneImages(),
+  },
+  /** The image that the Dockerfile makes of this checkout. */
+  image: {
+    whyMissing: () => whyNoHostCluster() ?? unless(existsSync(imageArchive()), '`npm run e2e -- vkobe` builds it'),
+    fetch: () => whyNoHostCluster() ?? ensureImage(),
   },
   'previous-kubelet': {
     whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-and-upgrade` fetches it'),

@@ -14,7 +14,7 @@ const copyInto = (files: string, from: string, to = from): void =>
   cpSync(realpathSync(from), join(files, to), { recursive: true })
 
 /** Fills the folder with busybox, this Node.js and its libraries. */
-export function unpackNode(files: string): void {
+function unpackNode(files: string): void {
   const containers = ensureContainers()
   if (typeof containers !== 'string') throw new Error(`${containers.skipped}. Name a base image with --base`)
   unpackBusybox(join(containers, 'bin', 'busybox'), files)

@@ -15,6 +15,8 @@ export const acceptedSkips = (): ToolReasons => ({
   cluster: whyNotOnGivenCluster() ?? whyNoCluster(),
   'any-cluster': whyNoCluster(),
   k3s: whyNoCluster(),
+  'control-plane-images': whyNoCluster(),
+  image: whyNoCluster(),
   root: TOOLS.root.whyMissing() && 'only root can mount a small disk or change the owner of a file',
   postgres: TOOLS.root.whyMissing() && 'only root can install PostgreSQL',
   chromium: TOOLS.root.whyMissing() && 'only root can install Chromium',

@@ -16,10 +16,10 @@ import { isReady } from '../../../src/backend-parts/pods/causes.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { KOBE_VERSION } from '../../../src/version.ts'
-import { ctr, ensureImages } from '../../e2e/install/images.ts'
 import { type AdminTarget, callApi, commandsUnder, guideEnvironment } from '../../e2e/install/support.ts'
 import { workerNodes } from '../../support/harness/given-cluster.ts'
 import { CHART, helm } from '../../support/harness/helm.ts'
+import { ctr, ensureImages } from '../../support/harness/images.ts'
 import {
   API_ONLY,
   K3S_TEST_MS,
@@ -38,7 +38,7 @@ const RECOVERY_MS = 5000
 const SERVICE_NAME = `kobe.${NAMESPACE}.svc`
 const onOwnCluster = test.runIf(needs('cluster'))
 
-describe.runIf(needs('kubectl', 'k3s', 'control-plane-images'))(
+describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image'))(
   'Kobe installed with Helm',
   { timeout: K3S_TEST_MS },
   () => {

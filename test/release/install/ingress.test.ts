@@ -1,9 +1,9 @@
 /** The chart behind Traefik, with diagnostics in MinIO, while nodes lose power. Members run on node1, replicas on the others. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ctr, ensureImages } from '../../e2e/install/images.ts'
 import { BUCKET, S3_ENVIRONMENT, startMinio, startTraefik } from '../../e2e/install/neighbors.ts'
 import { commandsUnder, guideEnvironment } from '../../e2e/install/support.ts'
 import { CHART, helm } from '../../support/harness/helm.ts'
+import { ctr, ensureImages } from '../../support/harness/images.ts'
 import {
   API_ONLY,
   K3S_TEST_MS,
@@ -18,7 +18,7 @@ import { needs } from '../../support/needs.ts'
 import { eventually } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
-describe.runIf(needs('kubectl', 'k3s', 'cluster'))('Kobe behind an Ingress', { timeout: K3S_TEST_MS }, () => {
+describe.runIf(needs('kubectl', 'k3s', 'cluster', 'image'))('Kobe behind an Ingress', { timeout: K3S_TEST_MS }, () => {
   let world: K3sWorld
   let held: K3sLease
   let minio: Awaited<ReturnType<typeof startMinio>>

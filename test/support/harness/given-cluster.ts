@@ -74,7 +74,7 @@ async function importMissing([program = '', ...exec]: readonly string[], archive
   const images = ['--', 'chroot', '/node', 'ctr', '--namespace=k8s.io', 'images']
   const present = await ok(program, [...exec, ...images, 'list'], SLOW)
   for (const archive of archives) {
-    // A tag such as localhost/kobe:test stands for different builds over time, so a label tells which one it is.
+    // The tag of Kobe's image stands for different builds over time, so a label tells which one it is.
     const label = `${ARCHIVE_LABEL}=${digestOfFiles([archive])}`
     if (present.includes(label)) continue
     await ok('sh', ['-c', 'exec "$@" <"$0"', archive, program, ...exec, '-i', ...images, 'import', '-'], SLOW)

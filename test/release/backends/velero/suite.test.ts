@@ -90,7 +90,7 @@ async function killAtEachStage(pool: string, change: () => Promise<void>): Promi
   return [...ahead]
 }
 
-describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'velero'))(
+describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image', 'velero'))(
   'Velero',
   { timeout: 2 * K3S_TEST_MS },
   () => {

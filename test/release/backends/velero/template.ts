@@ -1,6 +1,7 @@
 /** What the pools of the suite install. */
+import { KOBE_IMAGE } from '../../../../scripts/image/checkout-image.ts'
 import { NAMESPACE } from '../../../support/harness/given-cluster.ts'
-import { KOBE_IMAGE, object } from './world.ts'
+import { object } from './world.ts'
 
 const inApp = (name: string, more: object = {}) => ({ name, namespace: 'app', ...more })
 const labels = { app: 'web' }

@@ -1,11 +1,12 @@
 /** An operator process with Velero on a real cluster, and MinIO in a pod. In Velero's namespace it has only deploy/rbac/velero.yaml. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { S3 } from '@aws-sdk/client-s3'
 import { parse, parseAllDocuments } from 'yaml'
 import { controlPlaneImages } from '../../../../scripts/assets/control-plane-images.ts'
 import { VELERO_IMAGES, veleroArchives } from '../../../../scripts/assets/velero.ts'
-import { packBuild } from '../../../../scripts/image/pack-build.ts'
+import { ensureImage, KOBE_IMAGE } from '../../../../scripts/image/checkout-image.ts'
 import { SECRETS, SERVICES } from '../../../../src/api/builtin/core.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../../src/api/builtin/extensions.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../../../src/api/v1alpha1/labels.ts'
@@ -20,8 +21,6 @@ import { eventually, kubectl, NODE, ROOT, type Running, start } from '../../../s
 import { say } from '../../../support/say.ts'
 
 export const VELERO_NAMESPACE = ownName('velero')
-/** The syncer, and the Jobs of bootstraps. KOBE_SYNC_IMAGE names one that the nodes have, which saves packing it. */
-export const KOBE_IMAGE = process.env['KOBE_SYNC_IMAGE'] ?? 'localhost/kobe:velero'
 export const KEYS = { accessKeyId: 'test-user', secretAccessKey: 'password-of-the-bucket' }
 
 const RBAC = 'rbac.authorization.k8s.io'
@@ -86,8 +85,7 @@ function minio(): object[] {
 }
 
 export async function startVeleroWorld(): Promise<VeleroWorld> {
-  const kobe = process.env['KOBE_SYNC_IMAGE'] ? [] : [packBuild([KOBE_IMAGE])]
-  const images = [...controlPlaneImages(), ...(veleroArchives() ?? []), ...kobe]
+  const images = [...controlPlaneImages(), ...(veleroArchives() ?? []), ensureImage()]
   const world = new VeleroWorld(await startK3sCluster({ nodes: 2, images }))
   try {
     await world.install()

@@ -6,7 +6,6 @@ import { kubernetesDir } from '../../../../scripts/assets/kubernetes.ts'
 import { CLUSTER_LEASES, KOBE_STORES } from '../../../../src/api/v1alpha1/resources.ts'
 import { storePrefixOf } from '../../../../src/backends/vkobe/render/input.ts'
 import { CHART, helm } from '../../../support/harness/helm.ts'
-import { OTHER_KOBE_IMAGE } from '../../../support/harness/vkobe/images.ts'
 import {
   LIGHT,
   NAMESPACE,
@@ -166,9 +165,9 @@ export function poolTests(world: () => VkobeWorld, ownsNodes: boolean): void {
       ]
       const before = await other()
       const idle = await idleAfter('none')
-      await world().deploy(`vkobe.syncImage=${OTHER_KOBE_IMAGE}`)
+      await world().deploy('vkobe.syncImage=localhost/kobe:next')
       const image = '-o=jsonpath={.spec.containers[?(@.name=="syncer")].image}'
-      expect(await world().host('get', `pod/${await idleAfter(idle)}-server-0`, image)).toBe(OTHER_KOBE_IMAGE)
+      expect(await world().host('get', `pod/${await idleAfter(idle)}-server-0`, image)).toBe('localhost/kobe:next')
       expect(await other()).toEqual(before)
     })
 

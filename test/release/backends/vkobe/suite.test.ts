@@ -1,5 +1,7 @@
 /** Backend vkobe on a real cluster of three nodes, by the chart. All parts share the cluster and the installation. */
+
 import { afterAll, beforeAll, beforeEach, describe } from 'vitest'
+import { ensureLaterImage } from '../../../support/harness/images.ts'
 import { CONTROL_PLANES, startVkobeWorld, TEST_MS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
 import { needs } from '../../../support/needs.ts'
 import { contractTests } from './contract.ts'
@@ -11,13 +13,13 @@ import { netTests } from './net.ts'
 import { podTests } from './pods.ts'
 import { poolTests } from './pools.ts'
 
-describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images'))('vkobe', { timeout: TEST_MS }, () => {
+describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images', 'image'))('vkobe', { timeout: TEST_MS }, () => {
   const ownsNodes = needs('cluster')
   let started: VkobeWorld
   const world = (): VkobeWorld => started
 
   beforeAll(async () => {
-    started = await startVkobeWorld()
+    started = await startVkobeWorld({ images: [ensureLaterImage('next')] })
   }, TEST_MS)
   beforeEach(({ onTestFailed }) => onTestFailed(() => started.report()))
   afterAll(() => started?.dispose(), TEST_MS)

@@ -15,7 +15,7 @@ import { say } from '../../say.ts'
 import { ownName, workerNodes } from '../given-cluster.ts'
 import { CHART, helm } from '../helm.ts'
 import { K3S_STEP_MS, type K3sLease, K3sWorld, NAMESPACE } from '../k3s-world.ts'
-import { useAnyCluster } from '../real-cluster.ts'
+import { type RealClusterOptions, useAnyCluster } from '../real-cluster.ts'
 import { vkobeImages } from './images.ts'
 
 export { K3S_STEP_MS as STEP_MS, K3S_TEST_MS as TEST_MS, NAMESPACE } from '../k3s-world.ts'
@@ -60,8 +60,8 @@ export interface VkobeLease extends K3sLease {
   helm(...args: string[]): Promise<string>
 }
 
-export async function startVkobeWorld({ nodes = 3 } = {}): Promise<VkobeWorld> {
-  const world = new VkobeWorld(await useAnyCluster({ nodes, images: vkobeImages() }))
+export async function startVkobeWorld({ nodes = 3, images = [] }: RealClusterOptions = {}): Promise<VkobeWorld> {
+  const world = new VkobeWorld(await useAnyCluster({ nodes, images: [...vkobeImages(), ...images] }))
   try {
     await world.install()
   } catch (error) {
@@ -97,7 +97,7 @@ export class VkobeWorld extends K3sWorld {
 
   /** Installs or upgrades the chart, and waits until only the new operator runs. Each setting is a `--set`. */
   async deploy(...settings: string[]): Promise<void> {
-    const image = ['image.repository=localhost/kobe', 'image.tag=test']
+    const image = ['image.repository=localhost/kobe']
     const own = ['vkobe.enabled=true', 'members.enabled=false', 'rbac.nodes=true', `crds.enabled=${!GIVEN_CLUSTER}`]
     const place = [
       `nodeSelector.kubernetes\\.io/hostname=${CONTROL_NODE}`,
