@@ -15,6 +15,9 @@ const PROGRAM = join(import.meta.dirname, 'cluster.sh')
 /** The kubeconfig of a cluster that suites use instead of starting one. */
 export const GIVEN_CLUSTER = process.env['KOBE_TEST_CLUSTER'] ? resolve(process.env['KOBE_TEST_CLUSTER']) : undefined
 
+/** The given cluster is the one that a test command started for several files. It has their images, and its Services are in reach. */
+export const IS_SHARED_CLUSTER = process.env['KOBE_TEST_CLUSTER_SHARED'] === 'true'
+
 export const clusterDir = (name: string): string => resolve(CLUSTERS, name)
 export const kubeconfigOf = (name: string): string => join(clusterDir(name), 'kubeconfig')
 

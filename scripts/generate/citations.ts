@@ -25,12 +25,4 @@ function npmCommands(): string[] {
   )
 }
 
-function releaseTests(): string[] {
-  return filesOf('release')
-    .filter(
-      (file) => !read('CONTRIBUTING.md').includes(`| \`${file.slice('test/release/'.length, -'.test.ts'.length)}\` |`),
-    )
-    .map((file) => `CONTRIBUTING.md: add ${file} to the table of release tests, with its reason and time`)
-}
-
-export const brokenCitations = (): string[] => [plantedDefects, npmCommands, releaseTests].flatMap((find) => find())
+export const brokenCitations = (): string[] => [...plantedDefects(), ...npmCommands()]

@@ -3,11 +3,13 @@
  * It fetches the tools that the chosen files need, goes on after a failure, and ends with a line `N passed, N failed`.
  * Exit code 1: something failed. Exit code 2: wrong arguments, such as a name that matches no file.
  */
+
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../../src/base/error-message.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
 import type { Result } from './reporter.ts'
+import { onSharedCluster, sharesCluster } from './shared-cluster.ts'
 import { acceptedSkips, explainSkip, type ToolReasons, toolsOf } from './skips.ts'
 import { DECLARATIONS_CHECK, failure, runStaticChecks, runVitest } from './steps.ts'
 import { filesOf, isInSuite, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
@@ -77,18 +79,23 @@ function parseRequest(args: string[]) {
 
 type Request = ReturnType<typeof parseRequest>
 
-/** Files that need Cluster API get a run of their own, in a network namespace. */
+/** Files that share a cluster get a run of their own. So do those that need Cluster API, in a network namespace. */
 async function runFiles(tiers: readonly TierName[], files: readonly string[], request: Request): Promise<Result[]> {
   const { hasNames, testNamePattern, update } = request
   const args = [hasNames ? '--reporter=verbose' : '--reporter=default']
   if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
   if (update) args.push('--update')
+  const equipped = files.filter((file) => toolsOf(file).every((tool) => missingTools[tool] === undefined))
+  const sharing = equipped.filter(sharesCluster)
   const apart = files.filter((file) => toolsOf(file).includes('cluster-api') && !missingTools['cluster-api'])
-  const others = files.filter((file) => !apart.includes(file))
-  const isAll = !hasNames && apart.length === 0
+  const others = files.filter((file) => !sharing.includes(file) && !apart.includes(file))
+  const isAll = !hasNames && others.length === files.length
+  const run = async (some: readonly string[], prefix?: readonly string[]) =>
+    some.length === 0 ? [] : await runVitest(tiers, isAll ? args : [...args, ...some], prefix)
   return [
-    ...(others.length === 0 ? [] : await runVitest(tiers, isAll ? args : [...args, ...others])),
-    ...(apart.length === 0 ? [] : await runVitest(tiers, [...args, ...apart], LOOPBACK_ONLY)),
+    ...(sharing.length === 0 ? [] : await onSharedCluster(sharing, (prefix) => run(sharing, prefix))),
+    ...(await run(others)),
+    ...(await run(apart, LOOPBACK_ONLY)),
   ]
 }
 

@@ -1,7 +1,9 @@
 /** Kobe with a real cluster as its host: real nodes, controllers and garbage collection beside what the operator keeps there. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { NAMESPACE, removeOwnObjects } from '../support/harness/given-cluster.ts'
 import { createTestKobe, type TestKobe } from '../support/harness/kobe.ts'
-import { type RealCluster, startRealCluster } from '../support/harness/real-cluster.ts'
+import { type RealCluster, useAnyCluster } from '../support/harness/real-cluster.ts'
 import { needs } from '../support/needs.ts'
 import { eventually, kubectl } from '../support/run.ts'
 import { say } from '../support/say.ts'
@@ -12,16 +14,18 @@ interface Lease {
   readonly cluster_name: string
 }
 
-describe.runIf(needs('kubectl', 'cluster'))('Kobe on a real cluster', () => {
+describe.runIf(needs('kubectl', 'any-cluster'))('Kobe on a real cluster', () => {
   let cluster: RealCluster
   let kobe: TestKobe
   beforeAll(async () => {
-    cluster = await startRealCluster()
+    cluster = await useAnyCluster()
     kobe = createTestKobe({ hostKubeconfig: cluster.kubeconfigPath })
+    kobe.env['OPERATOR_NAMESPACE'] = NAMESPACE
     say((await kobe.up()).output())
   })
   afterAll(async () => {
     await kobe?.dispose()
+    await removeOwnObjects()
     await cluster?.dispose()
   })
 
@@ -40,6 +44,6 @@ describe.runIf(needs('kubectl', 'cluster'))('Kobe on a real cluster', () => {
     })
   })
 
-  const host = (...args: string[]) => cluster.kubectl(['-n', 'kobe-system', ...args])
+  const host = (...args: string[]) => cluster.kubectl(['-n', NAMESPACE, ...args])
   const guest = (lease: Lease, ...args: string[]) => kubectl(lease.kubeconfigPath, args, { env: kobe.env })
 })

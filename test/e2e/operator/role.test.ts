@@ -80,7 +80,7 @@ const documents = (): Any[] =>
   readdirSync(RBAC)
     // Members and restarts need a real cluster: test/release/backends/k3s/contract.test.ts and real-nodes.test.ts use those rights.
     .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml', 'start-first.yaml'].includes(name))
-    // test/release/capi, test/release/backends/velero and test/cluster/backends/vkobe/lease.test.ts use these.
+    // test/release/capi, test/release/backends/velero and test/cluster/backends/vkobe use these.
     .filter((name) => !/^(cluster-api|velero|vkobe)/.test(name))
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))
 

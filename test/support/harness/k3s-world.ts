@@ -1,7 +1,7 @@
 /** A Kobe on a real cluster whose nodes have the k3s image, for suites that lease clusters which run containers. */
 import { ensureK3sImage } from '../../../scripts/assets/k3s-image.ts'
 import type { K3sImage } from '../../../scripts/assets/k3s-standin.ts'
-import { GIVEN_CLUSTER } from '../../../scripts/cluster/clusters.ts'
+import { GIVEN_CLUSTER, IS_SHARED_CLUSTER } from '../../../scripts/cluster/clusters.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
@@ -28,12 +28,15 @@ export function k3sImage(): K3sImage {
   return image
 }
 
-/** `backend.k3s` and `cluster` of a pool that runs the test image. This machine may have no route to a given cluster's Services. */
+/** This machine may have no route to a given cluster's Services. */
+export const REACHES_SERVICES = GIVEN_CLUSTER === undefined || IS_SHARED_CLUSTER
+
+/** `backend.k3s` and `cluster` of a pool that runs the test image. */
 export function k3sTemplate() {
   const { archive, repository: image, versions } = k3sImage()
   return {
     k3s: { image, imagePullPolicy: archive === undefined ? ('IfNotPresent' as const) : ('Never' as const) },
-    cluster: { version: versions[0], ...(GIVEN_CLUSTER && { expose: { exposeType: 'NodePort' } }) },
+    cluster: { version: versions[0], ...(!REACHES_SERVICES && { expose: { exposeType: 'NodePort' } }) },
   }
 }
 

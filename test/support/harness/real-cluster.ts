@@ -9,6 +9,7 @@ import {
   clusterDir,
   endCluster,
   GIVEN_CLUSTER,
+  IS_SHARED_CLUSTER,
   kubeconfigOf,
   startCluster,
   startNode,
@@ -67,7 +68,7 @@ export async function startRealCluster({ nodes = 1, images = [] }: RealClusterOp
 export async function useAnyCluster(options: RealClusterOptions = {}): Promise<RealCluster> {
   const kubeconfigPath = GIVEN_CLUSTER
   if (kubeconfigPath === undefined) return await startRealCluster(options)
-  await addImages(kubeconfigPath, options.images ?? [])
+  if (!IS_SHARED_CLUSTER) await addImages(kubeconfigPath, options.images ?? [])
   const refuse = () => Promise.reject(new Error("a given cluster's nodes are never switched; use `needs('cluster')`"))
   return {
     kubeconfigPath,

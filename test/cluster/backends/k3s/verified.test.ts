@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { GIVEN_CLUSTER } from '../../../../scripts/cluster/clusters.ts'
 import { createK3sBackend } from '../../../../src/backends/k3s/k3s-backend.ts'
 import type { CleanupResult } from '../../../../src/client/wait-for-receipt.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../../src/kube/client/kube-client.ts'
@@ -20,6 +19,7 @@ import {
   k3sTemplate,
   localVolume,
   NAMESPACE,
+  REACHES_SERVICES,
   startK3sWorld,
 } from '../../../support/harness/k3s-world.ts'
 import { createOperatorWorld, type LifeConfig } from '../../../support/harness/operator-world.ts'
@@ -88,7 +88,7 @@ describe.runIf(needs('kubectl', 'k3s'))('VerifiedDestroy with k3s', { timeout: K
     return createKubeClient({ kubeconfig: stringify(config) })
   }
   const openBackend: NonNullable<LifeConfig['openBackend']> = (client) =>
-    createK3sBackend({ client, inCluster: !GIVEN_CLUSTER, clock: systemClock, log: silentLog })
+    createK3sBackend({ client, inCluster: REACHES_SERVICES, clock: systemClock, log: silentLog })
 
   test.for([
     { pool: 'postgres', backend: { type: 'k3s', datastore: { secretRef: 'none' } }, why: 'external datastore' },

@@ -4,10 +4,17 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { VOLUME_CLAIMS } from '../../../../src/api/builtin/storage.ts'
 import { createPki } from '../../../../src/pki/index.ts'
+import {
+  createGuestNamespace,
+  type GuestNamespace,
+  POLL,
+  pod,
+  service,
+  webPod,
+} from '../../../support/harness/vkobe/guest-namespace.ts'
 import { KOBE_IMAGE } from '../../../support/harness/vkobe/images.ts'
 import { type ControlPlane, STEP_MS, TEST_MS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
 import { eventually, ROOT } from '../../../support/run.ts'
-import { createGuestNamespace, type GuestNamespace, POLL, pod, service, webPod } from './guest-namespace.ts'
 
 type Space = () => GuestNamespace
 

@@ -8,9 +8,7 @@ import { contractTests } from './contract.ts'
 import { controlPlaneTests } from './control-plane.ts'
 import { dataTests } from './data.ts'
 import { guideTests } from './guide.ts'
-import { isolationTests } from './isolation.ts'
-import { netTests } from './net.ts'
-import { podTests } from './pods.ts'
+import { hostNodeTests } from './host-nodes.ts'
 import { poolTests } from './pools.ts'
 
 describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images', 'image'))('vkobe', { timeout: TEST_MS }, () => {
@@ -25,13 +23,11 @@ describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images', 'image'))
   afterAll(() => started?.dispose(), TEST_MS)
 
   describe.each(CONTROL_PLANES)('with the control plane %s', (controlPlane) => {
-    podTests(world, controlPlane, ownsNodes)
-    netTests(world, controlPlane)
     controlPlaneTests(world, controlPlane)
-    isolationTests(world, controlPlane)
     contractTests(world, controlPlane, ownsNodes)
     dataTests(world, controlPlane)
   })
+  hostNodeTests(world, ownsNodes)
   guideTests(world)
   // These come last, because they upgrade the chart.
   poolTests(world, ownsNodes)

@@ -5,6 +5,15 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { muslLookup } from '../../../../scripts/assets/musl-lookup.ts'
 import { createPki } from '../../../../src/pki/index.ts'
+import {
+  createGuestNamespace,
+  type GuestNamespace,
+  type Item,
+  POLL,
+  pod,
+  service,
+  webPod,
+} from '../../../support/harness/vkobe/guest-namespace.ts'
 import { KOBE_IMAGE } from '../../../support/harness/vkobe/images.ts'
 import {
   type ControlPlane,
@@ -14,7 +23,6 @@ import {
   type VkobeWorld,
 } from '../../../support/harness/vkobe/world.ts'
 import { eventually, KUBECTL, ROOT, type Running, run, start } from '../../../support/run.ts'
-import { createGuestNamespace, type GuestNamespace, type Item, POLL, pod, service, webPod } from './guest-namespace.ts'
 
 const GLIBC_LOOKUP = `require('dns').lookup(process.argv[1], { all: true }, (error, found) =>
   console.log(error ? error.code : found.map(({ address }) => address).join('\\n')))`
@@ -95,7 +103,7 @@ function operator(space: () => GuestNamespace): void {
       apply({ apiVersion: 'example.test/v1', kind: 'Widget', metadata: { name }, spec: { size } })
     const pki = await createPki({ hosts: [`operator.${namespace}.svc`] })
     await apply(WIDGETS)
-    await kubectl(['wait', '--for=condition=Established', 'crd/widgets.example.test'])
+    await eventually('the kind is served', STEP_MS, () => kubectl(['get', 'widgets']))
     await kubectl(['create', 'role', 'operator', '--verb=list,patch', '--resource=widgets,widgets/status'])
     await kubectl(['create', 'rolebinding', 'operator', '--role=operator', `--serviceaccount=${namespace}:default`])
     await apply(...operatorItems(pki.servingCert, pki.servingKey))

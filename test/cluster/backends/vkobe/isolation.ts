@@ -7,6 +7,15 @@ import { PODS, type Pod } from '../../../../src/api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../../src/api/builtin/storage.ts'
 import { wrongFlows } from '../../../contract/vkobe-flows.ts'
 import {
+  createGuestNamespace,
+  type GuestNamespace,
+  type Item,
+  POLL,
+  pod,
+  service,
+  webPod,
+} from '../../../support/harness/vkobe/guest-namespace.ts'
+import {
   type ControlPlane,
   LIGHT,
   lightWith,
@@ -16,7 +25,6 @@ import {
   type VkobePoolSpec,
   type VkobeWorld,
 } from '../../../support/harness/vkobe/world.ts'
-import { createGuestNamespace, type GuestNamespace, type Item, POLL, pod, service, webPod } from './guest-namespace.ts'
 
 type World = () => VkobeWorld
 type Space = () => GuestNamespace

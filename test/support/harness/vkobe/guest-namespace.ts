@@ -5,8 +5,8 @@ import { EVENTS } from '../../../../src/api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../../src/api/resource.ts'
 import { hostName } from '../../../../src/core/sync/names.ts'
 import { getIfPresent } from '../../../../src/kube/get-if-present.ts'
-import { STEP_MS, type VkobeLease, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
-import { eventually } from '../../../support/run.ts'
+import { eventually } from '../../run.ts'
+import { STEP_MS, type VkobeLease, type VkobeWorld } from './world.ts'
 
 /** The options of `expect.poll`. */
 export const POLL = { timeout: STEP_MS, interval: 250 }
