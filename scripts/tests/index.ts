@@ -1,5 +1,5 @@
 /**
- * Every test command: `node scripts/tests/index.ts COMMAND [NAME...] [-t PATTERN] [-u] [--host real]`.
+ * Every test command: `node scripts/tests/index.ts COMMAND [NAME...] [-t PATTERN] [-u] [--host real] [--since COMMIT]`.
  * It fetches the tools that the chosen files need, goes on after a failure, and ends with a line `N passed, N failed`.
  * Exit code 1: something failed. Exit code 2: wrong arguments, such as a name that matches no file.
  */
@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util'
 import { errorMessage } from '../../src/base/error-message.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
+import { releaseAdvice } from './release-parts.ts'
 import type { Result } from './reporter.ts'
 import { onSharedCluster, sharesCluster } from './shared-cluster.ts'
 import { acceptedSkips, explainSkip, type ToolReasons, toolsOf } from './skips.ts'
@@ -33,13 +34,14 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     checks: runStaticChecks,
     failsOnSkips: true,
   },
-  release: { stages: [['release']], failsOnSkips: true },
+  release: { stages: [['release']], matches: isInSuite, failsOnSkips: true },
   suites: { stages: SUITE_TIERS.map((tier) => [tier]), matches: isInSuite },
 }
 
 const OPTIONS = {
   testNamePattern: { type: 'string', short: 't' },
   update: { type: 'boolean', short: 'u' },
+  since: { type: 'string' },
   host: { type: 'string', default: 'embedded' },
 } as const
 
@@ -125,7 +127,7 @@ function reportSkips(results: readonly Result[]): Result[] {
   })
 }
 
-function summarise(results: readonly Result[], { command, testNamePattern }: Request): number {
+function summarise(results: readonly Result[], { command, testNamePattern, since }: Request): number {
   const total = (count: (result: Result) => number) => results.reduce((sum, result) => sum + count(result), 0)
   const [passed, skipped] = [total(({ passed }) => passed), total(({ skipped }) => skipped.length)]
   console.log('\nSlowest files and checks:')
@@ -135,6 +137,7 @@ function summarise(results: readonly Result[], { command, testNamePattern }: Req
   const refused = testNamePattern === undefined ? reportSkips(results) : []
   const failures = [...results, ...(command.failsOnSkips ? refused : [])].flatMap((result) => result.failures)
   if (passed === 0 && failures.length === 0) failures.push('no test ran')
+  if (command === COMMANDS['ci']) console.log(releaseAdvice(since))
   for (const text of failures) console.log(`\nFAILED ${text}`)
   console.log(`\n${passed} passed, ${failures.length} failed`)
   return failures.length === 0 ? 0 : 1
