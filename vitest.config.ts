@@ -1,14 +1,14 @@
 import { relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { LONGEST_FIRST, patternsOf, QUICK_TIERS, ROOT, TIER_NAMES, TIERS, type Tier } from './scripts/tests/tiers.ts'
+import { patternsOf, QUICK_TIERS, ROOT, TIER_NAMES, TIERS, type Tier } from './scripts/tests/tiers.ts'
+import { longestFirst, RECORD, readTimes } from './scripts/tests/times.ts'
 
 /** vitest knows the times of files only from an earlier run in the same folder, which a fresh clone lacks. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification) =>
-      LONGEST_FIRST.indexOf(relative(ROOT, moduleId)) + 1 || LONGEST_FIRST.length + 1
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+    const order = longestFirst(readTimes(RECORD))
+    return (await super.sort(files)).sort((a, b) => order(relative(ROOT, a.moduleId), relative(ROOT, b.moduleId)))
   }
 }
 

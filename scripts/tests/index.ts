@@ -14,6 +14,7 @@ import { onSharedCluster, sharesCluster } from './shared-cluster.ts'
 import { acceptedSkips, explainSkip, type ToolReasons, toolsOf } from './skips.ts'
 import { DECLARATIONS_CHECK, failure, runStaticChecks, runVitest } from './steps.ts'
 import { filesOf, isInSuite, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
+import { addTimes, MEASURED, noTimes, RECORD, readTimes } from './times.ts'
 
 interface Command {
   /** Each stage is one run of vitest. */
@@ -46,16 +47,22 @@ const OPTIONS = {
 } as const
 
 const missingTools: ToolReasons = {}
+const times = noTimes()
+
+const secondsSince = (began: number): number => Math.round((performance.now() - began) / 1000)
 
 function provide(tools: readonly ToolName[]): void {
   for (const tool of tools) {
     if (tool in missingTools) continue
+    const began = performance.now()
     try {
       missingTools[tool] = provideTool(tool)
     } catch (error) {
       missingTools[tool] = errorMessage(error)
     }
     if (missingTools[tool] !== undefined) console.log(`Tests that need ${tool} are skipped: ${missingTools[tool]}`)
+    // A tool that was in the cache must not replace the time of its build.
+    else if (secondsSince(began) > 2) times.tools[tool] = secondsSince(began)
   }
 }
 
@@ -106,12 +113,24 @@ async function runStage(tiers: readonly TierName[], request: Request): Promise<R
   const files = tiers.flatMap(filesOf).filter(isChosen)
   if (files.length === 0) return []
   const began = performance.now()
-  console.log(`\n== ${tiers.join(', ')} (test files: ${files.length})`)
+  const stage = tiers.join(', ')
+  console.log(`\n== ${stage} (test files: ${files.length})`)
   provide(files.flatMap(toolsOf))
-  const hasChecks = tiers === command.stages[0] && !hasNames && testNamePattern === undefined
+  const isWhole = !hasNames && testNamePattern === undefined
+  const hasChecks = tiers === command.stages[0] && isWhole
   const [tests, checks = []] = await Promise.all([runFiles(tiers, files, request), hasChecks ? command.checks?.() : []])
-  console.log(`== ${tiers.join(', ')} took ${((performance.now() - began) / 1000).toFixed(0)} s`)
+  if (isWhole) times.stages[stage] = secondsSince(began)
+  const recorded = isWhole && readTimes(RECORD).stages[stage]
+  console.log(`== ${stage} took ${secondsSince(began)} s${recorded ? ` (recorded: ${recorded} s)` : ''}`)
   return [...tests, ...checks]
+}
+
+/** The quick tiers keep vitest's order, in which the files of a tier follow each other and so can share a process. */
+function saveTimes(results: readonly Result[]): void {
+  const ordered = TIER_NAMES.filter((tier) => !QUICK_TIERS.includes(tier)).flatMap(filesOf)
+  for (const { name, seconds, failures, skipped } of results)
+    if (ordered.includes(name) && failures.length + skipped.length === 0) times.files[name] = seconds
+  addTimes(MEASURED, times)
 }
 
 /** Prints why tests were skipped, and returns a failure for each file whose skips CI does not accept. */
@@ -156,6 +175,7 @@ async function main(args: string[]): Promise<number> {
   process.env['KOBE_TEST_HOST'] = request.host
   const results: Result[] = []
   for (const tiers of request.command.stages) results.push(...(await runStage(tiers, request)))
+  saveTimes(results)
   return summarise(results, request)
 }
 

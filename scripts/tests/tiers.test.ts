@@ -2,7 +2,7 @@ import { globSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { NODE, run } from '../../test/support/run.ts'
 import { explainSkip, toolsOf } from './skips.ts'
-import { filesOf, isInSuite, LONGEST_FIRST, QUICK_TIERS, ROOT, TIER_NAMES } from './tiers.ts'
+import { filesOf, isInSuite, QUICK_TIERS, ROOT, TIER_NAMES } from './tiers.ts'
 
 describe('tiers', () => {
   test('every test file is in exactly one', () => {
@@ -13,10 +13,6 @@ describe('tiers', () => {
 
   test('npm test needs no tool but kubectl', () => {
     expect(new Set(QUICK_TIERS.flatMap(filesOf).flatMap(toolsOf))).toEqual(new Set(['kubectl']))
-  })
-
-  test('the files that start first exist', () => {
-    expect(TIER_NAMES.flatMap(filesOf)).toEqual(expect.arrayContaining([...LONGEST_FIRST]))
   })
 
   test.for([
@@ -53,6 +49,7 @@ test.for([
   'scripts/tests/index.ts suites docs no-such-name',
   'scripts/conformance.ts no-such-name',
   'scripts/assets/index.ts no-such-name',
+  'scripts/record-times.ts no-such-name',
   'bench/run.ts no-such-name',
 ])('a name that matches nothing fails: %s', async (command) => {
   const { code, stderr } = await run(NODE, command.split(' '), { cwd: ROOT })

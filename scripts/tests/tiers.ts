@@ -39,34 +39,6 @@ export const QUICK_TIERS: readonly TierName[] = ['unit', 'integration', 'smoke']
 /** The tiers in which `npm run e2e -- NAME` looks. */
 export const SUITE_TIERS: readonly TierName[] = ['smoke', 'e2e', 'serial', 'cluster', 'release']
 
-/** These files start first, so that no worker is left with a long file when the others have finished. */
-export const LONGEST_FIRST: readonly string[] = [
-  'nodes/settings',
-  'docs/commands',
-  'leases/bursts',
-  'leases/in-use',
-  'nodes/cli',
-  'access/certificates',
-  'nodes/windows',
-  'up/restart',
-  'leases/proxy',
-  'leases/lost-cluster',
-  'simulation/drain',
-  'leases/job-verdict',
-  'nodes/neighbours',
-  'nodes/room',
-  'install/replicas',
-  'nodes/rotation/triggers',
-  'providers/cloudstack/lifecycle',
-  'pools/causes',
-  'pools/lifecycle',
-  'upgrading/previous-release',
-  'providers/aws/rotation',
-  'docs/examples',
-  'nodes/rotation/freezes',
-  'kubectl/parity',
-].map((name) => `test/e2e/${name}.test.ts`)
-
 export const patternsOf = (tier: TierName): string[] => TIERS[tier].folders.map((folder) => `${folder}/**/*.test.ts`)
 
 export const filesOf = (tier: TierName): string[] => globSync(patternsOf(tier), { cwd: ROOT }).sort()
