@@ -16,11 +16,12 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: TIER_NAMES.map((name, index) => {
-      const { workers, timeoutMs, sharesProcess }: Tier = TIERS[name]
+      const { workers, timeoutMs, sharesProcess, exclude = [] }: Tier = TIERS[name]
       return {
         test: {
           name,
           include: patternsOf(name),
+          exclude,
           isolate: !sharesProcess,
           // Node runs the sources as it does in production, which is also faster than Vite's transform.
           experimental: { viteModuleRunner: false, nodeLoader: false },

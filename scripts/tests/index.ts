@@ -21,6 +21,8 @@ interface Command {
   readonly stages: readonly (readonly TierName[])[]
   /** Runs beside the first stage, unless the user chose tests. */
   readonly checks?: () => Promise<Result[]>
+  /** Runs beside the last stage. */
+  readonly beside?: readonly TierName[]
   /** Default: the name is a part of the path. */
   readonly matches?: (file: string, name: string) => boolean
   readonly failsOnSkips?: boolean
@@ -30,8 +32,11 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   ...Object.fromEntries(TIER_NAMES.map((tier) => [tier, { stages: [[tier]] }])),
   check: { stages: [['unit']], checks: () => runStaticChecks(DECLARATIONS_CHECK) },
   test: { stages: [QUICK_TIERS], checks: runStaticChecks },
+  proofs: { stages: [['explorations'], ['proofs']] },
   ci: {
     stages: [QUICK_TIERS, ['proofs'], ['e2e'], ['serial'], ['cluster']],
+    // They only compute and read no clock, while a cluster mostly waits.
+    beside: ['explorations'],
     checks: runStaticChecks,
     failsOnSkips: true,
   },
@@ -74,9 +79,9 @@ function parseRequest(args: string[]) {
   const command = COMMANDS[word === 'suites' && names.length === 0 ? 'e2e' : word]
   if (command === undefined) throw new Error(`Unknown command "${word}". Use ${Object.keys(COMMANDS).join(', ')}.`)
   if (!['embedded', 'real'].includes(values.host)) throw new Error(`--host ${values.host}: use embedded or real.`)
-  const { stages, matches = (file, name) => file.includes(name) } = command
+  const { stages, beside = [], matches = (file, name) => file.includes(name) } = command
   for (const name of names) {
-    if (stages.flat().some((tier) => filesOf(tier).some((file) => matches(file, name)))) continue
+    if ([...stages.flat(), ...beside].some((tier) => filesOf(tier).some((file) => matches(file, name)))) continue
     const elsewhere = TIER_NAMES.flatMap(filesOf).find((file) => file.includes(name))
     const hint =
       elsewhere === undefined ? '' : ` Did you mean ${elsewhere}? CONTRIBUTING.md lists the command of each tier.`
@@ -174,7 +179,11 @@ async function main(args: string[]): Promise<number> {
   }
   process.env['KOBE_TEST_HOST'] = request.host
   const results: Result[] = []
-  for (const tiers of request.command.stages) results.push(...(await runStage(tiers, request)))
+  const { stages, beside = [] } = request.command
+  for (const tiers of stages) {
+    const together = tiers === stages.at(-1) ? [beside, tiers] : [tiers]
+    results.push(...(await Promise.all(together.map((stage) => runStage(stage, request)))).flat())
+  }
   saveTimes(results)
   return summarise(results, request)
 }

@@ -6,6 +6,7 @@ export const ROOT = join(import.meta.dirname, '..', '..')
 
 export interface Tier {
   readonly folders: readonly string[]
+  readonly exclude?: string[]
   /** How many files run at a time. Most tests wait more than they compute, so this may exceed the number of cores. */
   readonly workers: number
   readonly timeoutMs: number
@@ -22,7 +23,8 @@ export const TIERS = {
   },
   integration: { folders: ['test/integration'], workers: 3, timeoutMs: 90_000, sharesProcess: true },
   smoke: { folders: ['test/smoke'], workers: 3, timeoutMs: 180_000 },
-  proofs: { folders: ['test/proofs'], workers: 2, timeoutMs: 120_000 },
+  explorations: { folders: ['test/proofs/explore'], workers: 2, timeoutMs: 600_000 },
+  proofs: { folders: ['test/proofs'], exclude: ['test/proofs/explore/**'], workers: 2, timeoutMs: 120_000 },
   e2e: { folders: ['test/e2e'], workers: 3, timeoutMs: 240_000 },
   serial: { folders: ['test/serial'], workers: 1, timeoutMs: 180_000 },
   cluster: { folders: ['test/cluster'], workers: 1, timeoutMs: 180_000 },
@@ -33,7 +35,7 @@ export type TierName = keyof typeof TIERS
 
 export const TIER_NAMES = Object.keys(TIERS) as readonly TierName[]
 
-/** The tiers of `npm test`. They run together; every other tier runs alone. */
+/** The tiers of `npm test`. They share one run of vitest. */
 export const QUICK_TIERS: readonly TierName[] = ['unit', 'integration', 'smoke']
 
 /** The tiers in which `npm run e2e -- NAME` looks. */
@@ -41,7 +43,10 @@ export const SUITE_TIERS: readonly TierName[] = ['smoke', 'e2e', 'serial', 'clus
 
 export const patternsOf = (tier: TierName): string[] => TIERS[tier].folders.map((folder) => `${folder}/**/*.test.ts`)
 
-export const filesOf = (tier: TierName): string[] => globSync(patternsOf(tier), { cwd: ROOT }).sort()
+export function filesOf(tier: TierName): string[] {
+  const { exclude = [] }: Tier = TIERS[tier]
+  return globSync(patternsOf(tier), { cwd: ROOT, exclude }).sort()
+}
 
 /** A name may begin at any folder, so one name spans tiers and survives a move. */
 export const isInSuite = (file: string, name: string): boolean => `/${file}`.includes(`/${name}`)
