@@ -62,7 +62,7 @@ module.exports = {
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
       '^src/control-plane/',
-      ['^src/pki/', '^src/net/(join-sockets|node-http|track-sockets)\\.ts$'],
+      ['^src/pki/', '^src/net/'],
     ),
     only(
       'controllers',
@@ -97,13 +97,7 @@ module.exports = {
       'syncer',
       'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
       '^src/vkobe/syncer/',
-      [
-        '^src/api/(?!v1alpha1/|field\\.ts$|kind\\.ts$|parse\\.ts$)',
-        '^src/core/sync/',
-        '^src/kube/',
-        '^src/net/',
-        '^src/http/connect/(forward|upgrade|guest|status-body)\\.ts$',
-      ],
+      ['^src/api/(?!v1alpha1/|field\\.ts$|kind\\.ts$|parse\\.ts$)', '^src/core/sync/', '^src/kube/', '^src/net/'],
     ),
     only(
       'guest-server',

@@ -1,5 +1,6 @@
 /** APIServices that a Service serves: their availability, their place in discovery, and where their requests go. */
 import { errorMessage } from '../../base/error-message.ts'
+import { type Destination, fetchFrom } from '../../net/relay.ts'
 import { MASTERS_GROUP, type UserInfo } from '../auth/user.ts'
 import { at, listAt, numberAt, textAt } from '../builtin/fields.ts'
 import type { ContainerOptions } from '../options.ts'
@@ -7,7 +8,7 @@ import { API_SERVICES, type Availability, setAvailability } from '../registry/ap
 import type { Core } from '../registry/core.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { serviceAddress } from './addresses.ts'
-import { type Destination, fetchFrom, textOf, unavailable } from './relay.ts'
+import { textOf, unavailable } from './relay.ts'
 
 const CHECK_EVERY_MS = 2000
 const CHECK_TIMEOUT_MS = 5000
@@ -65,12 +66,14 @@ export class Aggregator {
       servername: `${name}.${namespace}.svc`,
       rejectUnauthorized: at(spec, 'insecureSkipTLSVerify') !== true,
     }
-    const extras = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${encodeURIComponent(key)}`, values])
+    const extras = Object.entries(extra).flatMap(([key, values]) =>
+      values.flatMap((value) => [`x-remote-extra-${encodeURIComponent(key)}`, value]),
+    )
     return {
       ...serviceAddress(this.#core.store, { namespace, name, port: numberAt(spec, 'service.port', 443) }),
       path,
       tls: { ...trust, cert, key },
-      headers: { 'x-remote-user': user, 'x-remote-group': [...groups], ...Object.fromEntries(extras) },
+      headers: ['x-remote-user', user, ...groups.flatMap((group) => ['x-remote-group', group]), ...extras],
     }
   }
 

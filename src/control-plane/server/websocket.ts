@@ -3,6 +3,7 @@ import type { EventEmitter } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { type Duplex, Writable } from 'node:stream'
+import { carriesToken, subprotocolToken } from '../../net/relay-headers.ts'
 
 /** What we use of `ws`, which has no types of its own. */
 interface Library {
@@ -23,8 +24,6 @@ interface Peer extends EventEmitter {
 const NORMAL_CLOSURE = 1000
 /** Messages from the client are ignored. */
 const MAX_RECEIVED_BYTES = 64 * 1024
-/** Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol. */
-const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.'
 
 export function isWebSocketRequest({ method, headers: { upgrade, connection = '' } }: IncomingMessage): boolean {
   return upgrade?.toLowerCase() === 'websocket' && method === 'GET' && /(^|,)\s*upgrade\s*(,|$)/i.test(connection)
@@ -37,23 +36,9 @@ export function isTunnelRequest({ url = '', headers: { upgrade = '' } }: Incomin
   )
 }
 
-export const withoutTokenProtocol = (protocols: string): string =>
-  protocols
-    .split(',')
-    .map((name) => name.trim())
-    .filter((name) => !isToken(name))
-    .join(', ')
-
 export function webSocketToken(http: IncomingMessage): string | undefined {
-  if (!isWebSocketRequest(http)) return undefined
-  const protocol = http.headers['sec-websocket-protocol']
-    ?.split(',')
-    .map((name) => name.trim())
-    .find(isToken)
-  return protocol && Buffer.from(protocol.slice(BEARER_PROTOCOL.length), 'base64url').toString()
+  return isWebSocketRequest(http) ? subprotocolToken(http.headers['sec-websocket-protocol']) : undefined
 }
-
-const isToken = (protocol: string): boolean => protocol.startsWith(BEARER_PROTOCOL)
 
 /** Each write becomes one text message. Returns undefined for an invalid handshake, after sending the client the reason. */
 export function acceptWebSocket(http: IncomingMessage): Promise<Writable | undefined> {
@@ -62,7 +47,7 @@ export function acceptWebSocket(http: IncomingMessage): Promise<Writable | undef
     noServer: true,
     autoPong: false,
     maxPayload: MAX_RECEIVED_BYTES,
-    handleProtocols: (offered: Set<string>) => [...offered].find((protocol) => !isToken(protocol)) ?? false,
+    handleProtocols: (offered: Set<string>) => [...offered].find((protocol) => !carriesToken(protocol)) ?? false,
   })
   return new Promise((resolve) => {
     http.socket.once('close', () => resolve(undefined))

@@ -3,10 +3,11 @@
  * tokens, never this credential.
  */
 
-import { Agent, type RequestOptions } from 'node:https'
+import { Agent } from 'node:https'
 import { parse } from 'yaml'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { unbracketed } from '../../base/unbracketed.ts'
+import type { Destination } from '../../net/relay.ts'
 import { ConnectError, type ConnectErrorReason } from './status-body.ts'
 
 export interface Guest {
@@ -30,19 +31,9 @@ export function withCallerToken(guest: Guest, token: string): Guest {
 
 const withoutCertificate = ({ cert: _cert, key: _key, ...tls }: GuestTls): GuestTls => tls
 
-/** @param headers a raw list, to which the host and the credential are added */
-export function requestOptions(guest: Guest, target: string, headers: readonly string[]): RequestOptions {
-  const { hostname, port, token, agent } = guest
-  const host = hostname.includes(':') ? `[${hostname}]:${port}` : `${hostname}:${port}`
-  const credential = token === undefined ? [] : ['Authorization', `Bearer ${token}`]
-  return {
-    host: hostname,
-    port,
-    path: guest.basePath + target,
-    headers: [...headers, 'Host', host, ...credential],
-    agent,
-    setHost: false,
-  }
+export function destinationIn({ hostname, port, basePath, tls, token, agent }: Guest, target: string): Destination {
+  const headers = token === undefined ? [] : ['Authorization', `Bearer ${token}`]
+  return { host: hostname, port, path: basePath + target, tls, agent, headers }
 }
 
 interface GuestTls {

@@ -7,19 +7,27 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { errorMessage } from '../../base/error-message.ts'
 import { audit } from '../../kube/audit.ts'
+import { forward, type Relay, tunnel } from '../../net/relay.ts'
+import { ORIGIN_HEADERS } from '../../net/relay-headers.ts'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { LeaseUse } from '../leases/lease-use.ts'
 import { requestIdOf } from '../server/audit-call.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
 import type { RefusalLog } from '../server/refusal-log.ts'
 import type { Authorize, AuthorizedAccess } from './authorize.ts'
-import { forward } from './forward.ts'
-import type { Guests } from './guest.ts'
+import { destinationIn, type Guests } from './guest.ts'
 import type { TakePlace } from './places.ts'
 import { type ConnectRoute, routeOf } from './route.ts'
 import type { ConnectSessions } from './sessions.ts'
-import { ConnectError, type Refusal, rawRefusal, refusalHeaders, refusalOf, statusBody } from './status-body.ts'
-import { tunnel } from './upgrade.ts'
+import {
+  ConnectError,
+  type Refusal,
+  rawRefusal,
+  refusalHeaders,
+  refusalOf,
+  statusBody,
+  unreachable,
+} from './status-body.ts'
 
 export interface ConnectProxy {
   /** Returns undefined if the request is not for a leased cluster. */
@@ -74,7 +82,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
       outgoing.once('close', () => {
         if (!outgoing.writableFinished) visit.abort.abort()
       })
-      await run(deps, visit, requestHandler(deps, visit, outgoing))
+      await run(deps, visit, requestHandler(visit, outgoing))
     },
     async handleUpgrade(route, incoming, client, head) {
       const visit = visitOf(deps, 'upgrade', route, incoming)
@@ -90,57 +98,52 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
   }
 }
 
-function requestHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, outgoing: ServerResponse): Handler {
-  const { incoming, requestId, abort } = visit
+function requestHandler(visit: ProxiedRequest, outgoing: ServerResponse): Handler {
   return {
-    async pass({ guest }, target) {
-      await forward({
-        incoming,
-        outgoing,
-        guest,
-        target,
-        requestId,
-        dialTimeoutMs: deps.limits.dialTimeoutMs,
-        signal: abort.signal,
-        onAnswered: () => observe(deps, visit),
-      })
-      return outgoing.statusCode
-    },
-    refuse: (refusal) => answerRefusal(outgoing, refusal, requestId),
+    pass: (relay) => forward(relay, outgoing),
+    refuse: (refusal) => answerRefusal(outgoing, refusal, visit.requestId),
     drop: () => outgoing.destroy(),
   }
 }
 
 function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, client: Duplex, head: Buffer): Handler {
-  const { incoming, requestId, abort } = visit
   return {
-    async pass({ guest }, target) {
+    pass(relay) {
       // A session can last for hours, and its closing line is lost if the operator is killed.
       audit(deps.log, 'connect.open', auditFields(deps, visit, {}))
-      return await tunnel({
-        incoming,
-        client,
-        head,
-        guest,
-        target,
-        requestId,
-        timeoutMs: deps.limits.dialTimeoutMs,
-        signal: abort.signal,
-        onAnswered: () => observe(deps, visit),
-      })
+      return tunnel(relay, client, head)
     },
     refuse(refusal) {
       if (client.destroyed) return false
-      client.end(rawRefusal(refusal, requestId), () => client.destroy())
+      client.end(rawRefusal(refusal, visit.requestId), () => client.destroy())
       return true
     },
     drop: () => client.destroy(),
   }
 }
 
+const FAILURE_REASONS = {
+  buffered: { timeout: 'upstream_timeout', unreachable: 'upstream_unreachable', response: 'upstream_response' },
+  upgrade: { timeout: 'upgrade_timeout', unreachable: 'upgrade_dial', response: 'upgrade_dial' },
+} as const
+
+function relayOf(deps: ConnectProxyDeps, visit: ProxiedRequest, { guest }: AuthorizedAccess): Relay {
+  return {
+    incoming: visit.incoming,
+    destination: destinationIn(guest, visit.route.target),
+    // `Impersonate-*` passes: it only reduces the lease's rights, and without it `kubectl --as` would silently act as the admin.
+    withheld: ORIGIN_HEADERS,
+    requestId: visit.requestId,
+    timeoutMs: deps.limits.dialTimeoutMs,
+    signal: visit.abort.signal,
+    errorOf: (cause, failure) => unreachable(cause, FAILURE_REASONS[visit.kind][failure]),
+    onAnswered: () => observe(deps, visit),
+  }
+}
+
 interface Handler {
   /** Returns the HTTP status once forwarding is complete. */
-  pass(passage: AuthorizedAccess, target: string): Promise<number>
+  pass(relay: Relay): Promise<number>
   /** Returns false if the response has already started. */
   refuse(refusal: Refusal): boolean
   drop(): void
@@ -161,7 +164,7 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
       visit.abort.abort()
     }
     ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName))
-    const status = await handler.pass(passage, visit.route.target)
+    const status = await handler.pass(relayOf(deps, visit, passage))
     metrics.connectOutcomes.inc({ outcome: 'ok' })
     audit(deps.log, 'connect', auditFields(deps, visit, visit.ended ? { status, cut: true } : { status }))
   } catch (error) {

@@ -3,8 +3,8 @@
  * and several client libraries drop the path of a server URL. Their requests are recognised by the token.
  */
 import type { IncomingMessage } from 'node:http'
+import { subprotocolToken } from '../../net/relay-headers.ts'
 import { bearerOf } from '../auth/credential-verifier.ts'
-import { subprotocolToken } from './headers.ts'
 
 export interface ConnectRoute {
   /** Undefined if neither the path nor a lease token names the lease. A ServiceAccount token may still identify it. */

@@ -1,16 +1,13 @@
 /** Asks a leased cluster about its ServiceAccount tokens. A tenant controls the responses, so their size and duration are limited. */
 
 import { hash } from 'node:crypto'
-import { once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
-import { request } from 'node:https'
 import { LRUCache } from 'lru-cache'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { unreachable } from './forward.ts'
-import { type Guest, requestOptions } from './guest.ts'
-import { ConnectError } from './status-body.ts'
+import { fetchFrom } from '../../net/relay.ts'
+import { destinationIn, type Guest } from './guest.ts'
+import { ConnectError, unreachable } from './status-body.ts'
 
 export interface ServiceAccounts {
   /** The user name under which the cluster accepts the token; undefined when it does not. @throws ConnectError */
@@ -102,23 +99,17 @@ async function readKeyIds(guest: Guest): Promise<readonly unknown[]> {
 }
 
 async function ask(guest: Guest, path: string, timeoutMs: number, body?: object): Promise<unknown> {
-  const upstream = request({
-    ...requestOptions(guest, path, ['Content-Type', 'application/json']),
-    method: body === undefined ? 'GET' : 'POST',
-    signal: AbortSignal.timeout(timeoutMs),
-  })
   try {
-    const [response]: IncomingMessage[] = await once(upstream.end(JSON.stringify(body)), 'response')
-    upstream.on('error', (error) => response?.destroy(error))
-    const content = await readBounded(response ?? [])
-    if ((response?.statusCode ?? 500) >= 300) throw new Error(`${path} answered ${response?.statusCode}`)
+    const response = await fetchFrom(destinationIn(guest, path), AbortSignal.timeout(timeoutMs), body)
+    const content = await readBounded(response)
+    if ((response.statusCode ?? 500) >= 300) throw new Error(`${path} answered ${response.statusCode}`)
     return parseJson(content.toString())
   } catch (error) {
     throw unreachable(error, 'upstream_response')
   }
 }
 
-async function readBounded(body: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<Buffer> {
+async function readBounded(body: AsyncIterable<Buffer>): Promise<Buffer> {
   let content = Buffer.alloc(0)
   for await (const chunk of body) {
     content = Buffer.concat([content, chunk])

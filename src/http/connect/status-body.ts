@@ -1,7 +1,7 @@
 /** Refusals of the proxy, as the Kubernetes `Status` that kubectl knows how to print. */
 
 import { isKubeError } from '../../kube/errors.ts'
-import { nodeHttp } from '../../net/node-http.ts'
+import { responseHead } from '../../net/relay.ts'
 
 /** Outcome label of `kobe_connect_proxy_request_outcome_total`. */
 export const CONNECT_OUTCOMES = [
@@ -54,6 +54,15 @@ export class ConnectError extends Error {
   }
 }
 
+export function unreachable(cause: unknown, reason: ConnectErrorReason): ConnectError {
+  const code = cause instanceof Error && 'code' in cause ? ` (${String(cause.code)})` : ''
+  const refusal =
+    reason === 'upstream_timeout' || reason === 'upgrade_timeout'
+      ? { status: 504, message: 'Timed out reaching the leased cluster.' }
+      : { status: 502, message: `Failed to reach the leased cluster${code}.` }
+  return new ConnectError({ ...refusal, outcome: 'backend_error', reason }, cause)
+}
+
 const REASONS: Readonly<Record<number, string>> = {
   400: 'BadRequest',
   401: 'Unauthorized',
@@ -101,8 +110,7 @@ export function refusalHeaders(refusal: Refusal, requestId: string, body: string
 export function rawRefusal(refusal: Refusal, requestId: string): string {
   const body = statusBody(refusal)
   const headers = { ...refusalHeaders(refusal, requestId, body), connection: 'close' }
-  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`)
-  return [`HTTP/1.1 ${refusal.status} ${nodeHttp.STATUS_CODES[refusal.status] ?? ''}`, ...lines, '', body].join('\r\n')
+  return responseHead(refusal.status, Object.entries(headers).flat()) + body
 }
 
 /** Maps any failure of the proxy to a response. Unexpected errors reveal nothing about their cause. */

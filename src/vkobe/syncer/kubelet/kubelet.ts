@@ -1,6 +1,5 @@
 /** The part of the syncer that answers as the kubelet of every guest node: logs, exec, attach and port-forward. */
 
-import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -9,20 +8,17 @@ import { PODS, type Pod } from '../../../api/builtin/pod.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
+import { unbracketed } from '../../../base/unbracketed.ts'
 import { guestOf, hostName } from '../../../core/sync/names.ts'
-import { forward } from '../../../http/connect/forward.ts'
-import { ConnectError } from '../../../http/connect/status-body.ts'
-import { tunnel } from '../../../http/connect/upgrade.ts'
 import { getIfPresent } from '../../../kube/get-if-present.ts'
-import { nodeHttp } from '../../../net/node-http.ts'
+import { type Destination, forward, type Relay, responseHead, tunnel } from '../../../net/relay.ts'
+import { ORIGIN_HEADERS } from '../../../net/relay-headers.ts'
 import type { Frame, Part } from '../frame.ts'
 import { createLoopbackServer, listenOnLoopback } from '../loopback-server.ts'
-import { hostEndpoint } from './host-endpoint.ts'
 import { type KubeletRoute, parseRoute } from './routes.ts'
 
 /** The guest's API server has authenticated and authorised the user. Other certificates of the guest's CA prove nothing. */
 const API_SERVER_USER = 'kube-apiserver-kubelet-client'
-const TIMEOUT_MS = 30_000
 
 /** As with a real kubelet, the API server shows the text to the user. */
 class Refusal extends Error {
@@ -54,16 +50,19 @@ export function createKubeletPart(frame: Frame): Part {
     return hostRef.name
   }
 
-  async function prepare(incoming: IncomingMessage) {
+  async function prepare(incoming: IncomingMessage, signal: AbortSignal): Promise<Relay> {
     const route = routeOf(incoming)
     const name = await findHostPod(route)
     const { namespace } = frame.place
     return {
       incoming,
-      guest: await hostEndpoint(frame.hostConnection),
-      target: `/api/v1/namespaces/${namespace}/pods/${name}/${route.subresource}?${route.query}`,
-      requestId: randomUUID(),
-      onAnswered: () => undefined,
+      destination: await onHost(
+        frame,
+        `/api/v1/namespaces/${namespace}/pods/${name}/${route.subresource}?${route.query}`,
+      ),
+      withheld: ORIGIN_HEADERS,
+      signal,
+      errorOf: (cause) => cause,
       refusalOf: async (answer: IncomingMessage) => {
         const message = (await messageOf(answer)).replaceAll(name, route.pod).replaceAll(namespace, route.namespace)
         return new Refusal(answer.statusCode ?? 502, message)
@@ -75,7 +74,7 @@ export function createKubeletPart(frame: Frame): Part {
     const gone = new AbortController()
     outgoing.once('close', () => gone.abort())
     try {
-      await forward({ ...(await prepare(incoming)), outgoing, dialTimeoutMs: TIMEOUT_MS, signal: gone.signal })
+      await forward(await prepare(incoming, gone.signal), outgoing)
     } catch (error) {
       if (outgoing.headersSent || gone.signal.aborted) outgoing.destroy()
       else {
@@ -88,14 +87,12 @@ export function createKubeletPart(frame: Frame): Part {
   async function upgrade(incoming: IncomingMessage, client: Duplex, head: Buffer, signal: AbortSignal): Promise<void> {
     client.on('error', () => client.destroy())
     try {
-      const request = await prepare(incoming)
-      if (!client.destroyed) await tunnel({ ...request, client, head, timeoutMs: TIMEOUT_MS, signal })
+      const request = await prepare(incoming, signal)
+      if (!client.destroyed) await tunnel(request, client, head)
     } catch (error) {
       const { status, message } = asRefusal(frame, error)
-      const headers = `content-type: text/plain\r\ncontent-length: ${Buffer.byteLength(message)}\r\nconnection: close`
-      client.end(`HTTP/1.1 ${status} ${nodeHttp.STATUS_CODES[status]}\r\n${headers}\r\n\r\n${message}`, () =>
-        client.destroy(),
-      )
+      const headers = ['content-type', 'text/plain', 'content-length', String(Buffer.byteLength(message))]
+      client.end(responseHead(status, [...headers, 'connection', 'close']) + message, () => client.destroy())
     }
   }
 
@@ -106,6 +103,19 @@ export function createKubeletPart(frame: Frame): Part {
       server.on('upgrade', (incoming, client, head) => upgrade(incoming, client, head, AbortSignal.any([signal])))
       return listenOnLoopback(server, frame.settings.ports.kubelet, signal)
     },
+  }
+}
+
+/** The credentials are read for each request, because the token rotates. */
+async function onHost({ hostConnection }: Frame, path: string): Promise<Destination> {
+  const { headers, cert, key } = await hostConnection.credentials()
+  const { hostname, port, pathname } = new URL(hostConnection.server)
+  return {
+    host: unbracketed(hostname),
+    port: Number(port || 443),
+    path: pathname.replace(/\/+$/, '') + path,
+    tls: { ...hostConnection.trust, cert, key },
+    headers: headers['authorization'] === undefined ? [] : ['Authorization', String(headers['authorization'])],
   }
 }
 
@@ -139,6 +149,5 @@ async function messageOf(answer: IncomingMessage): Promise<string> {
 function asRefusal({ log }: Frame, error: unknown): Refusal {
   if (error instanceof Refusal) return error
   log.warn({ err: error }, "cannot pass a request on to the host's API server")
-  const cause = error instanceof ConnectError ? (error.cause ?? 'no answer') : error
-  return new Refusal(502, `the host's API server cannot be reached: ${errorMessage(cause)}`)
+  return new Refusal(502, `the host's API server cannot be reached: ${errorMessage(error)}`)
 }

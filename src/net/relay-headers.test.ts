@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { requestHeaders, responseHeaders, upgradeHeaders } from './headers.ts'
+import { ORIGIN_HEADERS, requestHeaders, responseHeaders } from './relay-headers.ts'
 
 describe('headers of a request', () => {
   it('keep order, case and repetition', () => {
     const raw = ['Accept', 'a', 'X-Custom', '1', 'x-custom', '2']
-    expect(requestHeaders(raw)).toEqual(raw)
+    expect(requestHeaders(raw, ORIGIN_HEADERS)).toEqual(raw)
   })
 
   it.each([
@@ -22,20 +22,23 @@ describe('headers of a request', () => {
     'X-Forwarded-For',
     'Forwarded',
   ])('%s is not forwarded', (name) => {
-    expect(requestHeaders([name, 'x', 'Accept', 'y'])).toEqual(['Accept', 'y'])
+    expect(requestHeaders([name, 'x', 'Accept', 'y'], ORIGIN_HEADERS)).toEqual(['Accept', 'y'])
   })
 
   it('that impersonate are forwarded, or a permission test would silently run as the administrator', () => {
-    expect(requestHeaders(['Impersonate-User', 'dev', 'Impersonate-Group', 'g'])).toHaveLength(4)
+    expect(requestHeaders(['Impersonate-User', 'dev', 'Impersonate-Group', 'g'], ORIGIN_HEADERS)).toHaveLength(4)
   })
 
   it('named by Connection are not forwarded', () => {
-    expect(requestHeaders(['Connection', 'close, X-Hop', 'X-Hop', '1', 'X-Other', '2'])).toEqual(['X-Other', '2'])
+    expect(requestHeaders(['Connection', 'close, X-Hop', 'X-Hop', '1', 'X-Other', '2'], ORIGIN_HEADERS)).toEqual([
+      'X-Other',
+      '2',
+    ])
   })
 })
 
 describe('headers of an upgrade', () => {
-  it('ask for it, once, and carry the protocol but not the token in it', () => {
+  it('carry the protocol but not the token in it', () => {
     const raw = [
       'Connection',
       'keep-alive, Upgrade',
@@ -48,15 +51,11 @@ describe('headers of an upgrade', () => {
       'Authorization',
       'Bearer t',
     ]
-    expect(upgradeHeaders(raw)).toEqual([
+    expect(requestHeaders(raw, ORIGIN_HEADERS)).toEqual([
       'Sec-WebSocket-Protocol',
       'v5.channel.k8s.io',
       'Sec-WebSocket-Key',
       'k',
-      'Connection',
-      'Upgrade',
-      'Upgrade',
-      'websocket',
     ])
   })
 })
@@ -75,6 +74,6 @@ describe('response headers', () => {
       'X-Request-Id',
       'a',
     ]
-    expect(responseHeaders(raw)).toEqual(['Content-Length', '3', 'Warning', '299 - "w"'])
+    expect(responseHeaders(raw, 'own')).toEqual(['Content-Length', '3', 'Warning', '299 - "w"', 'x-request-id', 'own'])
   })
 })
