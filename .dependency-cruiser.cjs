@@ -84,7 +84,7 @@ module.exports = {
       ['^src/(api|kube|pki|core/placement)/'],
     ),
     only('backend-parts', 'what backends share knows no single backend.', '^src/backend-parts/', [
-      '^src/(api|core|kube|pki)/',
+      '^src/(api|core|kube|net|pki)/',
       '^src/backends/[^/]+$',
     ]),
     only(
@@ -130,7 +130,7 @@ module.exports = {
       '^src/core/',
       '^src/kube/',
       '^src/pki/',
-      '^src/(backend-parts|control-plane|simulation|workload-controllers)/',
+      '^src/(backend-parts|control-plane|net|simulation|workload-controllers)/',
     ]),
     {
       name: 'only-embedded-sees-control-plane',

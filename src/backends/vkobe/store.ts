@@ -18,7 +18,7 @@ import { ignoreLostRace } from '../../kube/errors.ts'
 import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { secretText } from '../../kube/secret-data.ts'
-import { checkAccess, deleteKeys, type EtcdAccess } from './etcd.ts'
+import { checkAccess, deleteKeys, type EtcdAccess } from '../../net/etcd.ts'
 import { type HostFacts, storePrefixOf } from './render/input.ts'
 
 type StoreAddress = Pick<HostFacts, 'storeEndpoints' | 'storeTlsSecret'>

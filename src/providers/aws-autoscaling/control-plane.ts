@@ -3,7 +3,7 @@ import type { Instance as Ec2Instance } from '@aws-sdk/client-ec2'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import type { AwsSettings } from '../../api/v1alpha1/aws-settings.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
-import { directProbes } from '../etcd/direct-probes.ts'
+import { type DirectEtcd, directProbes } from '../etcd/direct-probes.ts'
 import { type EtcdHost, hostingEtcd } from '../etcd/members.ts'
 import { type ClusterTarget, type Machine, ProviderError } from '../provider.ts'
 import { readSecretKeys } from '../read-secret.ts'
@@ -16,7 +16,7 @@ export interface ListedInstance {
 
 export interface ControlPlane {
   /** The oldest first: a new instance with wrong user data may have founded an etcd cluster of its own. */
-  readonly etcdHosts: readonly EtcdHost[]
+  readonly etcdHosts: readonly EtcdHost<DirectEtcd>[]
   /** @throws ProviderError */
   serves(machineId: string): Promise<boolean>
 }
@@ -39,12 +39,12 @@ export async function controlPlaneOf(
   const probes = directProbes(secret, { etcdPort, apiServerPort }, addressOf)
   const hosts = hostingEtcd(instances)
     .sort((a, b) => (a.machine.launchedAt ?? Number.MAX_VALUE) - (b.machine.launchedAt ?? Number.MAX_VALUE))
-    .map((instance): EtcdHost => {
+    .map((instance): EtcdHost<DirectEtcd> => {
       const { machine, details: { PrivateIpAddress, PrivateDnsName } = {} } = instance
       return {
         machine: { ...machine, name: machine.nodeName ?? machine.name },
         aliases: [machine.id, machine.nodeName, PrivateIpAddress, PrivateDnsName, PrivateDnsName?.split('.')[0]],
-        ask: (path, body) => probes.etcd(instance, path, body),
+        etcd: probes.etcd(instance),
       }
     })
   return {
@@ -57,12 +57,16 @@ export async function controlPlaneOf(
 }
 
 /** EC2 forgets the address of a terminated instance. Its Node still tells whose member was left behind. */
-function formerHosts(cluster: ClusterTarget, instances: readonly ListedInstance[]): EtcdHost[] {
+function formerHosts(cluster: ClusterTarget, instances: readonly ListedInstance[]): EtcdHost<DirectEtcd>[] {
   return [...nodesByInstanceId(cluster)].flatMap(([id, node]) => {
     const { name } = node.metadata
     const isListed = instances.some(({ machine }) => machine.id === id)
     if (id === undefined || isListed || !isControlNode(node) || hasReadyCondition(node)) return []
-    const ask = () => Promise.reject(new ProviderError('NotFound', `instance ${id} is gone`))
-    return { machine: { id, name, state: 'Terminating' }, aliases: [id, name], ask }
+    const gone = () => Promise.reject(new ProviderError('NotFound', `instance ${id} is gone`))
+    return {
+      machine: { id, name, state: 'Terminating' },
+      aliases: [id, name],
+      etcd: { health: gone, members: gone, call: gone },
+    }
   })
 }

@@ -60,7 +60,7 @@ export function createCloudStackProvider(deps: ProviderDeps): Provider {
         hostingEtcd(instances).map(({ vm, machine }) => ({
           machine,
           aliases: [vm.name, ...vm.nic.map(({ ipaddress }) => ipaddress)],
-          ask: (path, body) => etcd(vm, path, body),
+          etcd: etcd(vm),
         })),
       )
     },

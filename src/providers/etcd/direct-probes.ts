@@ -1,12 +1,23 @@
 /** Reaches etcd with a client certificate, and the API server beside it, at the address of a machine. */
+
+import { type EtcdAccess, EtcdError, type ListedMember, listMembers } from '../../net/etcd.ts'
 import { RequestError, type RequestOptions, request } from '../../net/request.ts'
 import { ProviderError } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 
-/** Each resolves with the response body, whatever the status. @throws ProviderError */
-export interface Probes<Host> {
-  /** A POST if there is a body. */
-  etcd(host: Host, path: string, body?: string): Promise<string>
+/** The etcd on one machine. Its methods throw ProviderError. */
+export interface EtcdProbe {
+  /** The body of `/health`, whatever the status. */
+  health(): Promise<string>
+  members(): Promise<readonly ListedMember[]>
+}
+
+export interface DirectEtcd extends EtcdProbe {
+  call<T>(method: (access: EtcdAccess) => Promise<T>): Promise<T>
+}
+
+export interface Probes<Host, Etcd = EtcdProbe> {
+  etcd(host: Host): Etcd
   /** Like the kubelet's probe, it sends no credentials and does not verify the certificate. */
   readyz(host: Host): Promise<string>
 }
@@ -18,20 +29,32 @@ export function directProbes<Host>(
   secret: (key: string) => string,
   { etcdPort, apiServerPort }: { readonly etcdPort: number; readonly apiServerPort: number },
   addressOf: (host: Host) => string,
-): Probes<Host> {
+): Probes<Host, DirectEtcd> {
   const tls = { ca: secret('ca.crt'), clientCertificate: { cert: secret('tls.crt'), key: secret('tls.key') } }
   return {
-    etcd: (host, path, body) => fetchText(`https://${addressOf(host)}:${etcdPort}${path}`, tls, body),
+    etcd(host) {
+      const url = (): string => `https://${addressOf(host)}:${etcdPort}`
+      const access = { tls: { ca: tls.ca, ...tls.clientCertificate }, timeoutSeconds: PROBE_TIMEOUT_SECONDS }
+      const call: DirectEtcd['call'] = (method) =>
+        method({ ...access, endpoints: [url()] }).catch((error: unknown) => {
+          throw error instanceof EtcdError ? etcdFailure(error.message, error.code) : error
+        })
+      return { call, health: () => fetchText(`${url()}/health`, tls), members: () => call(listMembers) }
+    },
     readyz: (host) => fetchText(`https://${addressOf(host)}:${apiServerPort}/readyz`, { skipVerification: true }),
   }
 }
 
+/** The gRPC codes 7 and 16 are PermissionDenied and Unauthenticated. */
+export const etcdFailure = (message: string, code: unknown): ProviderError =>
+  new ProviderError(code === 7 || code === 16 ? 'Refused' : 'Transient', `etcd on ${oneLine(message)}`)
+
 type Tls = Pick<RequestOptions, 'ca' | 'clientCertificate' | 'skipVerification'>
 
-async function fetchText(url: string, tls: Tls, body?: string): Promise<string> {
+async function fetchText(url: string, tls: Tls): Promise<string> {
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_SECONDS * 1000)
   try {
-    return (await request(url, { ...tls, body, signal, proxy: undefined, maxResponseBytes: 1 << 20 })).text
+    return (await request(url, { ...tls, signal, proxy: undefined, maxResponseBytes: 1 << 20 })).text
   } catch (error) {
     if (!(error instanceof RequestError)) throw error
     const why = signal.aborted ? `no answer within ${PROBE_TIMEOUT_SECONDS} s` : oneLine(String(error.cause))

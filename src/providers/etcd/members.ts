@@ -1,45 +1,22 @@
-/** Reads and changes the members of etcd, through the JSON gateway on the machines that host it. */
-import { Type } from '@sinclair/typebox'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
+import { findLeader, moveLeader, removeMember } from '../../net/etcd.ts'
 import { type EtcdHealth, type EtcdMember, isProviderError, type Machine, ProviderError } from '../provider.ts'
-import { oneLine, responseParser } from '../response-parser.ts'
+import { oneLine } from '../response-parser.ts'
+import { type DirectEtcd, type EtcdProbe } from './direct-probes.ts'
 
-export interface EtcdHost {
+export interface EtcdHost<Etcd = EtcdProbe> {
   readonly machine: Pick<Machine, 'id' | 'name' | 'state'>
   /** Its host names and addresses. Its member has one of them as its name, or in a peer URL. */
   readonly aliases: readonly (string | undefined)[]
-  /** A POST if there is a body. Resolves with the response body, whatever the status. @throws ProviderError */
-  ask(path: string, body?: string): Promise<string>
+  readonly etcd: Etcd
 }
 
-interface Located {
-  /** A 64-bit number, which etcd writes as a string. */
+interface Located<Host> {
   readonly id: string
   readonly member: EtcdMember
-  readonly host?: EtcdHost
+  readonly host?: Host
 }
-
-const invalid = (problem: string) => new ProviderError('Transient', `invalid response from etcd: ${problem}`)
-const Text = Type.String({ default: '' })
-const parseMembers = responseParser(
-  Type.Object({
-    members: Type.Array(
-      Type.Object({
-        ID: Text,
-        // A member that has been added but never started has no name.
-        name: Text,
-        peerURLs: Type.Array(Type.String()),
-        isLearner: Type.Boolean({ default: false }),
-      }),
-    ),
-  }),
-  invalid,
-)
-const parseStatus = responseParser(Type.Object({ leader: Text }), invalid)
-
-/** The gRPC codes PermissionDenied and Unauthenticated. */
-const REFUSALS: readonly unknown[] = [7, 16]
 
 /** etcd runs on the machines of type `etcd` if there are any, and otherwise on the control nodes. */
 export function hostingEtcd<T extends { readonly machine: Machine }>(all: readonly T[]): T[] {
@@ -53,7 +30,7 @@ export const etcdHealth = async (hosts: readonly EtcdHost[]): Promise<EtcdHealth
 
 /** The caller has checked the quorum. etcd checks it too, and refuses until its members have been connected for five seconds. */
 export async function removeEtcdMember(
-  hosts: readonly EtcdHost[],
+  hosts: readonly EtcdHost<DirectEtcd>[],
   machineId: string,
   nodeName?: string,
 ): Promise<void> {
@@ -63,34 +40,22 @@ export async function removeEtcdMember(
     all.find(({ member, host }) => host === undefined && member.name === nodeName)
   // The hosts come oldest first, so the last is the least likely to be replaced next.
   const voters = all.filter((one) => one !== leaving && one.member.voter && one.member.healthy)
-  const host = hosts.findLast((one) => voters.some((voter) => voter.host === one))
-  if (host === undefined) throw new ProviderError('Conflict', 'no other member of etcd is healthy')
+  const heir = hosts.flatMap((host) => voters.filter((voter) => voter.host === host)).at(-1)
+  if (heir?.host === undefined) throw new ProviderError('Conflict', 'no other member of etcd is healthy')
   if (leaving === undefined) return
-  const { leader } = parseStatus(await call(host, 'maintenance/status', {}))
+  const leader = await heir.host.etcd.call(findLeader)
   // Without a handover, writes would fail until the others have elected a leader.
   if (leader === leaving.id && leaving.member.healthy && leaving.host !== undefined)
-    await call(leaving.host, 'maintenance/transfer-leadership', {
-      targetID: voters.find((one) => one.host === host)?.id,
-    })
-  await call(host, 'cluster/member/remove', { ID: leaving.id })
-}
-
-async function call(host: EtcdHost, method: string, request: object): Promise<unknown> {
-  const text = await host.ask(`/v3/${method}`, JSON.stringify(request))
-  const body = parseJson(text)
-  if (isRecord(body) && body['code'] === undefined) return body
-  const { code, message = text } = isRecord(body) ? body : {}
-  const why = `etcd on ${host.machine.name}: ${method}: ${oneLine(String(message))}`
-  throw new ProviderError(REFUSALS.includes(code) ? 'Refused' : 'Transient', why)
+    await leaving.host.etcd.call((access) => moveLeader(access, heir.id))
+  await heir.host.etcd.call((access) => removeMember(access, leaving.id))
 }
 
 /** Asks each host for its own health, and the first healthy one for the member list. */
-async function locateMembers(hosts: readonly EtcdHost[]): Promise<Located[]> {
+async function locateMembers<Host extends EtcdHost>(hosts: readonly Host[]): Promise<Located<Host>[]> {
   const probed = await Promise.all(hosts.map(async (host) => ({ id: '', host, member: await probe(host) })))
   const source = probed.find(({ member }) => member.healthy)
   if (source === undefined) return probed
-  // A follower's own copy of the list may lag behind a change.
-  const { members } = parseMembers(await call(source.host, 'cluster/member/list', { linearizable: true }))
+  const members = await source.host.etcd.members()
   const unmatched = new Set(probed)
   return members.map(({ ID: id, name, peerURLs, isLearner }) => {
     const known = [name, ...peerURLs.map((url) => URL.parse(url)?.hostname)].map((one) => one?.toLowerCase())
@@ -115,10 +80,10 @@ async function probe(host: EtcdHost): Promise<EtcdMember> {
 }
 
 /** `/health` covers alarms, the presence of a leader and a quorum read. */
-async function problemOf({ machine, ask }: EtcdHost): Promise<string | undefined> {
+async function problemOf({ machine, etcd }: EtcdHost): Promise<string | undefined> {
   if (machine.state !== 'Running') return `its machine is ${machine.state}`
   try {
-    const text = await ask('/health')
+    const text = await etcd.health()
     const body = parseJson(text)
     return isRecord(body) && body['health'] === 'true' ? undefined : `etcd reports ${oneLine(text)}`
   } catch (error) {

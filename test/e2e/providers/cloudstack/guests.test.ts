@@ -3,6 +3,7 @@ import { createHmac } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { findLeader, listMembers, moveLeader } from '../../../../src/net/etcd.ts'
 import { createGuests, ETCD_ADDRESSES, sshKey } from '../../../support/fakes/cloudstack-server/guests.ts'
 import { startFixture, testCleanup } from '../../../support/fakes/cloudstack-server/provider-fixture.ts'
 import { createTestCertificates } from '../../../support/fixtures/certificates.ts'
@@ -50,6 +51,17 @@ describe.runIf(needs('kubernetes'))('a real etcd', () => {
 
     await etcd.power(vms[0]!, false)
     for (const way of ways) await expect.poll(() => healthy(way), PATIENT).toEqual([false, true, true])
+  })
+
+  test('a client certificate is enough where the JSON gateway is off', async () => {
+    const { guests, vms, secret, members } = await setUp(1)
+    const { port: etcdPort } = await guests.startEtcd(vms, 'https', { 'enable-grpc-gateway': false })
+    const settings = { etcdSecretRef: await secret(guests.etcdSecret), etcdPort }
+    await expect.poll(() => members(settings), PATIENT).toMatchObject([{ healthy: true, voter: true }])
+    const { 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key } = guests.etcdSecret
+    const access = { endpoints: [`https://${vms[0]!.address}:${etcdPort}`], tls: { ca, cert, key } }
+    expect(await listMembers(access)).toMatchObject([{ ID: await findLeader(access), name: vms[0]!.id }])
+    await expect(moveLeader(access, '1')).rejects.toThrow('bad leader transferee')
   })
 
   test("C17: CloudStack's external etcd, which has no TLS, is asked over SSH", async () => {

@@ -3,12 +3,13 @@ import { execFile } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:https'
+import { createSecureServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import ssh2 from 'ssh2'
 import { assetsDir } from '../../../../scripts/assets/kubernetes.ts'
+import { trackSockets } from '../../../../src/net/track-sockets.ts'
 import { createTestCertificates } from '../../fixtures/certificates.ts'
 import { freePorts } from '../../harness/real-pair.ts'
 import { type Running, start } from '../../run.ts'
@@ -74,17 +75,29 @@ export async function createGuests(cleanup: AsyncDisposableStack) {
 
   /** Stands in for healthy API servers and etcd members. Resolves with its port. */
   async function startProbeStub(members: () => readonly string[] = () => []): Promise<number> {
-    const stub = createServer(server, ({ url }, response) => {
+    const stub = createSecureServer({ ...server, allowHTTP1: true }, ({ url }, response) => {
+      if (url === '/etcdserverpb.Cluster/MemberList') {
+        // The members of the response and the name of a member are both field 2.
+        const second = (bytes: Iterable<number>) => [0x12, [...bytes].length, ...bytes]
+        const message = members().flatMap((name) => second(second(Buffer.from(name))))
+        response.addTrailers({ 'grpc-status': '0' })
+        response.end(Buffer.from([0, 0, 0, 0, message.length, ...message]))
+        return
+      }
       const list = { members: members().map((name) => ({ name, peerURLs: [] })) }
       response.end(url === '/readyz' ? 'ok' : JSON.stringify(url === '/health' ? { health: 'true' } : list))
     })
     await once(stub.listen(0, '127.0.0.1'), 'listening')
-    cleanup.defer(() => stub.close().closeAllConnections())
+    const destroySockets = trackSockets(stub)
+    cleanup.defer(() => {
+      stub.close()
+      destroySockets()
+    })
     return (stub.address() as AddressInfo).port
   }
 
   /** A real etcd member for each VM, at its address. With https it demands a client certificate. */
-  async function startEtcd(vms: readonly TestVm[], scheme: 'http' | 'https' = 'https') {
+  async function startEtcd(vms: readonly TestVm[], scheme: 'http' | 'https' = 'https', more: object = {}) {
     const [port, peerPort] = await freePorts()
     const running = new Map<TestVm, Running>()
     const peerUrl = ({ address }: TestVm) => `http://${address}:${peerPort}`
@@ -105,6 +118,7 @@ export async function createGuests(cleanup: AsyncDisposableStack) {
         'listen-client-urls': `${scheme}://${vm.address}:${port}`,
         'advertise-client-urls': `${scheme}://${vm.address}:${port}`,
         ...(scheme === 'https' && tls),
+        ...more,
       }
       const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
       if (on) running.set(vm, start(join(assetsDir()!, 'etcd'), args, { cwd: dir }))
