@@ -75,7 +75,7 @@ function codeOf(error: unknown): string {
 }
 
 /** Loading several hundred certificates blocks the thread, so it is done once. */
-const systemTrust = once(() => ({ secureContext: createSecureContext({ ca: systemCertificates() }) }))
+export const systemTrust = once(() => ({ secureContext: createSecureContext({ ca: systemCertificates() }) }))
 
 /** No connection is kept, so each one uses the trust and the addresses of its own request. */
 function dispatcherFor(options: RequestOptions): Dispatcher {

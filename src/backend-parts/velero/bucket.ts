@@ -1,12 +1,8 @@
-/**
- * The operator's own requests to the folder of a snapshot. Velero deletes files only while it has a cluster, and the golden
- * member is gone long before its snapshot is. It also reports most errors only in a file.
- */
-import { rootCertificates } from 'node:tls'
 import { gunzipSync } from 'node:zlib'
 import type { S3 } from '@aws-sdk/client-s3'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { awsRequestHandler } from '../../net/aws.ts'
 import { type Place, readSecretKey } from './location.ts'
 import { SnapshotError, type VeleroHost } from './model.ts'
 
@@ -41,10 +37,8 @@ async function withS3<T>(host: VeleroHost, place: Place, use: (s3: S3) => Promis
   // The AWS SDK is slow to load.
   const sdk = await import('@aws-sdk/client-s3')
   const { caCert, bucket } = objectStorage
-  const httpsAgent = {
-    ...(caCert && { ca: [...rootCertificates, Buffer.from(caCert, 'base64').toString()] }),
-    rejectUnauthorized: config['insecureSkipTLSVerify'] !== 'true',
-  }
+  const extraCa = Buffer.from(caCert ?? '', 'base64').toString()
+  const skipVerification = config['insecureSkipTLSVerify'] === 'true'
   const s3 = new sdk.S3({
     ...omitUndefined({ credentials, endpoint: config['s3Url'] || undefined }),
     region: config['region'] || 'us-east-1',
@@ -52,7 +46,7 @@ async function withS3<T>(host: VeleroHost, place: Place, use: (s3: S3) => Promis
     forcePathStyle: config['s3ForcePathStyle'] === 'true',
     // The operator's own AWS settings must not send these keys elsewhere.
     ignoreConfiguredEndpointUrls: true,
-    requestHandler: { connectionTimeout: 3000, socketTimeout: 5000, httpsAgent },
+    requestHandler: awsRequestHandler('storage', { extraCa, skipVerification }),
   })
   try {
     return await use(s3)

@@ -4,10 +4,10 @@ import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { unbracketed } from '../../base/unbracketed.ts'
 import { nodeHttp } from '../../net/node-http.ts'
+import { throughProxy } from '../../net/proxy-agent.ts'
 import { type Cancellation, ConnectionFailure } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
-import { createProxyAgent } from './proxy-agent.ts'
 
 interface OwnConnections {
   /** Resolves at the response headers, with a streaming body. @throws ConnectionFailure if there was no response. */
@@ -20,7 +20,9 @@ export function createOwnConnections(connection: Connection, userAgent: string):
   const module = base.protocol === 'http:' ? nodeHttp : https
   const prefix = pathPrefix(connection.server)
   const tls = { minVersion: 'TLSv1.2' as const, ...connection.trust }
-  const agent = connection.proxy ? createProxyAgent(connection.proxy, base) : new module.Agent({ keepAlive: false })
+  const agent = connection.proxy
+    ? throughProxy(new module.Agent({ keepAlive: true, timeout: 30_000 }), () => connection.proxy)
+    : new module.Agent({ keepAlive: false })
   return {
     open: (request, credentials, cancellation) =>
       new Promise((resolve, reject) => {

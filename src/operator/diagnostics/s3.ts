@@ -3,6 +3,7 @@ import { Readable } from 'node:stream'
 import type { _Object, S3 } from '@aws-sdk/client-s3'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { StoredDiagnostics } from '../../http/deps.ts'
+import { awsRequestHandler } from '../../net/aws.ts'
 import type { BundleEntry, BundleStorage } from './archive.ts'
 
 export interface S3Location {
@@ -27,8 +28,7 @@ export async function s3Storage(location: S3Location): Promise<BundleStorage> {
     forcePathStyle: endpoint !== undefined,
     // Many compatible stores reject the SDK's optional checksums, while AWS demands one in a bucket with Object Lock.
     ...(endpoint !== undefined && { requestChecksumCalculation: 'WHEN_REQUIRED' }),
-    // The timeouts are short because ending a lease waits for the upload.
-    requestHandler: { connectionTimeout: 3000, socketTimeout: 5000 },
+    requestHandler: awsRequestHandler('storage'),
   })
   const list = async (Prefix: string) => {
     const objects: _Object[] = []

@@ -4,6 +4,7 @@ import type { EC2, EC2ClientConfig } from '@aws-sdk/client-ec2'
 import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
+import { awsRequestHandler } from '../../net/aws.ts'
 import { type ClusterTarget, ProviderError } from '../provider.ts'
 import { readSecretKeys } from '../read-secret.ts'
 
@@ -11,12 +12,6 @@ export interface AwsSession {
   readonly autoScaling: AutoScaling
   readonly ec2: EC2
   readonly groupNames: AwsSettings['groupNames']
-}
-
-/** The operator retries with backoff, after a fresh read. A blind retry by the SDK would skip the checks before a write. */
-const CLIENT_OPTIONS = {
-  maxAttempts: 1,
-  requestHandler: { connectionTimeout: 5_000, requestTimeout: 15_000, throwOnRequestTimeout: true },
 }
 
 /** Clients are reused for their connections and role credentials, until the settings or the Secret change. */
@@ -37,7 +32,9 @@ export function createSessions(client: KubeClient): (cluster: ClusterTarget) => 
     const cached = sessions.get(`${namespace}/${name}`)
     if (cached?.key === key) return cached.session
     const options = omitUndefined<AutoScalingClientConfig & EC2ClientConfig>({
-      ...CLIENT_OPTIONS,
+      // The operator retries with backoff, after a fresh read. A blind retry by the SDK would skip the checks before a write.
+      maxAttempts: 1,
+      requestHandler: awsRequestHandler('compute'),
       region,
       endpoint,
       credentials,
