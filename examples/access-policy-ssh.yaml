@@ -8,7 +8,7 @@ spec:
   auth:
     ssh:
       authorizedKeys: []
-  # Keys with the same comment are the same person.
+  # Keys with the same comment are the same person, so replace a comment such as ubuntu@laptop with the person's name.
   identity: "{comment}"
   rules:
     - pools: ["*"]

@@ -8,11 +8,13 @@ import {
   flag,
   type Input,
   list,
+  mapOf,
   name,
   notImplemented,
   object,
   optional,
   text,
+  withRules,
 } from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
 import type { DraftObject } from '../resource.ts'
@@ -117,10 +119,27 @@ export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
 export const LEASE_VERBS = ['view', 'release'] as const
 export type LeaseVerb = (typeof LEASE_VERBS)[number]
 
-const MatchSchema = object('Which requesters the rule is for.', {
-  claim: name('Name of a claim; dots lead into nested claims.'),
-  value: text('Value the claim must have, or contain if it is a list.'),
-})
+/** `claims` stands in place of the two required fields of an older CRD, which therefore refuses the rule instead of widening it. */
+const MatchSchema = withRules(
+  object('Which requesters the rule is for: `claim` with `value`, or `claims`.', {
+    claim: optional(name('Name of a claim; dots lead into nested claims.')),
+    value: optional(text('Value the claim must have, or contain if it is a list.')),
+    claims: optional({
+      ...mapOf(
+        'Claims by name. Every one must have one of its values.',
+        list('Accepted values.', text('One whole value.'), { minItems: 1 }),
+      ),
+      minProperties: 1,
+      maxProperties: 8,
+    }),
+  }),
+  [
+    {
+      rule: 'has(self.claim) == has(self.value) && has(self.claim) != has(self.claims)',
+      message: 'give either claim with value, or claims',
+    },
+  ],
+)
 
 const RuleSchema = object('Permissions for the matching requesters.', {
   match: optional(MatchSchema),
@@ -136,7 +155,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   ),
   leases: optional(
     list(
-      "Permissions on other requesters' leases in `pools`. `view`: list them, without credentials or metadata. `release`: end them; needs `view` too. Default: none.",
+      "Permissions on other requesters' leases in `pools`. `view`: list them, with their CI job but without credentials or other metadata. `release`: end them; needs `view` too. Default: none.",
       choice(LEASE_VERBS, 'One verb.'),
     ),
   ),

@@ -7,10 +7,10 @@
  *   there never was one  -> no limits: whoever may create leases on the host API may have them, by its RBAC
  */
 import type { AccessPolicy, AccessRule } from '../../api/v1alpha1/access-policy.ts'
-import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterLease, Requester, RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { splitType } from './owner.ts'
-import { firstRule, type Match, maxTtlMs, mayUsePool } from './rule.ts'
+import { firstRule, maxTtlMs, mayUsePool } from './rule.ts'
 
 /** How long a lease may live. */
 export interface LeasePolicy {
@@ -49,7 +49,7 @@ const grantOf = (rule: AccessRule): LeaseGrant => ({
   maxConcurrentLeases: rule.maxConcurrentLeases,
 })
 
-function matcherOf({ type, claims }: Requester): (match: Match) => boolean {
+function matcherOf({ type, claims }: Requester): (match: RequesterClaim) => boolean {
   const { value } = splitType(type)
   if (claims === undefined) return (match) => match.value === value
   return (match) => claims.some((one) => one.claim === match.claim && one.value === match.value)

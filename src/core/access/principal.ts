@@ -3,7 +3,7 @@
 import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { isIdentityWhole, isSingle, renderIdentity, valueAt } from './identity.ts'
-import { firstRule } from './rule.ts'
+import { conditionsOf, firstRule } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
 
@@ -25,12 +25,15 @@ export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
 /** Returns undefined if the policy grants the credential nothing. */
 export function principalOf({ policy, method, claims }: Proof): Principal | undefined {
-  const rule = firstRule(policy, ({ claim, value }) => valuesOf(claims, claim).includes(value))
+  const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
+  const rule = firstRule(policy, holds)
   const template = policy.spec.identity
   if (rule === undefined || (MANY_HOLDERS.has(method) && !isIdentityWhole(template, claims))) return undefined
   const policyName = policy.metadata.name
-  const type = rule.match === undefined ? policyName : `${policyName}:${rule.match.value}`
-  return { policyName, rule, type, identity: renderIdentity(template, claims), claims: claimsToKeep(policy, claims) }
+  const type = rule.match?.value === undefined ? policyName : `${policyName}:${rule.match.value}`
+  const decisive = conditionsOf(rule).flatMap((accepted) => accepted.find(holds) ?? [])
+  const asked = [...decisive, ...policy.spec.rules.flatMap(conditionsOf).flat()]
+  return { policyName, rule, type, identity: renderIdentity(template, claims), claims: claimsToKeep(asked, claims) }
 }
 
 /** Returns the `spec.requester` of the principal's leases. `leaseGrant` uses it to find the rule again. */
@@ -42,9 +45,8 @@ function valuesOf(claims: Proof['claims'], claim: string): string[] {
   return (Array.isArray(value) ? value : [value]).filter(isSingle).map(String)
 }
 
-/** Returns the claims that the rules refer to. Those that match a rule come first, in the order of the rules. */
-function claimsToKeep(policy: AccessPolicy, claims: Proof['claims']): RequesterClaim[] {
-  const asked = policy.spec.rules.flatMap(({ match }) => match ?? [])
+/** Returns the claims that the rules refer to. Those that match a rule come first, in the order of `asked`. */
+function claimsToKeep(asked: readonly RequesterClaim[], claims: Proof['claims']): RequesterClaim[] {
   const held = [...new Set(asked.map(({ claim }) => claim))].flatMap((claim) =>
     valuesOf(claims, claim).map((value) => ({ claim, value })),
   )

@@ -22,3 +22,11 @@ test('the examples for public issuers are closed', () => {
   expect(openRules(examplePolicy('github', { issuer: GITHUB }))).toEqual([])
   expect(openRules(examplePolicy('gitlab', { issuer: 'https://gitlab.com' }))).toEqual([])
 })
+
+test('one of several claims must say whose token it is', () => {
+  const policy = examplePolicy('github', { issuer: GITHUB })
+  policy.spec.rules[0]!.match = { claims: { ref: ['main'], environment: ['test'] } }
+  expect(openRules(policy)).toEqual([expect.stringContaining('`ref` with `environment` does not say')])
+  policy.spec.rules[0]!.match = { claims: { ref: ['main'], repository_owner: ['my-org'] } }
+  expect(openRules(policy)).toEqual([])
+})

@@ -1,5 +1,6 @@
 /** Issuers from which anybody can get a token for any audience. Only a rule on the right claim keeps strangers out. */
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
+import { conditionsOf } from './rule.ts'
 
 interface PublicIssuer {
   readonly everybody: string
@@ -39,9 +40,11 @@ const PUBLIC_ISSUERS: ReadonlyMap<string, PublicIssuer> = new Map([
 export function openRules({ spec }: AccessPolicy): string[] {
   const issuer = PUBLIC_ISSUERS.get(spec.auth.oidc?.issuer ?? '')
   if (issuer === undefined) return []
-  return spec.rules.flatMap(({ match }, index) => {
-    if (match !== undefined && issuer.claims.includes(match.claim)) return []
-    const why = match === undefined ? 'it has no `match`' : `\`${match.claim}\` does not say whose token it is`
+  return spec.rules.flatMap((rule, index) => {
+    const names = conditionsOf(rule).map(([first]) => first?.claim)
+    if (names.some((name) => name === undefined || issuer.claims.includes(name))) return []
+    const why =
+      names.length === 0 ? 'it has no `match`' : `\`${names.join('` with `')}\` does not say whose token it is`
     return `spec.rules[${index}] admits ${issuer.everybody}, because ${why}; match on a claim such as \`${issuer.claims[0]}\``
   })
 }

@@ -1,12 +1,21 @@
 /** Selects a caller's AccessPolicy rule and evaluates its grants. Access is denied by default. */
 import { parseDuration } from '../../api/duration.ts'
 import type { AccessPolicy, AccessRule, ClusterVerb } from '../../api/v1alpha1/access-policy.ts'
+import type { RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 
-export type Match = NonNullable<AccessRule['match']>
+/** What a rule asks of a requester, who must hold one claim of each list. */
+export function conditionsOf({ match }: AccessRule): RequesterClaim[][] {
+  if (match === undefined) return []
+  const { claim, value, claims = {} } = match
+  const conditions = Object.entries(claims).map(([claim, values]) => values.map((value) => ({ claim, value })))
+  if (claim !== undefined && value !== undefined) conditions.push([{ claim, value }])
+  // A match that has lost its fields to an older CRD admits nobody.
+  return conditions.length > 0 ? conditions : [[]]
+}
 
 /** The first rule that matches; one without `match` matches everybody. */
-export const firstRule = ({ spec }: AccessPolicy, holds: (match: Match) => boolean): AccessRule | undefined =>
-  spec.rules.find(({ match }) => match === undefined || holds(match))
+export const firstRule = ({ spec }: AccessPolicy, holds: (claim: RequesterClaim) => boolean): AccessRule | undefined =>
+  spec.rules.find((rule) => conditionsOf(rule).every((accepted) => accepted.some(holds)))
 
 /** What a rule without a readable `maxTtl` grants. */
 const FALLBACK_MAX_TTL_MS = 3_600_000

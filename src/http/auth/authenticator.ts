@@ -50,7 +50,13 @@ export function createAuthenticator({ verifiers, policies, onSuccess, onFailure 
           verifiersOf(policy).map(({ method }) => ({ type: method, policyName: policy.metadata.name })),
         )
         .sort((a, b) => (a.type === b.type ? 0 : a.type < b.type ? -1 : 1)),
-    notes: () => policies().flatMap((policy) => notesOf(policy, verifiersOf(policy))),
+    notes: () =>
+      policies().flatMap((policy) =>
+        notesOf(policy, verifiers).map(({ reason, message }) => ({
+          reason,
+          message: `AccessPolicy ${policy.metadata.name}: ${message}`,
+        })),
+      ),
   }
 }
 
@@ -108,7 +114,8 @@ function denial(credential: Credential, withoutRule: Proof | undefined): ApiErro
   )
 }
 
-function notesOf(policy: AccessPolicy, verifiers: readonly CredentialVerifier[]): PolicyNote[] {
+export function notesOf(policy: AccessPolicy, all: readonly Omit<CredentialVerifier, 'verify'>[]): PolicyNote[] {
+  const verifiers = all.filter(({ method }) => policy.spec.auth[method] !== undefined)
   const missing = verifiers.flatMap((verifier): PolicyNote[] => {
     const lack = verifier.missing?.(policy)
     return lack ? [{ reason: 'CredentialMissing', message: `${lack}, so no ${verifier.method} is accepted` }] : []
@@ -117,7 +124,5 @@ function notesOf(policy: AccessPolicy, verifiers: readonly CredentialVerifier[])
     const message = `spec.rules[${index}].sandbox has no effect: sandbox pools are not implemented`
     return sandbox === undefined ? [] : [{ reason: 'SpecIgnored', message }]
   })
-  return [...missing, ...verifiers.flatMap((verifier) => verifier.notes?.(policy) ?? []), ...sandboxes].map(
-    ({ reason, message }) => ({ reason, message: `AccessPolicy ${policy.metadata.name}: ${message}` }),
-  )
+  return [...missing, ...verifiers.flatMap((verifier) => verifier.notes?.(policy) ?? []), ...sandboxes]
 }

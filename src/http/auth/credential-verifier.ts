@@ -8,7 +8,7 @@ import type { AuthMethod, Proof } from '../../core/access/principal.ts'
 export type Credential = FastifyRequest | URLSearchParams
 
 export interface PolicyNote {
-  readonly reason: 'CredentialMissing' | 'OpenToEverybody' | 'SpecIgnored'
+  readonly reason: 'CredentialMissing' | 'OpenToEverybody' | 'SharedIdentity' | 'SpecIgnored'
   readonly message: string
 }
 

@@ -7,11 +7,12 @@ import { LEASES } from '../../api/builtin/coordination.ts'
 import { SERVICES } from '../../api/builtin/core.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { KUBECONFIG_KEY, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { CLUSTER_POOLS, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
+import { ACCESS_POLICIES, CLUSTER_POOLS, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { judgeCertificates } from '../../core/doctor/certificates.ts'
 import { judgeCluster } from '../../core/doctor/clusters.ts'
 import { judgeCrds } from '../../core/doctor/crds.ts'
@@ -29,6 +30,7 @@ import { getIfPresent, ignoreNotFound } from '../../kube/get-if-present.ts'
 import { endOf } from '../tls/authority/authority.ts'
 import { SERVICE } from '../tls/stateless/names.ts'
 import { attempt, notChecked } from './examination.ts'
+import { examinePolicy } from './examine-policy.ts'
 
 /** Who examines the installation, and the checks that depend on that. */
 export interface Examiner {
@@ -44,6 +46,8 @@ export interface Examiner {
   reach(cluster: ManagedCluster): Promise<Finding[]>
   /** Checks the storage of a pool's snapshots, which only the operator does, from its own network. */
   snapshots?(pool: ClusterPool): Promise<Verdict[]>
+  /** Reads the keys of a policy's issuer, likewise. */
+  issuer?(policy: AccessPolicy): Promise<Verdict[]>
 }
 
 const REPLICAS = 'app.kubernetes.io/name=kobe,app.kubernetes.io/component=operator'
@@ -70,6 +74,14 @@ export async function examineHost(examiner: Examiner): Promise<Finding[]> {
       ),
     ),
     attempt(clock, { check: 'certificates', subject: 'operator' }, () => examiner.certificates()),
+    examineAll(examiner, 'policies', ACCESS_POLICIES, (policies) =>
+      policies.map((policy) =>
+        attempt(clock, { check: 'policies', subject: `policy ${policy.metadata.name}` }, async () => [
+          ...(await examinePolicy(examiner, policy)),
+          ...((await examiner.issuer?.(policy)) ?? []),
+        ]),
+      ),
+    ),
     examineAll(examiner, 'pools', CLUSTER_POOLS, (pools) => examinePools(examiner, pools)),
     examineAll(examiner, 'clusters', MANAGED_CLUSTERS, (all) => all.flatMap((one) => examineCluster(examiner, one))),
   ])

@@ -14,6 +14,7 @@ import { isKubeError } from '../../kube/errors.ts'
 import type { CertificateEnds } from '../tls/certificate-ends.ts'
 import { attempt, reviewRights } from './examination.ts'
 import { examineHost } from './examine-host.ts'
+import { askForKeys } from './examine-policy.ts'
 
 const PROVIDER_TIMEOUT_MS = 20_000
 
@@ -38,6 +39,7 @@ export function examineInstallation(deps: ControllerDeps, replica: Replica): Pro
         ? [unchecked('the operator is still starting', 'run the command again')]
         : judgeCertificates(certificates, clock.now()),
     snapshots: (pool) => askStorage(deps, pool),
+    issuer: askForKeys,
     reach: async (cluster) => (await Promise.all(examineThrough(deps, cluster))).flat(),
   })
 }

@@ -8,6 +8,7 @@ import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import type { Finding } from '../../../src/core/doctor/finding.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
+import { startIssuer } from '../../support/fakes/oidc-issuer.ts'
 import { createTestCertificates } from '../../support/fixtures/certificates.ts'
 import { dropStatusField } from '../../support/fixtures/older-crd.ts'
 import { deployChart, NAMESPACE, type Replica, startReplica } from '../../support/harness/helm.ts'
@@ -146,7 +147,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe doctor on a Helm release', 
 })
 
 test.runIf(needs('kubectl'))(
-  'kobe doctor finds `kobe up` sound, and answers administrators only',
+  'kobe doctor finds `kobe up` sound, answers administrators only, and names faulty policies',
   async () => {
     const kobe = createTestKobe()
     onTestFinished(() => kobe.dispose())
@@ -176,6 +177,39 @@ test.runIf(needs('kubectl'))(
         code: 3,
         problems: saying(/^unchecked API: Only administrators/, /^unchecked all other checks/),
       })
+
+    await using issuer = await startIssuer()
+    const create = (name: string, auth: object, match?: object) =>
+      kubectl(kobe.hostKubeconfig, ['create', '-f', '-'], {
+        input: JSON.stringify({
+          ...items[1],
+          metadata: { ...metadata, name },
+          spec: { auth, identity: '{comment}', rules: [{ ...rules[0], match }] },
+        }),
+      })
+    // The keys are read from `jwksUrl`, so GitHub is never asked.
+    const oidc = {
+      issuer: 'https://token.actions.githubusercontent.com',
+      jwksUrl: `${issuer.url}/jwks`,
+      audience: ['kobe'],
+    }
+    const key = (comment: string, n: number) =>
+      `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA${String(n).repeat(42)} ${comment}`
+    await expect(create('half', { oidc }, { claim: 'ref' })).rejects.toThrow('either claim with value, or claims')
+    await create('a', { oidc }, { claim: 'ref', value: 'refs/heads/main' })
+    await create('b', { oidc: { ...oidc, jwksUrl: `${issuer.url}/none` } }, { claims: { repository: ['a/b'] } })
+    await create('c', { token: { secretRef: 'none' } })
+    await create('d', { ssh: { authorizedKeys: ['ubuntu@laptop', 'ubuntu@laptop', '', 'ada'].map(key) } })
+    expect(await doctor(kobe)).toEqual({
+      code: 13,
+      problems: saying(
+        /^error policy a: .*admits every repository/,
+        /^error policy b: the keys of its issuer cannot be read: .*404/,
+        /^error policy c: the Secret .* is missing/,
+        /^warning policy d: the SSH keys \S+, \S+ are all ubuntu@laptop/,
+        /^warning policy d: SSH keys that lack a part of the identity \{comment\} are refused: \S+$/,
+      ),
+    })
   },
   240_000,
 )

@@ -32,7 +32,7 @@ export interface TestIssuer extends AsyncDisposable {
   /** The same shape with claims or a header that the provider would not issue, signed with its key. */
   sign(claims?: object, header?: object): Promise<string>
   /** Publishes a new key in place of the old one. */
-  rotate(): void
+  rotate(options?: { keepId: boolean }): void
   /** Does what a person does in a browser, as `name`. Returns the text of the last page. */
   visit(url: string, name?: string): Promise<string>
 }
@@ -66,8 +66,8 @@ export async function startIssuer(redirectUris: readonly string[] = []): Promise
         .setProtectedHeader({ alg: 'RS256', kid: key.kid, ...header })
         .sign(key.privateKey)
     },
-    rotate() {
-      key = { kid: randomUUID(), ...generateKeyPairSync('rsa', { modulusLength: 2048 }) }
+    rotate(options) {
+      key = { kid: options?.keepId ? key.kid : randomUUID(), ...generateKeyPairSync('rsa', { modulusLength: 2048 }) }
       const jwks = { keys: [{ ...key.privateKey.export({ format: 'jwk' }), kid: key.kid }] }
       const callback = createProvider(url, {
         ...configuration(redirectUris),

@@ -1,6 +1,6 @@
 /**
  * What an OIDC issuer publishes: its endpoints and keys. They are fetched when first needed, again after five minutes, and
- * when a token names an unknown key. Anybody can send such a token, so all fetches share one small budget.
+ * when a token fits no known key. Anybody can send such a token, so all fetches share one small budget.
  */
 import { createLocalJWKSet, type JSONWebKeySet } from 'jose'
 import { LRUCache } from 'lru-cache'
@@ -92,7 +92,7 @@ function createPublished<T>({ clock, log }: Deps, issuer: string, load: () => Pr
   }
 }
 
-async function loadKeys(oidc: OidcAuth): Promise<KeySet> {
+export async function loadKeys(oidc: OidcAuth): Promise<KeySet> {
   const url = oidc.jwksUrl ?? (await discover(oidc))?.['jwks_uri'] ?? wellKnown(oidc, 'jwks.json')
   const { status, json } = await askIssuer(oidc, String(url))
   if (status !== 200 || !Array.isArray(json?.['keys']))

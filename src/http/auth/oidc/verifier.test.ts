@@ -110,3 +110,34 @@ test("the login has the policy's scopes, and the relay passes on the issuer's re
   expect((await world.call('POST', '/oidc/token', { refreshToken: 'unknown' })).body.reason).toBe('login_refused')
   expect((await world.call('POST', '/oidc/revoke', { refreshToken: 'unknown' })).body).toEqual({ revoked: true })
 })
+
+test('a key that is replaced under its ID is read at once, and wrong signatures cause few reads', async () => {
+  const { add, outcome, clock } = await newWorld()
+  await add('a', { jwksUrl: `${issuer.url}/jwks` })
+  const old = await lasting()
+  expect(await outcome(old)).toBe('accepted')
+  issuer.rotate({ keepId: true })
+  expect(await outcome(lasting())).toBe('accepted')
+  for (let n = 0; n < 5; n++) expect(await outcome(old)).toBe('token_signature')
+  expect(issuer.requests).toHaveLength(3)
+  issuer.state = 'down'
+  await clock.advance(60_000)
+  expect(await outcome(old)).toBe('token_signature')
+})
+
+test('a rule with several claims needs one value of each, also when its lease is extended', async () => {
+  const { world, outcome } = await newWorld()
+  const policy = examplePolicy('github', { ...DEFAULTS, issuer: issuer.url })
+  const groups = Array.from({ length: 20 }, (_, n) => `group-${n}`)
+  policy.spec.rules[0]!.match = { claims: { groups, repository_owner: ['my-org'], ref: ['main', 'next'] } }
+  await world.kube.create(ACCESS_POLICIES, policy)
+  await world.pool('ci-a')
+  await world.synced()
+  for (const claims of [{ ref: 'topic' }, { ref: undefined }, { ref: 'main', repository_owner: 'other' }])
+    expect(await outcome(issuer.sign({ groups, ...claims }))).toBe('no_matching_rule')
+  const headers = { authorization: `Bearer ${await issuer.sign({ groups, ref: 'next' })}` }
+  const { id } = (await world.call('POST', '/v1/leases', { pool: 'ci-a', ttl: '10m' }, headers)).body
+  await world.bind(id)
+  await world.synced()
+  expect(await world.call('PATCH', `/v1/leases/${id}`, { extend_ttl: '1m' }, headers)).toMatchObject({ status: 200 })
+})

@@ -8,7 +8,7 @@ import { openRules } from '../../../core/access/public-issuers.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { isPrivateChannel } from '../../../net/private-channel.ts'
 import { ApiError } from '../../errors.ts'
-import { bearerOf, type CredentialVerifier, unverifiedClaims } from '../credential-verifier.ts'
+import { bearerOf, type CredentialVerifier, type PolicyNote, unverifiedClaims } from '../credential-verifier.ts'
 import { refuse } from '../refusal.ts'
 import type { Issuers, KeySet, Published } from './issuer.ts'
 
@@ -29,12 +29,14 @@ export function createOidcVerifier(issuers: Issuers, clock: Pick<Clock, 'now'>):
       if (refusals.length > 0) throw refusals.find(({ status }) => status !== 401) ?? refusals[0]
       return undefined
     },
-    notes(policy) {
-      const why = policy.spec.auth.oidc && whyUnusable(policy.spec.auth.oidc)
-      if (why !== undefined) return [{ reason: 'SpecIgnored', message: `spec.auth.oidc admits nobody: ${why}` }]
-      return openRules(policy).map((message) => ({ reason: 'OpenToEverybody', message }))
-    },
+    notes: oidcNotes,
   }
+}
+
+export function oidcNotes(policy: AccessPolicy): PolicyNote[] {
+  const why = policy.spec.auth.oidc && whyUnusable(policy.spec.auth.oidc)
+  if (why !== undefined) return [{ reason: 'SpecIgnored', message: `spec.auth.oidc admits nobody: ${why}` }]
+  return openRules(policy).map((message) => ({ reason: 'OpenToEverybody', message }))
 }
 
 function candidatesFor(token: string, policies: readonly AccessPolicy[]) {
@@ -66,7 +68,9 @@ async function claimsOf(token: string, oidc: OidcAuth, keys: Published<KeySet>, 
   }
   const claims = await verifyWith(token, keys.get, options).catch((error: unknown) => {
     if (error instanceof errors.JWKSNoMatchingKey) return verifyWith(token, keys.refresh, options)
-    throw error
+    if (!(error instanceof errors.JWSSignatureVerificationFailed)) throw error
+    // An issuer may replace a key and keep its ID. While it does not answer, the known key's verdict stands.
+    return verifyWith(token, () => keys.refresh().catch(() => Promise.reject(error)), options)
   })
   requireOneOf(oidc.audience, claims, 'aud')
   requireOneOf(oidc.authorizedParties, claims, 'azp')

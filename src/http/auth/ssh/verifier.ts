@@ -4,10 +4,11 @@
  */
 import type { FastifyRequest } from 'fastify'
 import type { AccessPolicy } from '../../../api/v1alpha1/access-policy.ts'
+import { isIdentityWhole, renderIdentity } from '../../../core/access/identity.ts'
 import { isSignatureScheme, isSignedBy, parseSignature, type SignatureHeader } from '../../../net/ssh-signature.ts'
 import { DEFAULT_LIMITS, type HttpDeps } from '../../deps.ts'
 import { announcesBody } from '../../server/announces-body.ts'
-import type { CredentialVerifier } from '../credential-verifier.ts'
+import type { CredentialVerifier, PolicyNote } from '../credential-verifier.ts'
 import { refuse } from '../refusal.ts'
 import { createBodyReader } from './early-body.ts'
 import { type AuthorizedKey, keysOf } from './keys.ts'
@@ -51,12 +52,40 @@ export function createSshVerifier(deps: HttpDeps, allPolicies: () => readonly Ac
       const isCovered = passed.get(request) ?? (await check(request, header, key))
       passed.set(request, isCovered)
       if (!isCovered) requireUnsignedAllowed(request, policy)
-      const { fingerprint, comment } = key
-      return { policy, method: 'ssh', claims: { sub: fingerprint, fingerprint, ...(comment !== '' && { comment }) } }
+      return { policy, method: 'ssh', claims: claimsOf(key) }
     },
-    notes: ({ spec: { auth } }) =>
-      auth.ssh === undefined ? [] : keysOf(auth.ssh).problems.map((message) => ({ reason: 'SpecIgnored', message })),
+    notes: sshNotes,
   }
+}
+
+const claimsOf = ({ fingerprint, comment }: AuthorizedKey) => ({
+  sub: fingerprint,
+  fingerprint,
+  ...(comment !== '' && { comment }),
+})
+
+export function sshNotes({ spec: { auth, identity } }: AccessPolicy): PolicyNote[] {
+  if (auth.ssh === undefined) return []
+  const { authorized, revoked, problems } = keysOf(auth.ssh)
+  const keys = [...authorized.values()].filter(({ fingerprint }) => !revoked.has(fingerprint)).map(claimsOf)
+  const notes = problems.map((message): PolicyNote => ({ reason: 'SpecIgnored', message }))
+  const byIdentity = Map.groupBy(keys, (key) =>
+    isIdentityWhole(identity, key) ? renderIdentity(identity, key) : undefined,
+  )
+  for (const [name, sharing] of byIdentity) {
+    const list = sharing.map(({ fingerprint }) => fingerprint).join(', ')
+    if (name === undefined)
+      notes.push({
+        reason: 'SpecIgnored',
+        message: `SSH keys that lack a part of the identity ${identity} are refused: ${list}`,
+      })
+    else if (sharing.length > 1)
+      notes.push({
+        reason: 'SharedIdentity',
+        message: `the SSH keys ${list} are all ${name}, so each can use and end the leases of the others`,
+      })
+  }
+  return notes
 }
 
 const keyIn = ({ spec: { auth } }: AccessPolicy, fingerprint: string): AuthorizedKey | undefined =>
