@@ -4,6 +4,8 @@ branding: { icon: box, color: blue }
 inputs:
   endpoint:
     description: URL of your Kobe server. Default is the variable KOBE_ENDPOINT. Without either, a Kobe is started on the runner.
+  require-endpoint:
+    description: With true, a missing endpoint is an error, and no Kobe is started on the runner. Default is false.
   pool:
     description: The pool to lease from. Default is the only pool that you may use.
   token:
@@ -18,6 +20,9 @@ inputs:
     description: How long to wait for a cluster. Default is the pool's queue timeout.
   idle-timeout:
     description: How soon the lease ends if the runner is lost. Default is 2m.
+  matrix:
+    description: Tells the jobs of a matrix apart in lists of leases. You need not set it.
+    default: ${{ toJSON(matrix) }}
 outputs:
   kubeconfig:
     description: Path of the kubeconfig, which is also in KUBECONFIG.

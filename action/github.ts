@@ -1,7 +1,8 @@
 /** GitHub's runner: inputs and state come as variables, results go to files, and commands to stdout. */
 import { randomUUID } from 'node:crypto'
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, existsSync } from 'node:fs'
 import { isRecord } from '../src/base/is-record.ts'
+import { parseJson } from '../src/base/parse-json.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { type Credentials, exchange } from '../src/client/transport.ts'
 import type { Variables } from '../src/config.ts'
@@ -22,17 +23,24 @@ export function githubRunner(env: Variables): Runner {
     const end = randomUUID()
     for (const [name, value] of Object.entries(values)) append(file, `${name}<<${end}\n${value}\n${end}\n`)
   }
+  const folders = (env['KOBE_ACTION_FOLDERS'] ?? '').split('\n').filter(existsSync)
+  const own = env['STATE_folder'] || undefined
   return {
     input,
-    credentials: () => jobCredentials(env, input('audience') ?? 'kobe'),
+    credentials: (audience = 'kobe') => jobCredentials(env, audience),
+    hasIdToken: Boolean(env['ACTIONS_ID_TOKEN_REQUEST_URL']),
     metadata: {
       run: `${env['GITHUB_SERVER_URL']}/${env['GITHUB_REPOSITORY']}/actions/runs/${env['GITHUB_RUN_ID']}`,
-      job: env['GITHUB_JOB'] ?? '',
+      job: jobName(env['GITHUB_JOB'] ?? '', parseJson(input('matrix') ?? '')),
       commit: env['GITHUB_SHA'] ?? '',
     },
-    savedFolder: env['STATE_folder'] || undefined,
+    // Inside a composite action, every post step may get the state of the last use. Each then takes the newest folder that is left.
+    savedFolder: own === undefined || existsSync(own) ? own : (folders.at(-1) ?? own),
     temporaryFolder: env['RUNNER_TEMP'],
-    saveFolder: (folder) => assign('GITHUB_STATE', { folder }),
+    saveFolder(folder) {
+      assign('GITHUB_STATE', { folder })
+      assign('GITHUB_ENV', { KOBE_ACTION_FOLDERS: [...folders, folder].join('\n') })
+    },
     mask: (secret) => command('add-mask', secret),
     publish(_folder, { variables, outputs, path }) {
       assign('GITHUB_ENV', variables)
@@ -44,6 +52,13 @@ export function githubRunner(env: Variables): Runner {
       else command(level, logLine(text))
     },
   }
+}
+
+/** Such as `test (ubuntu, 24)`, as GitHub names the jobs of a matrix. */
+function jobName(job: string, matrix: unknown): string {
+  const leaves = (value: unknown): unknown[] =>
+    typeof value === 'object' ? Object.values(value ?? {}).flatMap(leaves) : [value]
+  return isRecord(matrix) ? `${job} (${leaves(matrix).join(', ').slice(0, 100)})` : job
 }
 
 function jobCredentials(env: Variables, audience: string): Credentials {

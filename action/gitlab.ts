@@ -18,6 +18,7 @@ export function gitlabRunner(env: Variables): Runner {
         fix: 'declare KOBE_ID_TOKEN under `id_tokens`, or set KOBE_TOKEN',
       })
     },
+    hasIdToken: Boolean(env['KOBE_ID_TOKEN']),
     metadata: { run: env['CI_JOB_URL'] ?? '', job: env['CI_JOB_NAME'] ?? '', commit: env['CI_COMMIT_SHA'] ?? '' },
     savedFolder: undefined,
     temporaryFolder: undefined,

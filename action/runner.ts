@@ -9,10 +9,12 @@ export interface Runner {
   /** Undefined if it is empty. */
   input(name: string): string | undefined
   /** The job's own identity, for an endpoint without a token. */
-  credentials(): Credentials
+  credentials(audience: string | undefined): Credentials
+  /** Whether the job was given such an identity. */
+  readonly hasIdToken: boolean
   /** What the lease records about the job. */
   readonly metadata: Values
-  /** In the post step, the folder that `saveFolder` was given. */
+  /** In the post step, a folder that `saveFolder` was given. */
   readonly savedFolder: string | undefined
   readonly temporaryFolder: string | undefined
   saveFolder(folder: string): void

@@ -16,13 +16,15 @@ import { contentOf, writePrivate } from '../src/client/save-file.ts'
 import type { ApiTarget } from '../src/client/transport.ts'
 import { parseCertificates, readUserFile } from '../src/client/user-file.ts'
 import { describeWait, type UsableLease, waitForLease } from '../src/client/wait-for-lease.ts'
-import { processEnv, readEnvironment } from '../src/config.ts'
+import { type Environment, processEnv, readEnvironment } from '../src/config.ts'
 import { startLocalKobe, stopLocalKobe } from './local-kobe.ts'
 import { explain, type Runner } from './runner.ts'
 
 /** What the later runs need. It is written as soon as the lease has an ID, so that a step that is killed leaves no lease behind. */
 interface Held {
   readonly target: ApiTarget
+  /** A post step may be given the inputs of another use, so it reads none of them. */
+  readonly audience: string | undefined
   readonly id: string
   readonly idleTimeoutMs: number
   /** Absent while the request waits. */
@@ -36,8 +38,8 @@ const [TROUBLE, LOSS] = ['trouble.txt', 'loss.txt']
 const read = (folder: string, name: string): string => contentOf(join(folder, name))?.toString() ?? ''
 const heldIn = (folder: string): Held | undefined => JSON.parse(read(folder, HELD) || 'null') ?? undefined
 
-function connect(runner: Runner, target: ApiTarget): KobeApi {
-  return createApi(target.token === undefined ? { ...target, credentials: runner.credentials() } : target, {
+function connect(runner: Runner, { target, audience }: Pick<Held, 'target' | 'audience'>): KobeApi {
+  return createApi(target.token === undefined ? { ...target, credentials: runner.credentials(audience) } : target, {
     onRetry(error, _pauseMs, isBrief) {
       if (!isBrief) runner.report('info', `${error.message}; retrying`)
     },
@@ -54,16 +56,17 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const waitTimeout = runner.input('wait-timeout')
   const waitTimeoutMs = waitTimeout === undefined ? undefined : durationOf('wait-timeout', waitTimeout)
   const { target, ...local } = await chooseServer(runner, folder, signal)
-  const api = connect(runner, target)
+  const settings = { target, audience: runner.input('audience'), idleTimeoutMs }
+  const api = connect(runner, settings)
   const leftMs = countDown(waitTimeoutMs)
   const pool = runner.input('pool') ?? (await onlyPool(api, signal))
   const request = { pool, ttl: runner.input('ttl'), metadata: runner.metadata, idleTimeout, waitTimeoutMs, signal }
   const { id } = await requestLease(api, request)
   const save = (held: Held) => writePrivate(join(folder, HELD), JSON.stringify(held))
-  save({ target, id, idleTimeoutMs })
+  save({ ...settings, id })
   const bound = await awaitCluster(runner, api, id, { signal, timeoutMs: leftMs() })
   runner.mask(accessOf(bound).token)
-  save({ target, id, idleTimeoutMs, bound })
+  save({ ...settings, id, bound })
   const kubeconfig = join(folder, 'kubeconfig')
   writePrivate(kubeconfig, bound.kubeconfig)
   spawn(process.execPath, [import.meta.filename, 'keep', folder], { detached: true, stdio: 'ignore' }).unref()
@@ -88,13 +91,22 @@ interface Server {
 async function chooseServer(runner: Runner, folder: string, signal: AbortSignal): Promise<Server> {
   const env = readEnvironment(processEnv())
   const endpoint = runner.input('endpoint') ?? env.endpoint
+  // The Kobe that an earlier use has started is not the team's server either.
+  if (!runner.input('endpoint') && endpoint !== undefined && endpoint === processEnv()['KOBE_ACTION_ENDPOINT']) {
+    admitLocal(runner, undefined)
+    return { target: omitUndefined({ endpoint, token: env.token, source: 'this job' }) }
+  }
   if (endpoint === undefined) {
-    runner.report('info', 'no endpoint is given, so a Kobe is started on this machine')
+    admitLocal(runner, env.token)
     const { endpoint, token, bin } = await startLocalKobe(folder, signal)
     runner.mask(token)
-    const variables = { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token }
+    const variables = { KOBE_ENDPOINT: endpoint, KOBE_ACTION_ENDPOINT: endpoint, KOBE_TOKEN: token }
     return { target: { endpoint, token, source: 'this job' }, variables, path: bin }
   }
+  return { target: teamServer(runner, endpoint, env) }
+}
+
+function teamServer(runner: Runner, endpoint: string, env: Environment): ApiTarget {
   if (!/^https?:\/\//.test(endpoint) || !URL.canParse(endpoint))
     throw new KobeError('config', `${endpoint} is not an http or https URL`, { fix: 'correct the endpoint' })
   // The token of one server, such as one that an earlier step started, is never sent to another.
@@ -103,7 +115,25 @@ async function chooseServer(runner: Runner, folder: string, signal: AbortSignal)
   const ca = runner.input('ca') ?? env.ca
   const pem =
     ca && parseCertificates(ca.includes('-----BEGIN') ? { name: 'ca', text: ca } : readUserFile(ca, { flag: 'ca' }))
-  return { target: omitUndefined({ endpoint, token, ca: pem, source: "the job's settings" }) }
+  return omitUndefined({ endpoint, token, ca: pem, source: "the job's settings" })
+}
+
+/** A misspelt variable is empty, and a job whose pods only seem to run would be green. */
+function admitLocal(runner: Runner, tokenVariable: string | undefined): void {
+  if ((runner.input('require-endpoint')?.toLowerCase() ?? 'false') !== 'false')
+    throw new KobeError('config', 'no endpoint is given, and require-endpoint is set', {
+      fix: 'set the endpoint, and check the name of the variable or secret that holds it',
+    })
+  const ignored = [
+    (runner.input('token') ?? tokenVariable) && 'the token',
+    runner.input('ca') && 'the CA',
+    runner.hasIdToken && "the job's OIDC token",
+  ].filter(Boolean)
+  const unused = ignored.length > 0 ? ` Ignored: ${ignored.join(', ')}.` : ''
+  runner.report(
+    'warning',
+    `no endpoint is given, so the cluster comes from a Kobe on this machine. Its pods are simulated: no container runs.${unused} Set require-endpoint to make this an error.`,
+  )
 }
 
 async function onlyPool(api: KobeApi, signal: AbortSignal): Promise<string> {
@@ -135,7 +165,7 @@ export async function keep(runner: Runner, folder: string): Promise<void> {
     if (isWanted()) appendFileSync(join(folder, name), `${new Date().toISOString()} ${explain(error)}\n`)
   }
   const options = { idleTimeoutMs: held.idleTimeoutMs, onTrouble: noteIn(TROUBLE), onEnded: noteIn(LOSS) }
-  const alive = keepAlive(connect(runner, held.target), held.bound, options)
+  const alive = keepAlive(connect(runner, held), held.bound, options)
   while (isWanted() && !alive.signal.aborted) await pause(500)
   alive.stop()
 }
@@ -150,7 +180,7 @@ export async function post(runner: Runner, folder: string): Promise<void> {
 }
 
 async function finish(runner: Runner, folder: string, held: Held): Promise<void> {
-  const api = connect(runner, held.target)
+  const api = connect(runner, held)
   for (const line of read(folder, TROUBLE).split('\n').filter(Boolean)) runner.report('warning', line)
   const loss = read(folder, LOSS).trim() || (await findLoss(api, held))
   rmSync(join(folder, HELD))

@@ -18,12 +18,15 @@ export function printLeases(
 ): void {
   const wide = format === 'wide'
   const owner = (...cells: string[]) => (allUsers ? cells : [])
+  const hasJobs = leases.some(({ job }) => job !== undefined)
+  const job = (...cells: string[]) => (hasJobs ? cells : [])
   const rows = leases.map((lease) => [
     ...leaseRow(lease),
     ...owner(lease.requester ?? '-', lease.policy ?? '-'),
     ...(wide ? wideCells(lease) : []),
+    ...job(lease.job?.name ?? '-', lease.job?.url ?? '-'),
   ])
-  output.table([...HEADER, ...owner('REQUESTER', 'POLICY'), ...(wide ? WIDE_HEADER : [])], rows)
+  output.table([...HEADER, ...owner('REQUESTER', 'POLICY'), ...(wide ? WIDE_HEADER : []), ...job('JOB', 'RUN')], rows)
   const troubled = leases.filter((lease) => lease.ready === false || wasTakenAway(lease))
   if (troubled.length > 0) output.line()
   for (const { id, message, reason } of troubled) output.line(`${id}: ${message ?? reason}`)

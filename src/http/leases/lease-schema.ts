@@ -44,6 +44,11 @@ export type CreateLeaseBody = Static<typeof CreateLeaseBody>
 export const ExtendLeaseBody = object('An extension.', { extend_ttl: text('Time to add, such as `30m`.') })
 export type ExtendLeaseBody = Static<typeof ExtendLeaseBody>
 
+export const JobView = object('The CI job that holds the lease, from `job` and `run` of its metadata.', {
+  name: text('Name of the job.'),
+  url: text('Address of its run on GitHub or GitLab.'),
+})
+
 const summaryFields = {
   id: text('Id of the lease.'),
   phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
@@ -61,6 +66,7 @@ const summaryFields = {
   diagnostics_url: optional(text('Download URL of the diagnostics, once the lease has ended.')),
   cleanup_mode: optional(choice(['VerifiedDestroy'], 'Absent for a standard cleanup.')),
   alias: optional(text('The alias, if there is one.')),
+  job: optional(JobView),
   metadata: optional(
     Type.Unsafe<Record<string, unknown>>({
       type: 'object',

@@ -22,9 +22,20 @@ export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waiting
     diagnostics_url: status?.diagnosticsUrl,
     cleanup_mode: spec.cleanupMode === 'Standard' ? undefined : spec.cleanupMode,
     alias: spec.alias,
+    job: jobOf(lease),
     metadata: spec.metadata,
     ...waiting,
   })
+}
+
+const RUN_URL = /^https?:\/\/[\w.:/-]{1,300}\/(actions\/runs|-\/jobs)\/\d+$/
+
+/** Others see this, while the rest of the metadata is private. So only what the action and the template write counts. */
+export function jobOf({ spec }: ClusterLease): LeaseSummary['job'] {
+  const { job, run } = spec.metadata ?? {}
+  return typeof job === 'string' && typeof run === 'string' && RUN_URL.test(run)
+    ? { name: job.slice(0, 160), url: run }
+    : undefined
 }
 
 export function leaseDetail(lease: ClusterLease, waiting: WaitingView = waitingOf(lease)): LeaseDetail {

@@ -5,6 +5,7 @@ import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
 import { LEASE_PHASES } from '../../api/v1alpha1/phases.ts'
 import { ClusterView } from '../clusters/cluster-schema.ts'
+import { JobView } from '../leases/lease-schema.ts'
 import { OperationView } from '../operations/operation-schema.ts'
 import { PoolView } from '../pools/pool-schema.ts'
 import { NoteView } from '../server/note-schema.ts'
@@ -36,6 +37,7 @@ const LeaseItem = object('One lease.', {
   name: text('Id of the lease.'),
   pool: text('Name of its pool.'),
   phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
+  job: optional(JobView),
   holder: text('Identity of the requester.'),
   alias: optional(text('The alias, if there is one.')),
   from: optional(text('Id of the lease that it was forked from.')),

@@ -22,7 +22,7 @@ import { keyOf } from '../../kube/object-key.ts'
 import { verbsFor } from '../auth/cluster-access.ts'
 import { clusterView } from '../clusters/cluster-view.ts'
 import type { HttpDeps } from '../deps.ts'
-import { waitingOf } from '../leases/lease-view.ts'
+import { jobOf, waitingOf } from '../leases/lease-view.ts'
 import { isOwn, oversees } from '../leases/own-lease.ts'
 import { operationView } from '../operations/operation-view.ts'
 import { poolNotes } from '../pools/pool-plan-view.ts'
@@ -128,6 +128,7 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
     name: metadata.name,
     pool: spec.poolRef,
     phase: phaseOf(lease),
+    job: jobOf(lease),
     holder: spec.requester.identity,
     alias: spec.alias,
     from: spec.from?.name,

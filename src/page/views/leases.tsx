@@ -48,6 +48,7 @@ function Sections({ leases, mayLease }: { leases: readonly Lease[]; mayLease: bo
     lease.alias,
     lease.pool,
     lease.holder,
+    lease.job?.name,
     stateOf(lease),
   ]).toSorted((a, b) => Number(b.own) - Number(a.own) || Date.parse(b.createdAt ?? '') - Date.parse(a.createdAt ?? ''))
   const queue = shown.filter(({ phase }) => phase === 'Pending')
@@ -82,6 +83,12 @@ function Row({ lease }: { lease: Lease }) {
           <a href={`#/pools/${lease.pool}`}>{lease.pool}</a>
           {lease.alias && ` · ${lease.name}`}
           {lease.from && ` · fork of ${lease.from}`}
+          {lease.job && ' · '}
+          {lease.job && (
+            <a href={lease.job.url} title={lease.job.url} target="_blank" rel="noreferrer">
+              {lease.job.name}
+            </a>
+          )}
         </p>
       </div>
       <span class="holder">

@@ -71,7 +71,7 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
     begin(inputs: Values = {}): { running: Running; done: Promise<StepResult> } {
       for (const name of Object.keys(inputs)) if (!(name in ACTION.inputs)) throw new Error(`no input ${name}`)
       const given = Object.fromEntries(
-        Object.keys(ACTION.inputs).map((name) => [`INPUT_${name.toUpperCase()}`, inputs[name] ?? '']),
+        Object.keys(ACTION.inputs).map((name) => [`INPUT_${name.toUpperCase()}`, String(inputs[name] ?? '')]),
       )
       const { running, done } = step(NODE, [join(root, ACTION.runs['main']!)], given)
       const recorded = done.then((result) => {
@@ -85,7 +85,9 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
     },
     use: (inputs: Values = {}) => job.begin(inputs).done,
     run: (script: string, variables: Values = {}): Promise<StepResult> => step('bash', ['-ec', script], variables).done,
-    async end(): Promise<StepResult[]> {
+    /** In a composite action, the runner can give every post step the state of the last use. */
+    async end({ composite = false } = {}): Promise<StepResult[]> {
+      if (composite) posts.fill(posts.at(-1)!)
       const results: StepResult[] = []
       for (const variables of posts.splice(0).reverse())
         results.push(await step(NODE, [join(root, ACTION.runs['post']!)], variables).done)

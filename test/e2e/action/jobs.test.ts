@@ -44,15 +44,19 @@ describe.runIf(needs('actionlint'))('actionlint', () => {
 describe.runIf(needs('kubectl'))('without an endpoint', () => {
   test('the action starts a Kobe that a second use and the CLI share, and leaves nothing', async () => {
     const job = await startJob({ inClone: true })
-    expect(await job.use()).toMatchObject({ code: 0 })
-    expect(await job.use()).toMatchObject({ code: 0, log: expect.not.stringContaining('is started') })
+    const warned = { code: 0, log: expect.stringMatching(/^::warning::.*pods are simulated.*Ignored: the token\./m) }
+    const refused = { code: 1, log: expect.stringMatching(/^::error::kobe: no endpoint is given/) }
+    for (const _use of ['first', 'second']) {
+      expect(await job.use({ endpoint: '', 'require-endpoint': 'true' })).toMatchObject(refused)
+      expect(await job.use({ endpoint: '', token: 'of-the-team' })).toMatchObject(warned)
+    }
     const { log } = await job.run('kubectl get namespaces; kobe list; echo "token: $KOBE_TOKEN"')
     expect(log).toMatch(/kube-system.*Bound.*Bound.*token: \*\*\*/s)
     const state = readdirSync(job.temp)
       .map((name) => join(job.temp, name, 'state', 'up.json'))
       .find(existsSync)!
     const { pid } = JSON.parse(readFileSync(state, 'utf8'))
-    expect(await job.end()).toMatchObject([{ code: 0 }, { code: 0 }])
+    expect(await job.end()).toMatchObject(Array(4).fill({ code: 0 }))
     expect(readdirSync(job.temp)).toEqual([])
     await eventually('Kobe has ended', 30_000, async () => !existsSync(`/proc/${pid}/exe`))
   })
@@ -91,7 +95,13 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       const first = await job.use({ ...action.with, endpoint: server.httpsEndpoint!, ca: server.ca! })
       expect(first, first.log).toMatchObject({ code: 0 })
       expect((await job.run(script.run)).log).toContain('kube-system')
-      const second = await job.use({ endpoint: server.endpoint, token: server.token, pool: 'ci-small' })
+      const second = await job.use({
+        endpoint: server.endpoint,
+        token: server.token,
+        pool: 'ci-small',
+        matrix: '{"os":"linux","node":24}',
+      })
+      expect(await server.kobe.cliOk('list', '--all-users')).toMatch(/test \(linux, 24\) +https:\S+\/runs\/4711/)
       const ids = [first, second].map(({ outputs }) => outputs['lease-id'])
       expect(await Promise.all(ids.map(holderOf))).toMatchObject([
         { requester: 'my-org/shop' },
@@ -107,7 +117,7 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       expect(both.log).toMatch(/kube-system.*kube-system.*token: "?\*\*\*/s)
       expect(job.masks).toEqual(expect.arrayContaining([server.token, expect.stringMatching(/^eyJ/)]))
 
-      expect(await job.end()).toMatchObject([{ code: 0 }, { code: 0 }])
+      expect(await job.end({ composite: true })).toMatchObject([{ code: 0 }, { code: 0 }])
       for (const id of ids) await eventually('it is released', 30_000, async () => (await holderOf(id)) === undefined)
       expect(readdirSync(job.temp)).toEqual([])
       const keeps = async () => (await ok('ps', ['-eo', 'args'])).includes(job.temp)

@@ -75,3 +75,14 @@ test('an idle event stream ends at the next keep-alive after its credential is g
   await clock.advance(15_000)
   expect((await stream.stream().toArray()).join('')).toMatch(/: ping\n\n$/)
 })
+
+test.each([
+  ['https://gitlab.example/a/b/-/jobs/7', true],
+  ['https://me:secret@gitlab.example/a/b/-/jobs/7', false],
+  ['javascript:alert(1)//-/jobs/7', false],
+])('the job of the run %s is shown to others: %s', async (run, isShown) => {
+  await world.call('POST', '/v1/leases', { pool: 'a', metadata: { run, job: 'test' } })
+  await world.synced()
+  const { leases } = (await as('auditor', 'GET', '/v1/overview?collections=leases')).body
+  expect(leases.flatMap(({ job }: { job?: object }) => job ?? [])).toEqual(isShown ? [{ name: 'test', url: run }] : [])
+})
