@@ -43,6 +43,9 @@ module.exports = {
     only('base-imports-nothing', 'base/ holds pure helpers that every layer may use.', '^src/base/', []),
     only('pki-imports-nothing', 'pki/ issues certificates and renders kubeconfigs.', '^src/pki/', []),
     only('api-imports-nothing', 'api/ holds schemas and constants only.', '^src/api/', []),
+    only('diagnostics', 'diagnostics/ runs in the operator, the CLI and the action.', '^src/diagnostics/', [
+      '^src/api/resource\\.ts$',
+    ]),
     only('core-is-pure', 'core/ may see api/ only: gather what it needs in observe.ts and pass it in.', '^src/core/', [
       '^src/api/',
     ]),
@@ -73,6 +76,7 @@ module.exports = {
         '^src/core/',
         '^src/kube/',
         '^src/net/',
+        '^src/diagnostics/',
         '^src/backends/backend\\.ts$',
         '^src/providers/provider\\.ts$',
       ],
@@ -167,6 +171,7 @@ module.exports = {
         '^src/api/duration\\.ts$',
         '^src/api/v1alpha1/(labels|resources)\\.ts$',
         '^src/client/',
+        '^src/diagnostics/',
         '^src/up/',
         '^src/envtest/(setup|stand-ins)\\.ts$',
         '^src/vkobe/(syncer|server)/main\\.ts$',

@@ -20,6 +20,11 @@ inputs:
     description: How long to wait for a cluster. Default is the pool's queue timeout.
   idle-timeout:
     description: How soon the lease ends if the runner is lost. Default is 2m.
+  keep-on-failure:
+    description: How long to keep the cluster if the job fails, such as 30m. Default is to release it.
+  job-status:
+    description: Tells the post step whether the job has failed. Do not set it.
+    default: ${{ job.status }}
   matrix:
     description: Tells the jobs of a matrix apart in lists of leases. You need not set it.
     default: ${{ toJSON(matrix) }}

@@ -16,6 +16,10 @@ function command(name: string, value: string): void {
   process.stdout.write(`::${name}::${escaped}\n`)
 }
 
+/** The folders of the job's uses that have not ended, oldest first. */
+export const jobFolders = (env: Variables): string[] =>
+  (env['KOBE_ACTION_FOLDERS'] ?? '').split('\n').filter(existsSync)
+
 export function githubRunner(env: Variables): Runner {
   const input = (name: string) => env[`INPUT_${name.toUpperCase()}`]?.trim() || undefined
   const append = (file: string, text: string) => appendFileSync(env[file] ?? '', text)
@@ -23,11 +27,12 @@ export function githubRunner(env: Variables): Runner {
     const end = randomUUID()
     for (const [name, value] of Object.entries(values)) append(file, `${name}<<${end}\n${value}\n${end}\n`)
   }
-  const folders = (env['KOBE_ACTION_FOLDERS'] ?? '').split('\n').filter(existsSync)
+  const folders = jobFolders(env)
   const own = env['STATE_folder'] || undefined
   return {
     input,
     credentials: (audience = 'kobe') => jobCredentials(env, audience),
+    reportDir: undefined,
     hasIdToken: Boolean(env['ACTIONS_ID_TOKEN_REQUEST_URL']),
     metadata: {
       run: `${env['GITHUB_SERVER_URL']}/${env['GITHUB_REPOSITORY']}/actions/runs/${env['GITHUB_RUN_ID']}`,

@@ -9,7 +9,8 @@
     - KOBE_JOB="$CI_PROJECT_DIR.tmp/kobe-$CI_JOB_ID"
     - git clone --quiet --depth 1 ${KOBE_REF:+--branch "$KOBE_REF"} "${KOBE_REPOSITORY:?set it to the Git URL of Kobe}" "$KOBE_JOB/source"
     # A failure of after_script would not fail the job, so the verdict on the cluster is given here.
-    - trap 'node "$KOBE_JOB/source/action/generated/main.js" post "$KOBE_JOB/lease" || exit 1' EXIT
+    - trap 'KOBE_JOB_STATUS=cancelled; exit 1' TERM
+    - trap '[ $? = 0 ] || export KOBE_JOB_STATUS="${KOBE_JOB_STATUS:-failure}"; node "$KOBE_JOB/source/action/generated/main.js" post "$KOBE_JOB/lease" || exit 1' EXIT
     - node "$KOBE_JOB/source/action/generated/main.js" lease "$KOBE_JOB/lease"
     - . "$KOBE_JOB/lease/variables"
   after_script:

@@ -1,6 +1,6 @@
 /** GitLab's runner: inputs are variables, and the template's shell reads the results from the file `variables`. */
 
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { shellQuoted } from '../src/base/shell-quoted.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { writePrivate } from '../src/client/save-file.ts'
@@ -20,6 +20,7 @@ export function gitlabRunner(env: Variables): Runner {
     },
     hasIdToken: Boolean(env['KOBE_ID_TOKEN']),
     metadata: { run: env['CI_JOB_URL'] ?? '', job: env['CI_JOB_NAME'] ?? '', commit: env['CI_COMMIT_SHA'] ?? '' },
+    reportDir: resolve(env['CI_PROJECT_DIR'] ?? '', env['KOBE_REPORT_DIR'] || 'kobe-report'),
     savedFolder: undefined,
     temporaryFolder: undefined,
     // The template names the folder itself.

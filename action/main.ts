@@ -3,13 +3,14 @@
  *   lease  requests a cluster, waits for it, exports it and starts `keep`
  *   keep   holds the lease in the background for as long as that folder exists
  *   post   gives the verdict on the cluster and releases it, however the job has ended
+ * On GitHub, a post step comes too late for an upload, so `report` is an action of its own.
  */
 import { KobeError } from '../src/client/errors.ts'
 import { processEnv } from '../src/config.ts'
-import { githubRunner } from './github.ts'
+import { githubRunner, jobFolders } from './github.ts'
 import { gitlabRunner } from './gitlab.ts'
 import { explain } from './runner.ts'
-import { keep, lease, post } from './steps.ts'
+import { keep, lease, post, report } from './steps.ts'
 
 const [command, folder] = process.argv.slice(2)
 const runner = processEnv()['GITHUB_ACTIONS'] === 'true' ? githubRunner(processEnv()) : gitlabRunner(processEnv())
@@ -18,6 +19,8 @@ const cancelled = new AbortController()
 try {
   const started = folder ?? runner.savedFolder
   if (command === 'keep' && started !== undefined) await keep(runner, started)
+  else if ('INPUT_REPORT-DIR' in processEnv() && started === undefined)
+    for (const each of jobFolders(processEnv())) await report(runner, each, runner.input('report-dir') ?? 'kobe-report')
   else if (command !== 'lease' && started !== undefined) await post(runner, started)
   else {
     for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => cancelled.abort())

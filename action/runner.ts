@@ -17,6 +17,8 @@ export interface Runner {
   /** In the post step, a folder that `saveFolder` was given. */
   readonly savedFolder: string | undefined
   readonly temporaryFolder: string | undefined
+  /** Where the post step of a failed job writes its report. */
+  readonly reportDir: string | undefined
   saveFolder(folder: string): void
   /** Keeps a secret out of the job's log. */
   mask(secret: string): void

@@ -6,11 +6,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { parseDuration } from '../src/api/duration.ts'
 import { omitUndefined } from '../src/base/omit-undefined.ts'
 import { leaseVariables } from '../src/cli/dotenv.ts'
+import { reportFailure, reportKeeping } from '../src/cli/failure-report.ts'
 import { createLogProgress } from '../src/cli/progress.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { accessOf, DEFAULT_IDLE_TIMEOUT, keepAlive } from '../src/client/keep-alive.ts'
-import { releaseAfterForks, requestLease } from '../src/client/lease-cluster.ts'
+import { keepLease, releaseAfterForks, requestLease } from '../src/client/lease-cluster.ts'
 import { countDown } from '../src/client/retry.ts'
 import { contentOf, writePrivate } from '../src/client/save-file.ts'
 import type { ApiTarget } from '../src/client/transport.ts'
@@ -23,14 +24,18 @@ import { explain, type Runner } from './runner.ts'
 /** What the later runs need. It is written as soon as the lease has an ID, so that a step that is killed leaves no lease behind. */
 interface Held {
   readonly target: ApiTarget
-  /** A post step may be given the inputs of another use, so it reads none of them. */
+  /** A post step may be given the inputs of another use, so these two are saved. */
   readonly audience: string | undefined
+  readonly keepFor: string | undefined
   readonly id: string
   readonly idleTimeoutMs: number
   /** Absent while the request waits. */
   readonly bound?: UsableLease
 }
 
+/** The `source` of a Kobe that was started for the job. */
+const LOCAL = 'this job'
+const REPORTED = 'reported'
 const HELD = 'lease.json'
 /** What `keep` has noticed, one line each; and why the lease ended, if it did. */
 const [TROUBLE, LOSS] = ['trouble.txt', 'loss.txt']
@@ -55,8 +60,10 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const idleTimeoutMs = durationOf('idle-timeout', idleTimeout)
   const waitTimeout = runner.input('wait-timeout')
   const waitTimeoutMs = waitTimeout === undefined ? undefined : durationOf('wait-timeout', waitTimeout)
+  const keepFor = runner.input('keep-on-failure')
+  if (keepFor !== undefined) durationOf('keep-on-failure', keepFor)
   const { target, ...local } = await chooseServer(runner, folder, signal)
-  const settings = { target, audience: runner.input('audience'), idleTimeoutMs }
+  const settings = { target, audience: runner.input('audience'), keepFor, idleTimeoutMs }
   const api = connect(runner, settings)
   const leftMs = countDown(waitTimeoutMs)
   const pool = runner.input('pool') ?? (await onlyPool(api, signal))
@@ -94,14 +101,14 @@ async function chooseServer(runner: Runner, folder: string, signal: AbortSignal)
   // The Kobe that an earlier use has started is not the team's server either.
   if (!runner.input('endpoint') && endpoint !== undefined && endpoint === processEnv()['KOBE_ACTION_ENDPOINT']) {
     admitLocal(runner, undefined)
-    return { target: omitUndefined({ endpoint, token: env.token, source: 'this job' }) }
+    return { target: omitUndefined({ endpoint, token: env.token, source: LOCAL }) }
   }
   if (endpoint === undefined) {
     admitLocal(runner, env.token)
     const { endpoint, token, bin } = await startLocalKobe(folder, signal)
     runner.mask(token)
     const variables = { KOBE_ENDPOINT: endpoint, KOBE_ACTION_ENDPOINT: endpoint, KOBE_TOKEN: token }
-    return { target: { endpoint, token, source: 'this job' }, variables, path: bin }
+    return { target: { endpoint, token, source: LOCAL }, variables, path: bin }
   }
   return { target: teamServer(runner, endpoint, env) }
 }
@@ -183,7 +190,9 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const api = connect(runner, held)
   for (const line of read(folder, TROUBLE).split('\n').filter(Boolean)) runner.report('warning', line)
   const loss = read(folder, LOSS).trim() || (await findLoss(api, held))
+  const isKept = loss === undefined && (await afterFailure(runner, api, folder, held))
   rmSync(join(folder, HELD))
+  if (isKept) return
   try {
     await releaseAfterForks(api, held.id)
     runner.report('info', `${held.id} released`)
@@ -192,6 +201,25 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
     runner.report('warning', `${held.id} could not be released, and ends at its idle timeout: ${explain(error)}`)
   }
   if (loss !== undefined) throw new KobeError('ended', 'the cluster was lost while the job ran', { why: loss })
+}
+
+export async function report(runner: Runner, folder: string, dir: string | undefined): Promise<void> {
+  const bound = heldIn(folder)?.bound
+  if (bound === undefined) return
+  await reportFailure(bound, dir, (line) => runner.report('info', line))
+  writePrivate(join(folder, REPORTED), '')
+}
+
+/** Returns whether the cluster is kept. */
+async function afterFailure(runner: Runner, api: KobeApi, folder: string, held: Held): Promise<boolean> {
+  const { id, bound, keepFor, target } = held
+  if (runner.input('job-status') !== 'failure' || bound === undefined) return false
+  if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir)
+  if (keepFor === undefined) return false
+  const say = (line: string) => runner.report('warning', line)
+  if (target.source !== LOCAL) return await reportKeeping(id, keepLease(api, id, keepFor), say)
+  say(`${id} is not kept, because its Kobe ends with the job`)
+  return false
 }
 
 async function findLoss(api: KobeApi, { bound, idleTimeoutMs }: Held): Promise<string | undefined> {

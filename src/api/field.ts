@@ -98,8 +98,8 @@ export const keyedList = <T extends TSchema>(
 export const stringMap = (description: string) =>
   Type.Unsafe<Record<string, string>>({ type: 'object', description, additionalProperties: { type: 'string' } })
 
-export const mapOf = <T extends TSchema>(description: string, values: T) =>
-  Type.Unsafe<Record<string, Static<T>>>({ type: 'object', description, additionalProperties: values })
+export const mapOf = <T extends TSchema>(description: string, values: T, options: ObjectOptions = {}) =>
+  Type.Unsafe<Record<string, Static<T>>>({ type: 'object', description, additionalProperties: values, ...options })
 
 /** A map of Kubernetes quantities, written as `500m` or as a bare number. */
 export const quantityMap = (description: string) =>

@@ -36,9 +36,10 @@ function leaseRow(lease: LeaseSummary): readonly string[] {
   return [lease.id, lease.profile, phaseText(lease), lease.cluster_name ?? '-', leftText(lease), lease.alias ?? '-']
 }
 
-function phaseText({ phase, queue_position, ready }: LeaseSummary): string {
+function phaseText({ phase, queue_position, ready, kept_at }: LeaseSummary): string {
   if (phase === 'Pending' && queue_position) return `Pending (#${queue_position})`
-  return ready === false ? `${phase} (not ready)` : phase
+  if (ready === false) return `${phase} (not ready)`
+  return phase === 'Bound' && kept_at ? 'Bound (kept)' : phase
 }
 
 /** `59m`, or `59m, 20s unused` for a lease that ends when it is not used for 20 s. */

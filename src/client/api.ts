@@ -155,6 +155,7 @@ const IDEMPOTENT: readonly OperationId[] = [
   'planRolloutOfSettings',
   'planRotation',
   'heartbeatLease',
+  'keepLease',
   'releaseLease',
   'cancelOperation',
 ]

@@ -96,6 +96,8 @@ export interface LeasedCluster extends AsyncDisposable {
   check(): Promise<void>
   /** Releases the cluster. Idempotent, and not an error if the lease has already ended. */
   release(): Promise<void>
+  /** In place of `release`: leaves the cluster for inspection, for `ttl` or as long as the policy allows. Returns its expiry. */
+  keep(ttl: string): Promise<string>
   /** With `verified`, after `release`: waits for the teardown receipt. Only `state: 'verified'` is proof. */
   receipt(options?: ReceiptOptions): Promise<CleanupResult>
   /** Lets the server delete the lease and its final receipt. */
@@ -243,6 +245,13 @@ function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): Leas
     signal: alive.signal,
     check,
     release,
+    async keep(ttl) {
+      alive.stop()
+      const expiresAt = await keepLease(api, id, ttl)
+      released ??= remove()
+      await released
+      return expiresAt
+    },
     receipt: (waiting) => waitForReceipt(api, id, waiting),
     acknowledgeReceipt: () => api.call('acknowledgeReceipt', { params: { id } }),
     async [Symbol.asyncDispose]() {
@@ -257,6 +266,9 @@ function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): Leas
 
 /** A job should not wait long for its release: the idle timeout ends the lease anyway. */
 const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
+
+export const keepLease = async (api: KobeApi, id: string, ttl: string): Promise<string> =>
+  (await api.call('keepLease', { params: { id }, body: { ttl } }, RELEASE_OPTIONS)).expires_at
 
 const FORK_PATIENCE_MS = 30_000
 

@@ -2,7 +2,7 @@
 import type { Log } from './log.ts'
 
 export type AuditEvent =
-  | `lease.${'create' | 'extend' | 'release' | 'revoke' | 'bound' | 'ended'}`
+  | `lease.${'create' | 'extend' | 'keep' | 'inspect' | 'release' | 'revoke' | 'bound' | 'ended'}`
   | `cleanup.${'verified' | 'quarantined' | 'abandoned'}`
   | `quarantine.${'retry' | 'release'}`
   | 'receipt.acknowledge'

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/builtin/core.ts'
 import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
-import { type AccessRule, CLUSTER_VERBS, LEASE_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
+import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -42,7 +42,8 @@ export const ADMIN_RULE: AccessRule = {
   maxTtl: '24h',
   maxConcurrentLeases: 100,
   maxExtensions: 10,
-  leases: [...LEASE_VERBS],
+  // `inspect` opens the Secrets of others, so nobody gets it unasked.
+  leases: ['view', 'release'],
   quarantine: [...QUARANTINE_VERBS],
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],
 }

@@ -116,7 +116,7 @@ const ClusterGrantSchema = object('Permissions on managed clusters.', {
 export const QUARANTINE_VERBS = ['view', 'retry', 'release'] as const
 export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
 
-export const LEASE_VERBS = ['view', 'release'] as const
+const LEASE_VERBS = ['view', 'release', 'inspect'] as const
 export type LeaseVerb = (typeof LEASE_VERBS)[number]
 
 /** `claims` stands in place of the two required fields of an older CRD, which therefore refuses the rule instead of widening it. */
@@ -124,20 +124,21 @@ const MatchSchema = withRules(
   object('Which requesters the rule is for: `claim` with `value`, or `claims`.', {
     claim: optional(name('Name of a claim; dots lead into nested claims.')),
     value: optional(text('Value the claim must have, or contain if it is a list.')),
-    claims: optional({
-      ...mapOf(
+    claims: optional(
+      mapOf(
         'Claims by name. Every one must have one of its values.',
         list('Accepted values.', text('One whole value.'), { minItems: 1 }),
+        { minProperties: 1 },
       ),
-      minProperties: 1,
-      maxProperties: 8,
-    }),
+    ),
   }),
   [
     {
       rule: 'has(self.claim) == has(self.value) && has(self.claim) != has(self.claims)',
       message: 'give either claim with value, or claims',
     },
+    // A lease records only so many claims.
+    { rule: '!has(self.claims) || size(self.claims) <= 16', message: 'give at most 16 claims' },
   ],
 )
 
@@ -155,7 +156,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   ),
   leases: optional(
     list(
-      "Permissions on other requesters' leases in `pools`. `view`: list them, with their CI job but without credentials or other metadata. `release`: end them; needs `view` too. Default: none.",
+      "Permissions on other requesters' leases in `pools`. `view`: list them, with their CI job but without credentials or other metadata. `release`: end them; needs `view` too. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none.",
       choice(LEASE_VERBS, 'One verb.'),
     ),
   ),

@@ -131,6 +131,9 @@ const LeaseStatusSchema = object('The answer.', {
       'Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.',
     ),
   ),
+  keptAt: optional(
+    timestamp('When its holder left the cluster for inspection. From then on, `idleTimeout` does not apply.'),
+  ),
   endedAt: optional(timestamp('When it was released or expired.')),
   queuePosition: defaulted(count('Place in the queue, 1 being next; 0 when not queued.'), 0),
   extensionsCount: defaulted(count('How many times it was extended.'), 0),

@@ -35,12 +35,18 @@ test.each([
   ['-- sh job.sh', 125, 'kobe with-lease <pool> -- <command>'],
   ['ci --tll 5m -- sh job.sh', 2, "unknown option '--tll'"],
   ['--local --target other -- sh job.sh', 2, '--local and --target cannot be used together'],
+  ['--local --keep-on-failure 5m -- sh job.sh', 2, 'use --report-dir instead'],
   ['--local --receipt proof.json -- sh job.sh', 2, '--local and --receipt cannot be used together'],
 ])('`with-lease %s` beside two pools runs nothing', async (line, code, message) => {
   bench.answers['GET /v1/pools'] = json(200, [{ name: 'ci' }, { name: 'large' }])
   const result = await bench.kobe('with-lease', ...line.split(' '))
   expect(result).toMatchObject({ code, stderr: expect.stringContaining(message) })
   expect(existsSync(join(bench.dir, 'arguments'))).toBe(false)
+})
+
+test('a cluster that cannot be read or kept is released, and the exit code stands', async () => {
+  const result = await bench.kobe('with-lease', 'ci', '--keep-on-failure=5m', '--', 'sh', '-c', 'exit 7')
+  expect(result).toMatchObject({ code: 7, stderr: expect.stringMatching(/no report.*could not be kept.* released/s) })
 })
 
 test('stops waiting for `kobe up` if none starts', async () => {

@@ -40,6 +40,8 @@ export const withLeaseCommand = defineCommand({
     '--idle-timeout. After SIGKILL the command keeps running, and a private folder $TMPDIR/kobe-* keeps the kubeconfig. With --local,',
     "a second one keeps the dead cluster's keys, and the files of leases that the command took stay too. No later run removes them.",
     '',
+    'If the command fails, kobe prints what is not ready in the cluster, and the last warnings.',
+    '',
     'If the lease ends or its cluster is lost, kobe says why, stops the command as for SIGTERM, and exits with 125. It also exits',
     'with 125 if the cluster is down when the command ends and is not back within 15 seconds.',
     '',
@@ -73,6 +75,12 @@ export const withLeaseCommand = defineCommand({
       description: 'implies --verified: wait for the teardown receipt, save and acknowledge it; fail without proof',
       complete: 'file',
     },
+    {
+      flags: '--report-dir <folder>',
+      description: "if the command fails, write the cluster's objects, Events and logs there",
+      complete: 'file',
+    },
+    { flags: '--keep-on-failure <duration>', description: 'if the command fails, keep the cluster this long' },
     { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
@@ -92,8 +100,15 @@ export const withLeaseCommand = defineCommand({
 function parseFlags(input: CommandInput) {
   const request = requestOptions(input)
   const receiptFile = stringOption(input, 'receipt')
+  const keep = durationText(input, 'keepOnFailure')
+  if (keep !== undefined && receiptFile !== undefined)
+    throw usageError(
+      '--keep-on-failure and --receipt cannot be used together',
+      'use --verified, and `kobe receipt` later',
+    )
   return {
     ...request,
+    onFailure: { keep, dir: stringOption(input, 'reportDir') },
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
     // It is empty if `--` comes first.
@@ -113,7 +128,8 @@ function checkLocalFlags({ options }: CommandInput): void {
     if (name !== undefined) throw usageError(`--local and ${flagOf(name)} cannot be used together`, why)
   }
   refuse(['endpoint', 'target', 'tokenFile', 'ca', 'from'], 'leave out --local to use a Kobe that is already running')
-  refuse(['verified', 'receipt', 'diagnostics'], '--local keeps no records; start Kobe with `kobe up --detach` instead')
+  refuse(['diagnostics', 'keepOnFailure'], '--local ends with its command; use --report-dir instead')
+  refuse(['verified', 'receipt'], '--local keeps no records; start Kobe with `kobe up --detach` instead')
 }
 
 async function runLocally(context: CommandContext, flags: Flags): Promise<number> {
@@ -152,7 +168,7 @@ async function withPool(context: CommandContext, command: readonly string[], lef
 async function runWithLease(
   context: CommandContext,
   api: KobeApi,
-  { command, gracePeriodMs, receiptFile, ...options }: Flags,
+  { command, gracePeriodMs, receiptFile, onFailure, ...options }: Flags,
   extraVariables: Readonly<Record<string, string>> = {},
 ): Promise<number> {
   const { output, signal } = context
@@ -167,18 +183,32 @@ async function runWithLease(
   const variables = { ...variablesOf(cluster), ...extraVariables }
   let exitCode: number
   let loss: unknown
+  let isKept = false
   try {
     exitCode = signal.aborted
       ? interruptCode(signal)
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
     loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
+    isKept = exitCode !== 0 && loss === undefined && (await afterFailure(context, cluster, onFailure))
   } finally {
-    await releaseCluster(context, cluster, options.idleTimeout)
+    if (!isKept) await releaseCluster(context, cluster, options.idleTimeout)
   }
   if (receiptFile !== undefined && !signal.aborted) await saveReceipt(context, cluster, receiptFile)
   else if (options.verified) output.hint(`\`kobe receipt ${cluster.id} --wait\` shows the proof of its cleanup`)
   if (loss !== undefined) throw loss
   return exitCode
+}
+
+/** Returns whether the cluster is kept. A job that was cancelled has not failed. */
+async function afterFailure(
+  { output, signal, cwd }: CommandContext,
+  cluster: LeasedCluster,
+  { dir, keep }: Flags['onFailure'],
+): Promise<boolean> {
+  const { reportFailure, reportKeeping } = await import('../failure-report.ts')
+  const say = (line: string) => output.note(`kobe: ${line}`)
+  await reportFailure(cluster, dir && resolve(cwd, dir), say, signal)
+  return keep !== undefined && !signal.aborted && (await reportKeeping(cluster.id, cluster.keep(keep), say))
 }
 
 async function saveReceipt(

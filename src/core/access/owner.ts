@@ -15,3 +15,6 @@ export function splitType(type: string): { readonly policyName: string; readonly
   const colon = type.indexOf(':')
   return colon === -1 ? { policyName: type } : { policyName: type.slice(0, colon), value: type.slice(colon + 1) }
 }
+
+/** A bundle is found only by its owner's key, and outlives its lease. An entry under this key, which is nobody's, names its owner and pool. */
+export const BUNDLE_INDEX = 'index'

@@ -13,7 +13,8 @@ const RECORDS_PER_TIMEOUT = 4
 const SHORTEST_IDLE_TIMEOUT_MS = 4_000
 
 /** Returns undefined if the lease never ends for inactivity. */
-function idleTimeoutMs({ spec }: Pick<ClusterLease, 'spec'>): number | undefined {
+function idleTimeoutMs({ spec, status }: ClusterLease): number | undefined {
+  if (status?.keptAt !== undefined) return undefined
   const asked = parseDuration(spec.idleTimeout ?? '')
   return asked === undefined ? undefined : Math.max(asked, SHORTEST_IDLE_TIMEOUT_MS)
 }

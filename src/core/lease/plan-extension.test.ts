@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { aLease, type LeaseOptions, MINUTE, T0 } from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { LeasePolicy } from '../access/lease-grant.ts'
-import { planExtension } from './plan-extension.ts'
+import { idleDeadline } from './idle.ts'
+import { planExtension, planKeep } from './plan-extension.ts'
 
 const policy: LeasePolicy = { maxExtensions: 2, maxTtlMs: 4 * 60 * MINUTE }
 const bound = (over: LeaseOptions = {}) =>
@@ -54,4 +56,20 @@ describe('planExtension', () => {
     expect(plan).toMatchObject({ allowed: false, refusal })
     expect(!plan.allowed && plan.message).toContain(message)
   })
+})
+
+test.each([
+  ['ends sooner', 5, 1, '00:15'],
+  ['is extended', 80, 1, '01:30'],
+  ['ends at maxTtl', 600, 1, '02:00'],
+  ['keeps its expiry if no extension is left', 80, 0, '01:00'],
+])('a kept lease %s, and is never idle', (_, minutes, maxExtensions, end) => {
+  const time = (clock: string) => `2026-01-01T${clock}:00Z`
+  const held = {
+    spec: { idleTimeout: '1m' },
+    status: { phase: 'Bound', boundAt: time('00:00'), expiresAt: time('01:00') },
+  } as ClusterLease
+  const status = planKeep(held, { maxTtlMs: 7_200_000, maxExtensions }, minutes * 60_000, Date.parse(time('00:10')))
+  expect(status).toMatchObject({ expiresAt: time(end), extensionsCount: end > '01:00' ? 1 : 0 })
+  expect(idleDeadline({ lease: { ...held, status }, heardAt: 0 })).toBeUndefined()
 })

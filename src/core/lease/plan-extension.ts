@@ -27,6 +27,16 @@ export function planExtension(lease: ClusterLease, policy: LeasePolicy, extendMs
   return { allowed: true, status: { ...status, ...extended }, expiresAt }
 }
 
+/** Lets the lease end `keepMs` from now, or as late as the policy allows. A later expiry counts as an extension. */
+export function planKeep(lease: ClusterLease, policy: LeasePolicy, keepMs: number, now: number): LeaseStatus {
+  const status = leaseStatusOf(lease)
+  const expiry = momentOf(status.expiresAt)
+  const longest = momentOf(status.boundAt) + (policy.maxTtlMs ?? Number.POSITIVE_INFINITY)
+  const extension = planExtension(lease, policy, Math.min(now + keepMs, longest) - expiry, now)
+  const shortened = now + keepMs < expiry ? { ...status, expiresAt: formatTimestamp(now + keepMs) } : status
+  return { ...(extension.allowed ? extension.status : shortened), keptAt: formatTimestamp(now) }
+}
+
 /** First match, in the documented order: phase, times, expiry, count. */
 function refusalOf(status: LeaseStatus, { maxExtensions }: LeasePolicy, now: number): ExtensionPlan | undefined {
   if (status.phase !== LeasePhase.Bound) {

@@ -1,7 +1,8 @@
 /** Decides an extension from the requester's current policy, and maps refusals to API errors. */
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { leaseGrant, type PolicyFinder } from '../../core/access/lease-grant.ts'
-import { type ExtensionRefusal, planExtension } from '../../core/lease/plan-extension.ts'
+import { usableUntil } from '../../core/lease/lease-state.ts'
+import { type ExtensionRefusal, planExtension, planKeep } from '../../core/lease/plan-extension.ts'
 import { ApiError, type ApiErrorReason } from '../errors.ts'
 
 interface ExtensionRequest {
@@ -29,6 +30,15 @@ export function decideExtension({ lease, extensionMs, findPolicy, now }: Extensi
   const plan = planExtension(lease, grant.policy, extensionMs, now)
   if (plan.allowed) return plan.status
   return new ApiError(REASONS[plan.refusal], { error: plan.message, field: 'extend_ttl' })
+}
+
+/** Undefined if the lease is kept already, so that a repeated request changes nothing. */
+export function decideKeep({ lease, extensionMs, findPolicy, now }: ExtensionRequest): LeaseStatus | undefined {
+  if (usableUntil(lease, now) === undefined)
+    throw new ApiError('lease_not_bound', { error: 'Only a Bound lease can be kept' })
+  if (lease.status?.keptAt !== undefined) return undefined
+  const grant = leaseGrant(lease, findPolicy)
+  return planKeep(lease, grant.kind === 'granted' ? grant.policy : { maxExtensions: 0 }, extensionMs, now)
 }
 
 const refused = (detail: string): ApiError => new ApiError('extension_refused', { detail })

@@ -57,6 +57,7 @@ const summaryFields = {
   cluster_name: optional(text('Name of the cluster, once bound.')),
   expires_at: optional(text('When the lease ends unless it is extended (RFC 3339).')),
   idle_timeout: optional(text('The lease ends early after this much idle time.')),
+  kept_at: optional(text('When its holder left the cluster for inspection (RFC 3339).')),
   last_heartbeat: optional(
     text(
       'Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.',

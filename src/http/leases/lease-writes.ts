@@ -17,7 +17,7 @@ import type { Clock } from '../../kube/clock.ts'
 import { assertStatusStored, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { ApiError } from '../errors.ts'
 import { updateWithRetry } from '../server/update-with-retry.ts'
-import { decideExtension } from './extension.ts'
+import { decideExtension, decideKeep } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export interface LeaseWrites {
@@ -28,6 +28,7 @@ export interface LeaseWrites {
   release(lease: ClusterLease, revocation?: string): Promise<void>
   /** Returns the lease with its new expiry. */
   extend(lease: ClusterLease, extensionMs: number): Promise<ClusterLease>
+  keep(lease: ClusterLease, keepMs: number): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
   /**
    * Records use at `at` (epoch milliseconds, default now). Returns false without writing if other activity was stored since
@@ -65,6 +66,10 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
         if (decision instanceof ApiError) throw decision
         return decision
       }),
+    keep: async (lease, extensionMs) =>
+      change(deps, await deps.store.recheck(lease), (now) =>
+        decideKeep({ lease: now, extensionMs, findPolicy, now: clock.now() }),
+      ),
     heartbeat: (lease) =>
       change(deps, lease, (now) => {
         if (isOver(now)) throw new ApiError('lease_ended', omitUndefined({ detail: now.status?.message }))

@@ -32,6 +32,19 @@ export async function releasableLease(store: LeaseStore, principal: Principal, i
   return lease
 }
 
+export const mayInspect = ({ rule }: Principal, pool: string): boolean =>
+  rule.leases?.includes('inspect') === true && mayUsePool(rule, pool)
+
+/** Only its holder's request opens a cluster to others, so nobody gets into that of a running job. */
+export const isKeptFor = (lease: ClusterLease, principal: Principal): boolean =>
+  lease.status?.keptAt !== undefined && mayInspect(principal, lease.spec.poolRef)
+
+/** The caller's own lease, or a kept one that its rule lets it use. */
+export async function readableLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
+  const lease = await find(store, id)
+  return lease !== undefined && isKeptFor(lease, principal) ? lease : requireOwn(lease, principal)
+}
+
 /** The caller's own leases, and everybody's in the pools of its rule. */
 export function allVisibleLeases(store: LeaseStore, principal: Principal): ClusterLease[] {
   requireVerb(principal, 'view')

@@ -23,7 +23,7 @@ import { verbsFor } from '../auth/cluster-access.ts'
 import { clusterView } from '../clusters/cluster-view.ts'
 import type { HttpDeps } from '../deps.ts'
 import { jobOf, waitingOf } from '../leases/lease-view.ts'
-import { isOwn, oversees } from '../leases/own-lease.ts'
+import { isKeptFor, isOwn, oversees } from '../leases/own-lease.ts'
 import { operationView } from '../operations/operation-view.ts'
 import { poolNotes } from '../pools/pool-plan-view.ts'
 import { poolView } from '../pools/pool-view.ts'
@@ -148,9 +148,9 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
     const own = isOwn(lease, principal)
     if (!own && !oversees(principal, lease)) return undefined
     const { maxExtensions, maxConcurrentLeases, leases = [] } = principal.rule
-    const use = own && isActive(lease) && item.phase === 'Bound'
-    const extend = use && (status?.extensionsCount ?? 0) < maxExtensions
-    const fork = use && canFork && maxConcurrentLeases > 1 && mayUsePool(principal.rule, item.pool)
+    const use = (own || isKeptFor(lease, principal)) && isActive(lease) && item.phase === 'Bound'
+    const extend = own && use && (status?.extensionsCount ?? 0) < maxExtensions
+    const fork = own && use && canFork && maxConcurrentLeases > 1 && mayUsePool(principal.rule, item.pool)
     return { own, may: granted({ use, extend, fork, release: isActive(lease) && (own || leases.includes('release')) }) }
   })
 }

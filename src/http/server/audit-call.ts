@@ -6,7 +6,7 @@ import type { RandomIds } from '../deps.ts'
 import { ApiError } from '../errors.ts'
 import type { RouteDeps } from './route-deps.ts'
 
-/** Audits a call that changed something. */
+/** Audits a call that changed something, or opened what is somebody else's. */
 export function auditCall(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest,

@@ -83,14 +83,21 @@ export async function startJob({ idToken, inClone = false }: JobOptions = {}) {
       })
       return { running, done: recorded }
     },
+    report(): Promise<StepResult> {
+      const { runs, inputs } = parse(readFromRoot('action/report/action.yml'))
+      return step(NODE, [join(root, 'action/report', runs.main)], { 'INPUT_REPORT-DIR': inputs['report-dir'].default })
+        .done
+    },
     use: (inputs: Values = {}) => job.begin(inputs).done,
     run: (script: string, variables: Values = {}): Promise<StepResult> => step('bash', ['-ec', script], variables).done,
     /** In a composite action, the runner can give every post step the state of the last use. */
-    async end({ composite = false } = {}): Promise<StepResult[]> {
+    async end({ composite = false, status = 'success' } = {}): Promise<StepResult[]> {
       if (composite) posts.fill(posts.at(-1)!)
       const results: StepResult[] = []
       for (const variables of posts.splice(0).reverse())
-        results.push(await step(NODE, [join(root, ACTION.runs['post']!)], variables).done)
+        results.push(
+          await step(NODE, [join(root, ACTION.runs['post']!)], { ...variables, 'INPUT_JOB-STATUS': status }).done,
+        )
       return results
     },
   }

@@ -16,6 +16,29 @@ import { copyOfAction, startJob } from './github-runner.ts'
 const TEST_SCRIPT = '#!/bin/sh\nkubectl get namespaces\n'
 const EMPTY_POOL = { scaling: { minReady: 0, maxClusters: 1 } }
 
+/** A job that leaves a Secret, and a custom resource that does not get ready. */
+function failingScript(scope = 'Namespaced'): string {
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+  const versions = [{ name: 'v1', served: true, storage: true, schema }]
+  const spec = { group: 'shop.example', scope, names: { kind: 'Widget', plural: 'widgets' }, versions }
+  const create = (apiVersion: string, kind: string, name: string, rest: object) =>
+    `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...rest })}' | kubectl create --validate=false -f -`
+  return [
+    create('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'widgets.shop.example', { spec }),
+    'kubectl wait --for condition=Established crd/widgets.shop.example',
+    create('shop.example/v1', 'Widget', 'blue', { status: { phase: 'Stuck' } }),
+    create('v1', 'Secret', 'hunter2', {}),
+    'exit 7',
+  ].join('\n')
+}
+
+function expectReport(dir: string): void {
+  const read = (path: string) => readFileSync(join(dir, readdirSync(dir)[0]!, path), 'utf8')
+  expect(read('resources/widgets.shop.example.json')).toContain('Stuck')
+  expect(JSON.parse(read('bundle.json'))).toMatchObject({ omitted: [], skipped: expect.arrayContaining(['secrets']) })
+  expect(read('bundle.json')).not.toContain('hunter2')
+}
+
 function newFolder(): string {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-action-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
@@ -27,7 +50,7 @@ describe.runIf(needs('actionlint'))('actionlint', () => {
   async function lint(workflow: string) {
     const dir = copyOfAction(newFolder())
     for (const folder of ['.git', '.github/workflows']) mkdirSync(join(dir, folder), { recursive: true })
-    writeFileSync(join(dir, '.github/workflows/test.yml'), workflow.replaceAll('my-org/kobe@main', './'))
+    writeFileSync(join(dir, '.github/workflows/test.yml'), workflow.replace(/my-org\/kobe\/?(.*)@main/g, './$1'))
     return await run(actionlintPath(), [], { cwd: dir })
   }
   const workflows = blocksOf('docs/guides/ci-and-programs.md')
@@ -87,7 +110,74 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
   }, 180_000)
   afterAll(() => server[Symbol.asyncDispose]())
 
+  /** Returns the command line of somebody whose rule has these fields. */
+  async function person(name: string, rule: object) {
+    const metadata = { name, namespace: 'kobe-system' }
+    const rules = [{ pools: ['ci-*'], maxTtl: '1h', maxConcurrentLeases: 1, ...rule }]
+    const items = [
+      { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { token: name } },
+      {
+        apiVersion: 'kobe.kunobi.ninja/v1alpha1',
+        kind: 'AccessPolicy',
+        metadata,
+        spec: { auth: { token: { secretRef: name } }, rules },
+      },
+    ]
+    await kubectl(server.kobe.hostKubeconfig, ['create', '-f', '-'], {
+      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+    })
+    writeFileSync(join(server.kobe.dir, name), name)
+    const cli = (...args: string[]) => server.kobe.cli(...args, `--token-file=${name}`)
+    await eventually('the policy is known', 30_000, async () => (await cli('list')).code === 0)
+    return cli
+  }
+
+  test('with-lease reports a failure, also with --local, and a grant opens the bundle after the lease is gone', async () => {
+    const { kobe } = server
+    const fail = (...flags: string[]) =>
+      kobe.cli('with-lease', ...flags, '--', 'env', `PATH=${TOOL_PATH}`, 'sh', '-ec', failingScript('Cluster'))
+    const explained = { code: 7, stderr: expect.stringContaining('not ready: widgets.shop.example blue: Stuck') }
+    expect(await fail('--local', '--report-dir=local')).toMatchObject(explained)
+    expectReport(join(kobe.dir, 'local'))
+
+    const failed = await fail('ci-small', '--diagnostics', '--keep-on-failure=20m')
+    expect(failed).toMatchObject(explained)
+    const id = /(lease-\w+) is kept until/.exec(failed.stderr)![1]!
+    expect(await kobe.cliOk('list')).toContain('Bound (kept)')
+    await kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', 'delete', 'clusterlease', id])
+    const [reader, outsider] = await Promise.all([
+      person('reader', { leases: ['inspect'] }),
+      person('outsider', { leases: ['inspect'], pools: ['other'] }),
+    ])
+    expect(await outsider('diagnostics', id)).toMatchObject({ code: 4 })
+    expect(await reader('diagnostics', id, '--output-dir=stored')).toMatchObject({ code: 0 })
+    expectReport(join(kobe.dir, 'stored'))
+    await expect.poll(() => kobe.log()).toMatch(/"audit":"lease.inspect".*"what":"diagnostics".*"identity":"reader"/)
+  })
+
   describe('the action', () => {
+    test('names the stuck object of a failed job, and keeps the cluster for those with the grant', async () => {
+      const job = await newJob()
+      const { outputs } = await job.use({ endpoint: server.endpoint, pool: 'ci-small', 'keep-on-failure': '30m' })
+      expect(await job.run(failingScript())).toMatchObject({ code: 7 })
+      expect((await job.report()).log).toContain('not ready: widgets.shop.example default/blue: Stuck')
+      expectReport(join(job.dir, 'kobe-report'))
+      const [post] = await job.end({ status: 'failure' })
+      const open = /is kept until .*`kobe (.*)`/.exec(post!.log)![1]!.split(' ')
+
+      const [colleague, viewer] = await Promise.all([
+        person('colleague', { leases: ['inspect'] }),
+        person('viewer', { leases: ['view'] }),
+      ])
+      expect(await viewer(...open)).toMatchObject({ stderr: expect.stringContaining('Lease not found') })
+      expect(await colleague(...open)).toMatchObject({ code: 0 })
+      expect(await kubectl(join(server.kobe.dir, 'kept.yaml'), ['get', 'widgets'])).toContain('blue')
+      await expect
+        .poll(() => server.kobe.log())
+        .toMatch(/"audit":"lease.inspect".*"identity":"colleague".*"what":"cluster"/)
+      await server.admin.call('releaseLease', { params: { id: outputs['lease-id']! } })
+    })
+
     test("leases twice in the guide's job, by OIDC and by token, and releases both", async () => {
       const job = await newJob()
       writeFileSync(join(job.dir, 'test.sh'), TEST_SCRIPT, { mode: 0o755 })
@@ -215,6 +305,7 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       const shell = (lines: string[]) =>
         start('setsid', ['bash', '-c', frame, '-', lines.join('\n')], { cwd: project, env })
       return {
+        project,
         script: (...lines: string[]) => shell([...template.before_script, ...lines]),
         async afterScript() {
           expect(await shell(template.after_script).exited).toBe(0)
@@ -223,12 +314,23 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       }
     }
 
-    test("runs the guide's job as its project, keeps the script's exit code, and releases", async () => {
+    test("runs the guide's job as its project, keeps the script's exit code, reports, and releases", async () => {
       const job = await newGitlabJob()
-      const script = job.script(...guide.script, 'exit 7')
-      expect([await script.exited, script.output()]).toEqual([7, expect.stringMatching(/kube-system.* released/s)])
+      const script = job.script(...guide.script, failingScript())
+      expect([await script.exited, script.output()]).toEqual([
+        7,
+        expect.stringMatching(/kube-system.*blue: Stuck.* released/s),
+      ])
+      expectReport(join(job.project, guide.artifacts.paths[0]))
       expect(server.kobe.log()).toMatch(/"audit":"lease.create".*"identity":"my-group\/shop"/)
       await job.afterScript()
+    })
+
+    test.each(['true', 'kill $BASHPID'])('neither reports nor keeps after the script `%s`', async (line) => {
+      const job = await newGitlabJob({ KOBE_KEEP_ON_FAILURE: '5m' })
+      const script = job.script(line)
+      await script.exited
+      expect([script.output(), readdirSync(job.project)]).toEqual([expect.stringContaining(' released'), ['test.sh']])
     })
 
     test('fails a job whose cluster was lost, although its script succeeded', async () => {

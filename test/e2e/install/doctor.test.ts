@@ -200,16 +200,18 @@ test.runIf(needs('kubectl'))(
     await create('b', { oidc: { ...oidc, jwksUrl: `${issuer.url}/none` } }, { claims: { repository: ['a/b'] } })
     await create('c', { token: { secretRef: 'none' } })
     await create('d', { ssh: { authorizedKeys: ['ubuntu@laptop', 'ubuntu@laptop', '', 'ada'].map(key) } })
-    expect(await doctor(kobe)).toEqual({
-      code: 13,
-      problems: saying(
-        /^error policy a: .*admits every repository/,
-        /^error policy b: the keys of its issuer cannot be read: .*404/,
-        /^error policy c: the Secret .* is missing/,
-        /^warning policy d: the SSH keys \S+, \S+ are all ubuntu@laptop/,
-        /^warning policy d: SSH keys that lack a part of the identity \{comment\} are refused: \S+$/,
-      ),
-    })
+    await expect
+      .poll(() => doctor(kobe), POLL)
+      .toEqual({
+        code: 13,
+        problems: saying(
+          /^error policy a: .*admits every repository/,
+          /^error policy b: the keys of its issuer cannot be read: .*404/,
+          /^error policy c: the Secret .* is missing/,
+          /^warning policy d: the SSH keys \S+, \S+ are all ubuntu@laptop/,
+          /^warning policy d: SSH keys that lack a part of the identity \{comment\} are refused: \S+$/,
+        ),
+      })
   },
   240_000,
 )

@@ -127,7 +127,7 @@ export async function runWrite(start: World, lease: ClusterLease, verb: keyof Le
     ...deps,
     findPolicy: (name) => policiesOf(start).find(({ metadata }) => metadata.name === name),
   })
-  const act = verb === 'extend' ? writes.extend(lease, TTL_MS) : writes[verb](lease)
+  const act = verb === 'extend' || verb === 'keep' ? writes[verb](lease, TTL_MS) : writes[verb](lease)
   await act.catch(() => undefined)
   return session.world()
 }

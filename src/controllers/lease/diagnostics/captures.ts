@@ -1,22 +1,17 @@
 /** Diagnostics captures in progress. They run in the background; reconciles observe their state. */
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
-import { ownerKey } from '../../../core/access/owner.ts'
+import { BUNDLE_INDEX, ownerKey } from '../../../core/access/owner.ts'
 import type { CaptureState } from '../../../core/lease/diagnostics.ts'
+import { type Collected, collect, LIMITS } from '../../../diagnostics/collect.ts'
+import { redact } from '../../../diagnostics/redact.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
+import { isKubeError } from '../../../kube/errors.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import type { ControllerDeps } from '../../deps.ts'
 import { memberOf } from '../../instance/member-target.ts'
-import { type Collected, collect } from './collect.ts'
-import { redact } from './redact.ts'
 
-/** The time limit for one bundle. It is well below the time that an ended lease waits for its diagnostics. */
-const CAPTURE_MS = 25_000
-const REQUEST_TIMEOUT_MS = 5_000
-/** The size limit for one bundle. */
-const MAX_BYTES = 8 * 1024 * 1024
 const DEFAULT_RETENTION_DAYS = 7
-const DEFAULT_LOG_LINES = 1000
 const DAY_MS = 86_400_000
 
 export interface Captures {
@@ -68,9 +63,9 @@ async function capture(deps: ControllerDeps, lease: ClusterLease, instance: Clus
   const { clock, caches, diagnostics } = deps
   const capturedAt = clock.now()
   const pool = caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)
-  const { logLines = DEFAULT_LOG_LINES, retentionDays = DEFAULT_RETENTION_DAYS } = pool?.spec.diagnostics ?? {}
-  const hasTime = () => clock.now() - capturedAt < CAPTURE_MS
-  const collected = await fromGuest(deps, instance, { logLines, maxBytes: MAX_BYTES, hasTime })
+  const { logLines = LIMITS.logLines, retentionDays = DEFAULT_RETENTION_DAYS } = pool?.spec.diagnostics ?? {}
+  const hasTime = () => clock.now() - capturedAt < LIMITS.totalMs
+  const collected = await fromGuest(deps, instance, { logLines, maxBytes: LIMITS.maxBytes, hasTime })
   const { omitted, ...found } = collected
   const complete = omitted.length === 0
   const head = {
@@ -83,14 +78,10 @@ async function capture(deps: ControllerDeps, lease: ClusterLease, instance: Clus
     lease: redact(lease),
     member: redact(instance),
   }
-  await diagnostics?.write({
-    lease: lease.metadata.name,
-    owner: ownerKey(lease.spec.requester),
-    capturedAt,
-    keptUntil: capturedAt + retentionDays * DAY_MS,
-    complete,
-    json: JSON.stringify({ ...head, ...found }),
-  })
+  const owner = ownerKey(lease.spec.requester)
+  const meta = { lease: lease.metadata.name, capturedAt, keptUntil: capturedAt + retentionDays * DAY_MS, complete }
+  await diagnostics?.write({ ...meta, owner: BUNDLE_INDEX, json: JSON.stringify({ owner, pool: head.pool }) })
+  await diagnostics?.write({ ...meta, owner, json: JSON.stringify({ ...head, ...found }) })
   return complete
 }
 
@@ -101,12 +92,17 @@ async function fromGuest(
 ): Promise<Collected> {
   const member = memberOf(deps, instance)
   if (member?.backend === undefined) {
-    return { resources: {}, logs: [], omitted: ['the cluster: its backend is not known here'] }
+    return { resources: {}, logs: [], skipped: [], omitted: ['the cluster: its backend is not known here'] }
   }
   const kubeconfig = await member.backend.kubeconfig(member.target)
-  const guest = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+  const guest = createKubeClient({ kubeconfig, requestTimeoutMs: LIMITS.requestMs })
+  const read = (path: string) =>
+    guest.raw('GET', path).then(
+      (body) => ({ body }),
+      (error: unknown) => (isKubeError(error) ? { failure: error.code } : Promise.reject(error)),
+    )
   try {
-    return await collect(guest, options)
+    return await collect(read, options)
   } finally {
     guest.close()
   }

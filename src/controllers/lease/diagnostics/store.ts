@@ -2,7 +2,7 @@
 export interface DiagnosticsStore {
   write(bundle: {
     readonly lease: string
-    /** The `ownerKey` of the requester, who alone may read the bundle. */
+    /** The `ownerKey` of the requester, without which the bundle is not found. */
     readonly owner: string
     readonly capturedAt: number
     readonly keptUntil: number

@@ -1,14 +1,17 @@
 /** `/v1/leases/{id}/diagnostics`: the bundle that was made when the lease ended. It outlives the lease, until it is pruned. */
+
+import { json } from 'node:stream/consumers'
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { ownerKey } from '../../../core/access/owner.ts'
+import { BUNDLE_INDEX, ownerKey } from '../../../core/access/owner.ts'
 import type { StoredDiagnostics } from '../../deps.ts'
 import { ApiError } from '../../errors.ts'
+import { auditCall } from '../../server/audit-call.ts'
 import { DiagnosticsView } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { diagnosticsUrl } from '../lease-view.ts'
-import { ownLease } from '../own-lease.ts'
+import { mayInspect, readableLease } from '../own-lease.ts'
 import { type LeaseParams, leaseRoute } from './lease.ts'
 
 type Params = Static<typeof LeaseParams>
@@ -67,12 +70,24 @@ async function stored(
   const { deps, sessions, store } = services
   const { id } = request.params
   const principal = sessions.principalOf(request)
-  const found = await deps.diagnostics?.find(id, ownerKey(principal))
+  const found = (await deps.diagnostics?.find(id, ownerKey(principal))) ?? (await ofAnother(services, request))
   if (found !== undefined) return found
-  const { status } = await ownLease(store, principal, id)
+  const { status } = await readableLease(store, principal, id)
   const ended = status?.endedAt !== undefined
   throw new ApiError(
     'diagnostics_not_found',
     ended ? { error: 'Diagnostics are being captured, try again shortly' } : {},
   )
+}
+
+async function ofAnother(services: LeaseServices, request: FastifyRequest<{ Params: Params }>) {
+  const { diagnostics } = services.deps
+  const { id } = request.params
+  const principal = services.sessions.principalOf(request)
+  const index = principal.rule.leases?.includes('inspect') ? await diagnostics?.find(id, BUNDLE_INDEX) : undefined
+  if (index === undefined) return undefined
+  const { owner, pool } = (await json(await index.open())) as { owner: string; pool: string }
+  const bundle = mayInspect(principal, pool) ? await diagnostics?.find(id, owner) : undefined
+  if (bundle) auditCall(services, request, 'lease.inspect', { lease: id, pool, requester: owner, what: 'diagnostics' })
+  return bundle
 }

@@ -19,7 +19,7 @@ import { durationField } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
-import { isOwn, ownLease, ownLeaseNow, releasableLease } from '../own-lease.ts'
+import { isOwn, ownLease, ownLeaseNow, readableLease, releasableLease } from '../own-lease.ts'
 
 export const LeaseParams = Type.Object({ id: text('Id of the lease.') })
 type Params = Static<typeof LeaseParams>
@@ -45,7 +45,7 @@ export const leaseRoute = routeSchemas({
 const GET_SCHEMA = leaseRoute('getLease', {
   summary: 'Get a lease',
   description:
-    'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig.',
+    'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig. With `inspect` under `leases`, the caller also gets the kept leases of others.',
   querystring: WaitQuery,
   response: { 200: LeaseDetail },
   errors: ['invalid_wait', 'invalid_request'],
@@ -65,6 +65,17 @@ const EXTEND_SCHEMA = leaseRoute('extendLease', {
     'extension_refused',
     'conflict_retryable',
   ],
+})
+const KeepBody = Type.Object({ ttl: text('How long to keep the cluster from now, such as `30m`.') })
+type KeepRoute = { Params: Params; Body: Static<typeof KeepBody> }
+const KEEP_SCHEMA = leaseRoute('keepLease', {
+  summary: 'Keep a cluster for inspection',
+  description:
+    'The lease ends after `ttl`, or as late as the policy allows, and no longer when it is idle. Callers with `inspect` under `leases` can use it. A second request changes nothing.',
+  querystring: FieldValidation,
+  body: KeepBody,
+  response: { 200: LeaseExtended },
+  errors: ['invalid_ttl', 'lease_not_bound', 'conflict_retryable'],
 })
 const RELEASE_SCHEMA = leaseRoute('releaseLease', {
   summary: 'Release a lease',
@@ -105,6 +116,7 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
       return { expires_at: expiresAt }
     },
   )
+  app.post<KeepRoute>('/v1/leases/:id/keep', { ...options, schema: KEEP_SCHEMA }, (request) => keep(services, request))
   app.delete<ReleaseRoute>('/v1/leases/:id', { ...options, schema: RELEASE_SCHEMA }, async (request, reply) => {
     await releaseLease(services, request)
     return reply.status(204).send()
@@ -129,6 +141,14 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
   )
 }
 
+async function keep(services: LeaseServices, request: FastifyRequest<KeepRoute>) {
+  const lease = await ownLease(services.store, services.sessions.principalOf(request), request.params.id)
+  const kept = await services.writes.keep(lease, durationField(request.body.ttl, 'ttl') ?? 0)
+  const expiresAt = kept.status?.expiresAt
+  auditCall(services, request, 'lease.keep', { ...leaseAuditFields(kept), expiresAt })
+  return { expires_at: expiresAt }
+}
+
 async function getLease(
   services: LeaseServices,
   request: FastifyRequest<{ Params: Params; Querystring: Static<typeof WaitQuery> }>,
@@ -138,14 +158,20 @@ async function getLease(
   const { id } = request.params
   const principal = sessions.principalOf(request)
   const ms = waitMs(request.query.wait, limits.longestWaitMs)
-  let current = await ownLease(store, principal, id)
+  let current = await readableLease(store, principal, id)
   if (ms > 0 && phaseOf(current) === 'Pending') {
     await longPoll(services, reply, { store, name: id, ms, done: (lease) => phaseOf(lease) !== 'Pending' })
     current = ownLeaseNow(store, sessions.principalOf(request), id)
   }
   const answer = await leaseAnswer(services, current, request)
   if (answer.phase === 'Pending') reply.header('retry-after', String(retryAfterSeconds(answer.estimate_seconds)))
-  return answer
+  if (isOwn(current, principal)) return answer
+  auditCall(services, request, 'lease.inspect', {
+    ...leaseAuditFields(current),
+    requester: ownerOf(current),
+    what: 'cluster',
+  })
+  return { ...answer, metadata: undefined }
 }
 
 async function refuseWhileForking({ store }: LeaseServices, source: ClusterLease): Promise<void> {

@@ -86,3 +86,22 @@ test.each([
   const { leases } = (await as('auditor', 'GET', '/v1/overview?collections=leases')).body
   expect(leases.flatMap(({ job }: { job?: object }) => job ?? [])).toEqual(isShown ? [{ name: 'test', url: run }] : [])
 })
+
+test('`inspect` opens a cluster of its pools only after its holder has kept it, and grants nothing else', async () => {
+  await world.policy('colleague', 'colleague', { leases: ['inspect'] })
+  await world.policy('stranger', 'stranger', { pools: ['b'], leases: ['inspect'] })
+  await world.synced()
+  const url = `/v1/leases/${id}`
+  expect((await as('colleague', 'GET', url)).status).toBe(404)
+  expect((await world.call('POST', `${url}/keep`, { ttl: '5m' }, { authorization: 'Bearer colleague' })).status).toBe(
+    404,
+  )
+  for (const ttl of ['', '0s', 'soon']) expect((await world.call('POST', `${url}/keep`, { ttl })).status).toBe(400)
+  const kept = await world.call('POST', `${url}/keep`, { ttl: '5m' })
+  expect((await world.call('POST', `${url}/keep`, { ttl: '9m' })).body).toEqual(kept.body)
+  const { body } = await as('colleague', 'GET', url)
+  expect(body).toMatchObject({ ...kept.body, kubeconfig: expect.any(String) })
+  expect(body.metadata).toBeUndefined()
+  for (const token of ['stranger', 'admin']) expect((await as(token, 'GET', url)).status).toBe(404)
+  expect((await as('colleague', 'DELETE', url)).status).toBe(404)
+})

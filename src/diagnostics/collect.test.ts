@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { KubeError } from '../../../kube/errors.ts'
+import { KubeError } from '../kube/errors.ts'
 import { type CollectOptions, collect } from './collect.ts'
 import { redact } from './redact.ts'
 
@@ -28,15 +28,12 @@ const pod = {
 /** Answers by path without the query; others are empty lists. */
 function guest(answers: Record<string, unknown>) {
   const asked: string[] = []
-  return {
-    asked,
-    async raw(_method: string, path: string) {
-      asked.push(path)
-      const answer = answers[path.split('?')[0] ?? '']
-      if (answer instanceof Error) throw answer
-      return answer ?? { items: [] }
-    },
+  const read = async (path: string) => {
+    asked.push(path)
+    const answer = answers[path] ?? answers[path.split('?')[0] ?? '']
+    return answer instanceof KubeError ? { failure: answer.code } : { body: answer ?? { items: [] } }
   }
+  return Object.assign(read, { asked })
 }
 
 describe('collect', () => {
@@ -73,10 +70,46 @@ describe('collect', () => {
     expect(Object.keys(resources)).toContain('persistentvolumeclaims')
   })
 
-  it('stops after one request to an unreachable cluster', async () => {
-    const cluster = guest({ '/api/v1/events': new KubeError('Unreachable', 'refused') })
+  it('reads each custom kind once and without credentials, goes on past one that hangs, and names the other kinds', async () => {
+    const kinds = (...names: string[]) => ({ resources: names.map((name) => ({ name, verbs: ['list'] })) })
+    const spec = { size: 2, db: { adminPassword: 'hunter2', url: 'pg://me:hunter2@db' }, secretName: 'tls' }
+    const cluster = guest({
+      '/api/v1': kinds('pods', 'secrets'),
+      '/apis': { groups: [{ name: 'a.io', versions: [{ groupVersion: 'a.io/v2' }, { groupVersion: 'a.io/v1' }] }] },
+      '/apis/a.io/v2': kinds('hangs', 'widgets'),
+      '/apis/a.io/v1': kinds('widgets', 'clustersecrets'),
+      '/apis/a.io/v2/hangs': new KubeError('Unreachable', 'timeout'),
+      '/apis/a.io/v2/widgets': { items: [{ spec }] },
+      '/apis/a.io/v1/clustersecrets': {
+        items: [{ kind: 'ClusterSecret', spec: { a: 'hunter2' }, status: { phase: 'New' } }],
+      },
+    })
+    const collected = await collect(cluster, OPTIONS)
+    expect(collected).toMatchObject({
+      resources: {
+        'widgets.a.io': [{ spec: { size: 2, secretName: 'tls' } }],
+        'clustersecrets.a.io': [{ status: { phase: 'New' } }],
+      },
+      omitted: ['hangs.a.io: Unreachable'],
+      skipped: ['secrets'],
+    })
+    expect(JSON.stringify(collected)).not.toContain('hunter2')
+  })
+
+  it('keeps the warnings among too many Events', async () => {
+    const [normal, warning] = ['a', 'b'].map((uid) => ({ metadata: { uid } }))
+    const cluster = guest({
+      '/api/v1/events': { items: [normal], metadata: { continue: 'x' } },
+      '/api/v1/events?limit=500&fieldSelector=type%3DWarning': { items: [warning] },
+    })
+    expect((await collect(cluster, OPTIONS)).resources['events']).toMatchObject([warning, normal])
+  })
+
+  it('stops after two requests to an unreachable cluster', async () => {
+    const refused = new KubeError('Unreachable', 'refused')
+    const cluster = guest({ '/api/v1/events': refused, '/version': refused })
     const { omitted } = await collect(cluster, OPTIONS)
-    expect(cluster.asked).toHaveLength(1)
+    expect(cluster.asked).toHaveLength(2)
     expect(omitted).toContain('pods: the cluster does not answer')
   })
 

@@ -1,13 +1,13 @@
 /** Redacts objects for a bundle: removes bookkeeping and anything that may contain a credential. */
-import type { DraftObject } from '../../../api/resource.ts'
-import { isRecord } from '../../../base/is-record.ts'
+import type { DraftObject } from '../api/resource.ts'
+import { isRecord } from '../base/is-record.ts'
 
 const LEFT_OUT = '(left out)'
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** Returns a copy without literal values of variables and probe headers, arguments, and kubectl's applied manifest. */
 export function redact(object: DraftObject): object {
-  const { managedFields: _bookkeeping, annotations, ...metadata } = object.metadata as Record<string, unknown>
+  const { managedFields: _bookkeeping, annotations, ...metadata } = (object.metadata ?? {}) as Record<string, unknown>
   const kept = Object.entries((annotations ?? {}) as Record<string, string>).filter(([key]) => key !== LAST_APPLIED)
   return withoutValues({ ...object, metadata: { ...metadata, annotations: Object.fromEntries(kept) } }) as object
 }
@@ -27,3 +27,27 @@ function withoutValues(value: unknown, key?: string): unknown {
 
 const withoutValue = (pair: unknown): unknown =>
   isRecord(pair) && 'value' in pair ? { ...pair, value: LEFT_OUT } : pair
+
+const CREDENTIAL =
+  /(passw(or)?d|passphrase|secret|token|credential|(private|api|access|secret)[-_]?key|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i
+const URL_LOGIN = /(?<=:\/\/)[^\s/@]+(?=@)/g
+
+/** Only its author knows what a custom resource means, so the names of its kind and its fields decide which texts are left out. */
+export function redactCustom(object: DraftObject): object {
+  const parts = Object.entries(redact(object)).map(([name, part]) => {
+    const isContent = !['apiVersion', 'kind', 'metadata', 'status'].includes(name)
+    return [name, withoutCredentials(part, isContent && (CREDENTIAL.test(name) || CREDENTIAL.test(object.kind ?? '')))]
+  })
+  return Object.fromEntries(parts)
+}
+
+function withoutCredentials(value: unknown, isSecret: boolean): unknown {
+  if (Array.isArray(value)) return value.map((item) => withoutCredentials(item, isSecret))
+  if (!isRecord(value)) {
+    if (isSecret) return LEFT_OUT
+    return typeof value === 'string' ? value.replace(URL_LOGIN, LEFT_OUT) : value
+  }
+  return Object.fromEntries(
+    Object.entries(value).map(([name, part]) => [name, withoutCredentials(part, isSecret || CREDENTIAL.test(name))]),
+  )
+}

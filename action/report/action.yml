@@ -1,0 +1,9 @@
+name: Report on the leased clusters
+description: Writes the objects, Events and logs of the job's clusters to a folder, and prints what is not ready.
+inputs:
+  report-dir:
+    description: The folder, which gets a subfolder for each lease.
+    default: kobe-report
+runs:
+  using: node24
+  main: ../generated/main.js

@@ -1,0 +1,6 @@
+const UNDER_K8S_IO =
+  'admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration'
+const GROUPS: ReadonlySet<string> = new Set(UNDER_K8S_IO.split(' ').map((name) => `${name}.k8s.io`))
+
+/** Whether Kubernetes itself serves the API group. That of a CRD always has a dot. */
+export const isBuiltinGroup = (group: string): boolean => !group.includes('.') || GROUPS.has(group)

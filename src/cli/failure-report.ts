@@ -1,0 +1,73 @@
+/**
+ * What `with-lease`, the action and the template say and leave when a job fails. The cluster is read with the job's kubeconfig, so
+ * the server needs no storage. Nothing here throws, because that would hide the job's own failure.
+ */
+import { join } from 'node:path'
+import { errorMessage } from '../base/error-message.ts'
+import { KobeError } from '../client/errors.ts'
+import { accessOf } from '../client/keep-alive.ts'
+import { targetOf } from '../client/probe-cluster.ts'
+import { exchange } from '../client/transport.ts'
+import { collect, type Guest, LIMITS } from '../diagnostics/collect.ts'
+import { summarize } from '../diagnostics/summary.ts'
+import { bundleFiles, plainName, writeBundle } from './unpack-diagnostics.ts'
+import { UserError } from './user-error.ts'
+
+type Say = (line: string) => void
+interface Lease {
+  readonly id: string
+  readonly kubeconfig: string
+}
+
+export async function reportFailure(
+  lease: Lease,
+  dir: string | undefined,
+  say: Say,
+  signal?: AbortSignal,
+): Promise<void> {
+  const logLines = dir === undefined ? undefined : LIMITS.logLines
+  const start = new Date()
+  try {
+    const hasTime = () => Date.now() - start.getTime() < LIMITS.totalMs
+    const collected = await collect(guestOf(lease, signal), { maxBytes: LIMITS.maxBytes, logLines, hasTime })
+    const { omitted } = collected
+    const summary = [...summarize(collected), ...omitted.slice(0, 2).map((what) => `not read: ${what}`)]
+    for (const line of summary) say(line)
+    if (dir === undefined) return
+    const folder = join(dir, plainName(lease.id))
+    const head = { lease_id: lease.id, captured_at: start.toISOString(), complete: omitted.length === 0, summary }
+    writeBundle(folder, bundleFiles({ ...head, ...collected }), true)
+    say(`the cluster's objects, Events and logs are in ${folder}`)
+  } catch (error) {
+    if (!signal?.aborted) say(`no report on ${lease.id} was made: ${withCause(error)}`)
+  }
+}
+
+/** Returns whether the cluster is kept. */
+export async function reportKeeping(id: string, expiry: Promise<string>, say: Say): Promise<boolean> {
+  try {
+    say(`${id} is kept until ${await expiry}; open it with \`kobe wait lease ${id} --kubeconfig kept.yaml\``)
+    return true
+  } catch (error) {
+    say(`${id} could not be kept: ${withCause(error)}`)
+    return false
+  }
+}
+
+const withCause = (error: unknown): string =>
+  (error instanceof KobeError || error instanceof UserError) && error.why
+    ? `${error.message} (${error.why})`
+    : errorMessage(error)
+
+function guestOf(lease: Lease, signal: AbortSignal | undefined): Guest {
+  const target = targetOf(accessOf(lease))
+  return async (path) => {
+    try {
+      const { status, body } = await exchange(target, { method: 'GET', path, signal, timeoutMs: LIMITS.requestMs })
+      return status === 200 ? { body } : { failure: `status ${status}` }
+    } catch (error) {
+      if (!(error instanceof KobeError)) throw error
+      return { failure: 'Unreachable' }
+    }
+  }
+}
