@@ -36,8 +36,12 @@ async function runPackage() {
       'install it again with scripts enabled, or install the tarball that `npm pack` writes in a clone',
     )
   enableCompileCache()
+  // An older Node.js cannot load the bundle, while the entry says which version is needed.
+  const canServe = major >= 24 || (major === 22 && minor >= 19)
   await run(
-    process.argv[2] === 'with-lease' && process.argv.includes('--local') ? join(root, 'dist', 'local.js') : entry,
+    canServe && process.argv[2] === 'with-lease' && process.argv.includes('--local')
+      ? join(root, 'dist', 'local.js')
+      : entry,
   )
 }
 

@@ -32,9 +32,9 @@ export function writeTemporary(lease: LeaseKubeconfig): TemporaryKubeconfig {
   }
 }
 
-export function makeTemporaryFolder(): string {
+export function makeTemporaryFolder(prefix = 'kobe-'): string {
   try {
-    return mkdtempSync(join(tmpdir(), 'kobe-'))
+    return mkdtempSync(join(tmpdir(), prefix))
   } catch (cause) {
     const why = errorMessage(cause)
     const fix = 'set TMPDIR to a writable directory'

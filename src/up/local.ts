@@ -10,7 +10,7 @@ import { errorMessage } from '../base/error-message.ts'
 import type { CommandContext } from '../cli/define-command.ts'
 import { cleanUpAfterKobe } from '../cli/lease-files.ts'
 import type { Output } from '../cli/output.ts'
-import { makeTemporaryFolder } from '../client/temporary-kubeconfig.ts'
+import type { LeasedCluster } from '../client/lease-cluster.ts'
 import { processEnv, readWebhookAllow } from '../config.ts'
 import { createPki, renderKubeconfig, startControlPlane } from '../control-plane/index.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
@@ -18,6 +18,7 @@ import { systemClock as clock } from '../kube/clock.ts'
 import { type Log, silentLog } from '../kube/log.ts'
 import { startOperator } from '../operator/operator.ts'
 import { KOBE_VERSION } from '../version.ts'
+import { makeLocalFolder, noteKubeconfig } from './local-folder.ts'
 import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL } from './seed.ts'
 import { EMBEDDED_VERSION } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
@@ -26,6 +27,7 @@ interface LocalKobe {
   readonly endpoint: string
   readonly token: string
   readonly pool: string
+  onLeased(cluster: LeasedCluster): void
 }
 
 const LOOPBACK = '127.0.0.1'
@@ -40,7 +42,9 @@ export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe)
 
 async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<LocalKobe> {
   const { output, signal } = context
-  const stateDir = makeTemporaryFolder()
+  const stateDir = makeLocalFolder((error) =>
+    output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
+  )
   const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
   // Repeated signals and a closed stdout end the process without running the stops.
   process.once('exit', removeFiles)
@@ -92,7 +96,12 @@ async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<
     log,
   })
   onStop(() => operator.stop())
-  return { endpoint: operator.httpUrl, token, pool: FIRST_POOL }
+  return {
+    endpoint: operator.httpUrl,
+    token,
+    pool: FIRST_POOL,
+    onLeased: (cluster) => noteKubeconfig(stateDir, cluster),
+  }
 }
 
 /** Installing the CRDs through the API, which validates them, would take a fifth of the start. */

@@ -38,7 +38,7 @@ export const withLeaseCommand = defineCommand({
     '',
     'When the command exits, the cluster is released and the kubeconfig removed. If kobe itself is killed, the lease expires after',
     '--idle-timeout. After SIGKILL the command keeps running, and a private folder $TMPDIR/kobe-* keeps the kubeconfig. With --local,',
-    "a second one keeps the dead cluster's keys, and the files of leases that the command took stay too. No later run removes them.",
+    "a second one keeps the dead cluster's keys, and the next run removes both. The files of leases that the command took stay.",
     '',
     'If the command fails, kobe prints what is not ready in the cluster, and the last warnings.',
     '',
@@ -135,7 +135,7 @@ function checkLocalFlags({ options }: CommandInput): void {
 async function runLocally(context: CommandContext, flags: Flags): Promise<number> {
   requireServerRuntime('with-lease --local')
   const { withLocalKobe } = await import('../../up/local.ts')
-  return await withLocalKobe(context, ({ endpoint, token, pool }) => {
+  return await withLocalKobe(context, ({ endpoint, token, pool, onLeased }) => {
     if (flags.pool !== undefined && flags.pool !== pool) {
       throw usageError(
         `\`--\` must come before the command: ${flags.pool} was read as a pool, and --local has no such pool`,
@@ -143,7 +143,7 @@ async function runLocally(context: CommandContext, flags: Flags): Promise<number
       )
     }
     const api = createApi({ endpoint, token, source: '--local' })
-    return runWithLease(context, api, { ...flags, pool }, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
+    return runWithLease(context, api, { ...flags, pool, onLeased }, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
   })
 }
 
@@ -168,7 +168,14 @@ async function withPool(context: CommandContext, command: readonly string[], lef
 async function runWithLease(
   context: CommandContext,
   api: KobeApi,
-  { command, gracePeriodMs, receiptFile, onFailure, ...options }: Flags,
+  {
+    command,
+    gracePeriodMs,
+    receiptFile,
+    onFailure,
+    onLeased,
+    ...options
+  }: Flags & { onLeased?: (cluster: LeasedCluster) => void },
   extraVariables: Readonly<Record<string, string>> = {},
 ): Promise<number> {
   const { output, signal } = context
@@ -179,6 +186,7 @@ async function runWithLease(
     onTrouble: (error) => output.note(`kobe: ${error.message}${error.why === undefined ? '' : ` (${error.why})`}`),
     onEnded: (error) => output.note(errorLines({ message: 'the cluster is gone', why: error.why, fix: undefined })),
   }).finally(output.progressDone)
+  onLeased?.(cluster)
   output.hint(`${cluster.id}: cluster ${cluster.clusterName} until ${cluster.expiresAt ?? 'it is released'}`)
   const variables = { ...variablesOf(cluster), ...extraVariables }
   let exitCode: number

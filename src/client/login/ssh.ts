@@ -82,6 +82,8 @@ async function keyOfFile(path: string): Promise<SshKey> {
 /** Empty if there is none, which no key matches. */
 async function publicHalfOf(path: string): Promise<string> {
   const parsed = (await ssh2()).utils.parseKey(contentOf(path.replace(/(\.pub)?$/, '.pub')) ?? '')
+  if (!(parsed instanceof Error) && parsed.type !== ED25519)
+    throw noKey(`${path} is a key of type ${parsed.type}`, 'Kobe accepts only Ed25519 keys')
   return parsed instanceof Error ? '' : fingerprintOf(parsed.getPublicSSH())
 }
 

@@ -1,6 +1,7 @@
 /** The lease controller: its event sources and its reconcile function. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { ownerOf } from '../../core/access/owner.ts'
@@ -75,15 +76,22 @@ async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileR
   const now = deps.clock.now()
   const plan = planLease(observed, now)
   if (quota !== undefined && quota.held >= quota.cap) overQuota.add(ownerOf(lease))
-  notes.publish(lease, plan.notes)
+  // After a suspension, a heartbeat races with this end, which is therefore reported only once it is stored.
+  const isIdle = plan.notes.some(({ reason }) => reason === Reason.IdleTimeout)
+  if (!isIdle) notes.publish(lease, plan.notes)
   const result = await executeLease({ ...parts, observed, now, lease }, plan)
+  if (isIdle && result !== 'lost') notes.publish(lease, plan.notes)
   if (result === 'done')
     return { requeueAfterMs: earliest(plan.requeueAfterMs, throttle.holdMs(lease, plan.status) || undefined) }
   if (result !== 'gone') return undefined
-  // A lease that still has a finalizer stays, and is reconciled again.
+  recordIfGone(deps, lease, plan)
+  return {}
+}
+
+/** A lease that still has a finalizer stays, and is reconciled again. */
+function recordIfGone(deps: ControllerDeps, lease: ClusterLease, plan: ReturnType<typeof planLease>): void {
   const removed = plan.actions.some(({ kind }) => kind === 'RemoveFinalizer') ? Finalizer.leaseCleanup : undefined
   if ((lease.metadata.finalizers ?? []).every((name) => name === removed)) deps.caches.leases.recordDeletion(lease)
-  return {}
 }
 
 /** A lease is also reconciled when its instance or its token changes. */

@@ -16,8 +16,8 @@ export function waitingView(
   const { poolRef } = lease.spec
   const pool = deps.caches.pools.get(deps.namespace, poolRef)
   const now = deps.clock.now()
-  // The outlook knows only the members that are not free, and a new lease is about to get one that is.
-  const isAboutToBind = lease.status === undefined && (pool?.status?.ready ?? 0) > 0
+  // The outlook knows only the members that are not free, and a new lease is about to get one that is. A fork has its own while it is copied.
+  const isAboutToBind = lease.status === undefined ? (pool?.status?.ready ?? 0) > 0 : lease.status.binding !== undefined
   const estimate = isAboutToBind ? undefined : estimateWait(outlooks.of(poolRef), lease.status?.queuePosition ?? 1, now)
   const timeoutAt = queueTimeoutAt({ lease, pool })
   return omitUndefined({

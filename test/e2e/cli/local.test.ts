@@ -86,13 +86,22 @@ test('takes back the leases of its command, and names a missing `--`', { timeout
   }),
 )
 
-test('has no process beside the command, and cleans up after a signal', { timeout: 240_000 }, () =>
-  inEmptyFolder(async (job) => {
-    const { running, pid } = await startWaitingJob(job)
-    const children = childrenOf(running.pid)
-    running.child.kill('SIGHUP')
-    expect(await running.exited).toBe(129)
-    expect(children).toEqual([pid])
-    expect(readdirSync(job.temporary)).toEqual([])
-  }),
+test(
+  'has no process beside the command, and cleans up after a signal and after a killed run',
+  { timeout: 240_000 },
+  () =>
+    inEmptyFolder(async (job) => {
+      const killed = await startWaitingJob(job)
+      const folders = readdirSync(job.temporary)
+      const { running, pid } = await startWaitingJob(job)
+      expect(readdirSync(job.temporary)).toEqual(expect.arrayContaining(folders))
+      for (const each of [killed.running.pid, killed.pid]) process.kill(each, 'SIGKILL')
+      await killed.running.exited
+      expect(await shell(job, 'kobe with-lease --local -- true')).toMatchObject({ code: 0 })
+      const children = childrenOf(running.pid)
+      running.child.kill('SIGHUP')
+      expect(await running.exited).toBe(129)
+      expect(children).toEqual([pid])
+      expect(readdirSync(job.temporary)).toEqual([])
+    }),
 )

@@ -116,6 +116,10 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
     await eventually('the lease is held', 60_000, async () => holding.output().includes('Ctrl-C'))
     holding.child.kill('SIGINT')
     expect(await holding.exited).toBe(130)
+    expect(await shell(project, 'kobe with-lease --local -- true', old)).toMatchObject({
+      code: 125,
+      stderr: expect.stringContaining('needs Node.js 22.19'),
+    })
     expect(await shell(project, 'kobe up', old)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('needs Node.js 22.19'),

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createHttpWorld, type HttpWorld } from '../../../../test/support/harness/http-world.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/harness/http-world.ts'
+import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 
 let world: HttpWorld
 let id: string
@@ -63,4 +64,21 @@ test('a fork that cannot succeed is refused with the reason', async () => {
   expect(await refusal({ from: other })).toContain('it is Pending')
   await world.bind(other)
   expect(await refusal({ from: other })).toContain('cannot copy a running cluster')
+})
+
+test('a fork that has its member gets no estimate from the queue', async () => {
+  const name = (await post({ from: id })).body.id
+  await world.bind(name)
+  const estimateWith = async (status: object) => {
+    await world.kube.patch(
+      CLUSTER_LEASES,
+      { name, namespace: NAMESPACE },
+      { type: 'merge', body: { status } },
+      { subresource: 'status' },
+    )
+    await world.synced()
+    return (await world.call('GET', `/v1/leases/${name}`)).body.estimate_seconds
+  }
+  expect(await estimateWith({ phase: 'Pending' })).toBeUndefined()
+  expect(await estimateWith({ binding: null })).toBeGreaterThan(0)
 })

@@ -127,6 +127,8 @@ describe.runIf(needs('kubectl', 'openssh'))('kobe login', () => {
   test('with a key file, also for requests with a body and for waits', async () => {
     const user = newUser()
     expect(await user.kobe('login', '--ssh')).toMatchObject({ code: 3, stderr: expect.stringContaining('ssh-add') })
+    const rsa = await createSshKey(join(server.kobe.dir, 'rsa'), 'grace', '-t', 'rsa', '-b', '2048')
+    expect((await user.kobe('login', '--ssh-key', rsa.path)).stderr).toContain('accepts only Ed25519')
     expect((await user.kobe('login', '--ssh-key', key.path)).stdout).toContain('as grace.')
     const leased = await user.kobe('with-lease', 'ci-small', '--', KUBECTL, 'get', 'namespaces')
     expect(leased).toMatchObject({ code: 0, stdout: expect.stringContaining('kube-system') })

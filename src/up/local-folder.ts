@@ -1,0 +1,50 @@
+/** The folder of a `--local` run. Its name says whose it is, so that a later run can remove what SIGKILL has left. */
+import { hash } from 'node:crypto'
+import { lstatSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { hostname, tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { codeOf } from '../base/error-code.ts'
+import { contentOf, writePrivate } from '../client/save-file.ts'
+import { makeTemporaryFolder } from '../client/temporary-kubeconfig.ts'
+
+const LEASE_FILE = 'lease.json'
+
+export function makeLocalFolder(onError: (error: unknown) => void): string {
+  // Containers may share a temporary folder, and a process ID means nothing outside its own.
+  const space = [hostname(), statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino].join()
+  const prefix = `kobe-${hash('sha256', space).slice(0, 8)}-`
+  const folder = makeTemporaryFolder(`${prefix}${process.pid}-`)
+  try {
+    for (const name of readdirSync(tmpdir()))
+      if (name.startsWith(prefix) && isGone(Number.parseInt(name.slice(prefix.length), 10)))
+        remove(join(tmpdir(), name))
+  } catch (error) {
+    onError(error)
+  }
+  return folder
+}
+
+export function noteKubeconfig(
+  folder: string,
+  { kubeconfigPath, kubeconfig }: { kubeconfigPath: string; kubeconfig: string },
+): void {
+  writePrivate(join(folder, LEASE_FILE), JSON.stringify({ kubeconfigPath, kubeconfig }))
+}
+
+function isGone(pid: number): boolean {
+  try {
+    return !process.kill(pid, 0)
+  } catch (error) {
+    return codeOf(error) === 'ESRCH'
+  }
+}
+
+function remove(folder: string): void {
+  const stats = lstatSync(folder, { throwIfNoEntry: false })
+  if (!stats?.isDirectory() || stats.uid !== process.getuid?.()) return
+  const { kubeconfigPath, kubeconfig } = JSON.parse(contentOf(join(folder, LEASE_FILE))?.toString() ?? '{}')
+  // A kubeconfig to which the job has added something stays.
+  if (kubeconfigPath && contentOf(kubeconfigPath)?.toString() === kubeconfig)
+    rmSync(dirname(kubeconfigPath), { recursive: true, force: true })
+  rmSync(folder, { recursive: true, force: true })
+}
