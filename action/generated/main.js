@@ -3,7 +3,7 @@ import { BlockList, isIP } from "node:net";
 import { homedir, tmpdir } from "node:os";
 import { X509Certificate, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import tls from "node:tls";
 import { request } from "node:http";
 import { delimiter, dirname, join, resolve } from "node:path";
@@ -117,6 +117,17 @@ function isRecord(value) {
 	return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 var init_is_record = __esmMin((() => {}));
+// src/base/parse-json.ts
+init_errors();
+init_config();
+init_is_record();
+function parseJson(text) {
+	try {
+		return JSON.parse(text);
+	} catch {
+		return;
+	}
+}
 // src/base/error-code.ts
 function codeOf(error) {
 	if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
@@ -152,7 +163,6 @@ var system_ca_exports = __exportAll({ systemCertificates: () => systemCertificat
 var BUNDLES, systemCertificates;
 var init_system_ca = __esmMin((() => {
 	init_once();
-	init_config();
 	BUNDLES = [
 		"/etc/ssl/certs/ca-certificates.crt",
 		"/etc/pki/tls/certs/ca-bundle.crt",
@@ -442,9 +452,7 @@ var ANSWER_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_ANSWER_BYTES, exchange, exchangeS
 var init_transport = __esmMin((() => {
 	init_error_code();
 	init_error_message();
-	init_is_record();
 	init_proxy();
-	init_errors();
 	init_open_request();
 	ANSWER_TIMEOUT_MS = 9e4;
 	CONNECT_TIMEOUT_MS = 1e4;
@@ -494,6 +502,7 @@ function command$1(name, value) {
 	const escaped = value.replace(/[%\r\n]/g, encodeURIComponent);
 	process.stdout.write(`::${name}::${escaped}\n`);
 }
+const jobFolders = (env) => (env["KOBE_ACTION_FOLDERS"] ?? "").split("\n").filter(existsSync);
 function githubRunner(env) {
 	const input = (name) => env[`INPUT_${name.toUpperCase()}`]?.trim() || void 0;
 	const append = (file, text) => appendFileSync(env[file] ?? "", text);
@@ -501,17 +510,24 @@ function githubRunner(env) {
 		const end = randomUUID();
 		for (const [name, value] of Object.entries(values)) append(file, `${name}<<${end}\n${value}\n${end}\n`);
 	};
+	const folders = jobFolders(env);
+	const own = env["STATE_folder"] || void 0;
 	return {
 		input,
-		credentials: () => jobCredentials(env, input("audience") ?? "kobe"),
+		credentials: (audience = "kobe") => jobCredentials(env, audience),
+		reportDir: void 0,
+		hasIdToken: Boolean(env["ACTIONS_ID_TOKEN_REQUEST_URL"]),
 		metadata: {
 			run: `${env["GITHUB_SERVER_URL"]}/${env["GITHUB_REPOSITORY"]}/actions/runs/${env["GITHUB_RUN_ID"]}`,
-			job: env["GITHUB_JOB"] ?? "",
+			job: jobName(env["GITHUB_JOB"] ?? "", parseJson(input("matrix") ?? "")),
 			commit: env["GITHUB_SHA"] ?? ""
 		},
-		savedFolder: env["STATE_folder"] || void 0,
+		savedFolder: own === void 0 || existsSync(own) ? own : folders.at(-1) ?? own,
 		temporaryFolder: env["RUNNER_TEMP"],
-		saveFolder: (folder) => assign("GITHUB_STATE", { folder }),
+		saveFolder(folder) {
+			assign("GITHUB_STATE", { folder });
+			assign("GITHUB_ENV", { KOBE_ACTION_FOLDERS: [...folders, folder].join("\n") });
+		},
 		mask: (secret) => command$1("add-mask", secret),
 		publish(_folder, { variables, outputs, path }) {
 			assign("GITHUB_ENV", variables);
@@ -523,6 +539,10 @@ function githubRunner(env) {
 			else command$1(level, logLine(text));
 		}
 	};
+}
+function jobName(job, matrix) {
+	const leaves = (value) => typeof value === "object" ? Object.values(value ?? {}).flatMap(leaves) : [value];
+	return isRecord(matrix) ? `${job} (${leaves(matrix).join(", ").slice(0, 100)})` : job;
 }
 function jobCredentials(env, audience) {
 	const [address, token] = [env["ACTIONS_ID_TOKEN_REQUEST_URL"], env["ACTIONS_ID_TOKEN_REQUEST_TOKEN"]];
@@ -670,11 +690,13 @@ function gitlabRunner(env) {
 			};
 			throw new KobeError("config", "the job has no ID token", { fix: "declare KOBE_ID_TOKEN under `id_tokens`, or set KOBE_TOKEN" });
 		},
+		hasIdToken: Boolean(env["KOBE_ID_TOKEN"]),
 		metadata: {
 			run: env["CI_JOB_URL"] ?? "",
 			job: env["CI_JOB_NAME"] ?? "",
 			commit: env["CI_COMMIT_SHA"] ?? ""
 		},
+		reportDir: resolve(env["CI_PROJECT_DIR"] ?? "", env["KOBE_REPORT_DIR"] || "kobe-report"),
 		savedFolder: void 0,
 		temporaryFolder: void 0,
 		saveFolder: () => void 0,
@@ -779,8 +801,45 @@ var init_user_file = __esmMin((() => {
 	init_errors();
 	lineAt = (text, offset) => text.slice(0, offset).split("\n").length;
 }));
-// src/cli/dotenv.ts
+// src/cli/user-error.ts
 init_omit_undefined();
+const EXIT = {
+	ok: 0,
+	failure: 1,
+	usage: 2,
+	auth: 3,
+	notFound: 4,
+	timeout: 5,
+	unavailable: 6,
+	quota: 7,
+	stalled: 8,
+	operationFailed: 9,
+	operationCancelled: 10,
+	refused: 11,
+	unproven: 12,
+	faulty: 13,
+	doubtful: 14,
+	withLease: 125,
+	hangup: 129,
+	interrupted: 130,
+	terminated: 143
+};
+var UserError = class extends Error {
+	name = "UserError";
+	why;
+	fix;
+	exitCode;
+	constructor(message, options = {}) {
+		super(message, options.cause === void 0 ? void 0 : { cause: options.cause });
+		this.why = options.why;
+		this.fix = options.fix;
+		this.exitCode = options.exitCode ?? EXIT.failure;
+	}
+};
+EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
+EXIT.notFound, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
+// src/cli/dotenv.ts
 function leaseVariables(lease, kubeconfigPath) {
 	return {
 		KUBECONFIG: kubeconfigPath,
@@ -790,266 +849,52 @@ function leaseVariables(lease, kubeconfigPath) {
 		...lease.expires_at === void 0 ? {} : { KOBE_EXPIRES_AT: lease.expires_at }
 	};
 }
-// src/base/short-duration.ts
-function shortDuration(ms) {
-	const seconds = Math.max(0, Math.round(ms / 1e3));
-	if (seconds < 60) return `${seconds}s`;
-	const minutes = Math.floor(seconds / 60);
-	if (minutes < 60) return `${minutes}m`;
-	return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
+// src/client/probe-cluster.ts
+init_is_record();
+init_errors();
+init_transport();
+const PROBE_TIMEOUT_MS = 5e3;
+const ENDED_STATUSES = [
+	401,
+	409,
+	410
+];
+const DOWN_STATUSES = [
+	502,
+	503,
+	504
+];
+const targetOf = ({ server, caData, token }) => omitUndefined({
+	endpoint: server,
+	source: "the kubeconfig",
+	token,
+	ca: caData && Buffer.from(caData, "base64").toString()
+});
+async function probeCluster(access) {
+	if (!URL.canParse(access.server)) return { state: "unknown" };
+	try {
+		const request = {
+			method: "GET",
+			path: "/version",
+			timeoutMs: PROBE_TIMEOUT_MS
+		};
+		return probeOf(await exchange(targetOf(access), request));
+	} catch (error) {
+		if (!(error instanceof KobeError)) throw error;
+		return { state: isRecord(error.cause) && error.cause["connected"] === true ? "down" : "unknown" };
+	}
 }
-// src/cli/progress.ts
-const FIRST_REPEAT_MS = 3e4;
-const MAX_REPEAT_MS = 3e5;
-function createLogProgress(stderr, now = () => performance.now()) {
-	const printed = new Set();
-	let intervalMs = FIRST_REPEAT_MS;
-	let printedAt = 0;
+function probeOf({ status, body }) {
+	const message = isRecord(body) && typeof body["message"] === "string" ? body["message"] : void 0;
+	if (ENDED_STATUSES.includes(status)) return {
+		state: "ended",
+		message
+	};
 	return {
-		show(text) {
-			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
-			if (printed.has(wording)) {
-				if (now() - printedAt < intervalMs) return;
-				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
-			}
-			printed.add(wording);
-			printedAt = now();
-			stderr.write(`${text}\n`);
-		},
-		done() {
-			printed.clear();
-			intervalMs = FIRST_REPEAT_MS;
-		}
+		state: DOWN_STATUSES.includes(status) ? "down" : "up",
+		message
 	};
 }
-// src/client/event-parser.ts
-function createEventParser() {
-	throw new Error("this bundle reads no event streams");
-}
-var init_event_parser = __esmMin((() => {}));
-// src/client/generated/routes.ts
-var ROUTES;
-var init_routes = __esmMin((() => {
-	ROUTES = {
-		createLease: {
-			method: "POST",
-			path: "/v1/leases"
-		},
-		listLeases: {
-			method: "GET",
-			path: "/v1/leases"
-		},
-		getLease: {
-			method: "GET",
-			path: "/v1/leases/{id}"
-		},
-		extendLease: {
-			method: "PATCH",
-			path: "/v1/leases/{id}"
-		},
-		releaseLease: {
-			method: "DELETE",
-			path: "/v1/leases/{id}"
-		},
-		heartbeatLease: {
-			method: "POST",
-			path: "/v1/leases/{id}/heartbeat"
-		},
-		watchLease: {
-			method: "GET",
-			path: "/v1/leases/{id}/events"
-		},
-		getLeaseDiagnostics: {
-			method: "GET",
-			path: "/v1/leases/{id}/diagnostics"
-		},
-		downloadLeaseDiagnostics: {
-			method: "GET",
-			path: "/v1/leases/{id}/diagnostics/bundle"
-		},
-		planLease: {
-			method: "GET",
-			path: "/v1/leases/{id}/plan"
-		},
-		explainLease: {
-			method: "GET",
-			path: "/v1/leases/{id}/explain"
-		},
-		getReceipt: {
-			method: "GET",
-			path: "/v1/leases/{id}/receipt"
-		},
-		acknowledgeReceipt: {
-			method: "POST",
-			path: "/v1/leases/{id}/receipt/acknowledge"
-		},
-		listPools: {
-			method: "GET",
-			path: "/v1/pools"
-		},
-		getPool: {
-			method: "GET",
-			path: "/v1/pools/{name}"
-		},
-		explainPool: {
-			method: "GET",
-			path: "/v1/pools/{name}/explain"
-		},
-		planPool: {
-			method: "GET",
-			path: "/v1/pools/{name}/plan"
-		},
-		listPoolLeases: {
-			method: "GET",
-			path: "/v1/pools/{name}/leases"
-		},
-		listQuarantine: {
-			method: "GET",
-			path: "/v1/quarantine"
-		},
-		getQuarantine: {
-			method: "GET",
-			path: "/v1/quarantine/{name}"
-		},
-		retryQuarantine: {
-			method: "POST",
-			path: "/v1/quarantine/{name}/retry"
-		},
-		releaseQuarantine: {
-			method: "POST",
-			path: "/v1/quarantine/{name}/release"
-		},
-		listClusters: {
-			method: "GET",
-			path: "/v1/clusters"
-		},
-		createCluster: {
-			method: "POST",
-			path: "/v1/clusters"
-		},
-		getCluster: {
-			method: "GET",
-			path: "/v1/clusters/{name}"
-		},
-		deleteCluster: {
-			method: "DELETE",
-			path: "/v1/clusters/{name}"
-		},
-		planRollout: {
-			method: "GET",
-			path: "/v1/clusters/{name}/plan"
-		},
-		planRolloutOfSettings: {
-			method: "POST",
-			path: "/v1/clusters/{name}/plan"
-		},
-		setClusterSettings: {
-			method: "PATCH",
-			path: "/v1/clusters/{name}/settings"
-		},
-		setClusterKubeconfig: {
-			method: "PATCH",
-			path: "/v1/clusters/{name}/connection"
-		},
-		rotateCluster: {
-			method: "POST",
-			path: "/v1/clusters/{name}/rotate"
-		},
-		planRotation: {
-			method: "POST",
-			path: "/v1/clusters/{name}/rotate/plan"
-		},
-		freezeCluster: {
-			method: "POST",
-			path: "/v1/clusters/{name}/freeze"
-		},
-		unfreezeCluster: {
-			method: "DELETE",
-			path: "/v1/clusters/{name}/freeze"
-		},
-		listOperations: {
-			method: "GET",
-			path: "/v1/operations"
-		},
-		createOperation: {
-			method: "POST",
-			path: "/v1/operations"
-		},
-		getOperation: {
-			method: "GET",
-			path: "/v1/operations/{name}"
-		},
-		explainOperation: {
-			method: "GET",
-			path: "/v1/operations/{name}/explain"
-		},
-		cancelOperation: {
-			method: "POST",
-			path: "/v1/operations/{name}/cancel"
-		},
-		watchOperation: {
-			method: "GET",
-			path: "/v1/operations/{name}/events"
-		},
-		getStatus: {
-			method: "GET",
-			path: "/v1/status"
-		},
-		getDoctor: {
-			method: "GET",
-			path: "/v1/doctor"
-		},
-		getAuthDiscovery: {
-			method: "GET",
-			path: "/.well-known/kunobi-auth"
-		},
-		getOidcAuthorization: {
-			method: "GET",
-			path: "/oidc/authorization"
-		},
-		redeemOidcGrant: {
-			method: "POST",
-			path: "/oidc/token"
-		},
-		revokeOidcToken: {
-			method: "POST",
-			path: "/oidc/revoke"
-		},
-		getOverview: {
-			method: "GET",
-			path: "/v1/overview"
-		},
-		watchOverview: {
-			method: "GET",
-			path: "/v1/overview/events"
-		},
-		createLoginLink: {
-			method: "POST",
-			path: "/v1/login/links"
-		},
-		redeemLoginLink: {
-			method: "POST",
-			path: "/v1/login/links/redeem"
-		}
-	};
-}));
-// src/client/operations.ts
-function requestOf(id, { params, query, body }) {
-	const { method, path } = ROUTES[id];
-	return {
-		method,
-		path: pathOf(path, params, query),
-		body
-	};
-}
-function pathOf(template, params = {}, query = {}) {
-	const path = template.replaceAll(/\{(\w+)\}/g, (_, name) => encodeURIComponent(params[name] ?? ""));
-	const given = Object.entries(query).filter((entry) => entry[1] !== void 0);
-	return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
-}
-var init_operations = __esmMin((() => {
-	init_routes();
-}));
 // src/base/backoff.ts
 function backoffMs(failures, options = DEFAULT_BACKOFF) {
 	const { baseMs, multiplier = 2, maxMs, random } = options;
@@ -1143,222 +988,17 @@ var init_retry = __esmMin((() => {
 	retryPauseMs = (failures, shortestMs = 0) => Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2);
 	hadNoEffect = (error) => isBusy(error) || !wasSent(error);
 }));
-// src/client/api.ts
-function createApi(target, defaults = {}) {
-	const { clock = systemClock } = defaults;
-	const send = async (options, mayRepeat, transfer) => {
-		const { graceMs, leftMs = Number.POSITIVE_INFINITY } = options;
-		const deadline = clock.now() + leftMs;
-		const signal = graceMs && options.signal ? delayed(options.signal, graceMs) : options.signal;
-		const rethrow = (error) => {
-			if (isTransient(error) ? !hadNoEffect(error) : signal?.aborted) options.onUnknownOutcome?.();
-			throw error;
-		};
-		let attempts = 0;
-		const attempt = async () => {
-			attempts += 1;
-			signal?.throwIfAborted();
-			const timeoutMs = attemptTimeoutMs(deadline - clock.now(), options.timeoutMs);
-			const response = await transfer({
-				signal,
-				timeoutMs
-			}).catch(rethrow);
-			return response.status >= 400 ? rethrow(errorOfResponse(response, target)) : response.body;
-		};
-		try {
-			return await withRetry(attempt, {
-				...defaults,
-				...omitUndefined(options),
-				clock,
-				mayRepeat
-			});
-		} finally {
-			if (attempts > 1) defaults.onRetriesOver?.();
-		}
-	};
-	return {
-		target,
-		clock,
-		async call(id, input, options = {}) {
-			const request = requestOf(id, input);
-			const mayRepeat = (error) => isIdempotent(id, request) || hadNoEffect(error);
-			try {
-				return await send(options, mayRepeat, (limits) => exchange(target, {
-					...request,
-					...limits
-				}));
-			} catch (error) {
-				throw isTransient(error) && !mayRepeat(error) ? withUnknownOutcome(error) : error;
-			}
-		},
-		async events(id, input, options) {
-			const { lastEventId } = options;
-			const headers = {
-				accept: "text/event-stream",
-				...lastEventId === void 0 ? {} : { "last-event-id": lastEventId }
-			};
-			const stream = createStream(options);
-			await send(options, stream.isUnopened, (limits) => exchangeStream(target, {
-				...requestOf(id, input),
-				headers,
-				...limits
-			}, stream.onText).catch(stream.rethrow));
-		}
-	};
-}
-function attemptTimeoutMs(leftMs, timeoutMs = ANSWER_TIMEOUT_MS) {
-	return Math.min(timeoutMs, Math.max(SHORTEST_ATTEMPT_MS, Math.ceil(leftMs / 1e3 + .1) * 1e3));
-}
-function createStream({ onEvent, onOpen }) {
-	const parser = createEventParser();
-	let isOpen = false;
-	let failure;
-	return {
-		isUnopened: () => !isOpen,
-		onText(text) {
-			try {
-				if (!isOpen) onOpen?.();
-				isOpen = true;
-				for (const event of parser.push(text)) onEvent(event);
-			} catch (error) {
-				failure = { error };
-				throw error;
-			}
-		},
-		rethrow(error) {
-			throw failure === void 0 ? error : failure.error;
-		}
-	};
-}
-function delayed(signal, ms) {
-	const late = new AbortController();
-	const abort = () => setTimeout(() => late.abort(signal.reason), ms).unref();
-	if (signal.aborted) late.abort(signal.reason);
-	else signal.addEventListener("abort", abort, { once: true });
-	return late.signal;
-}
-function isIdempotent(id, { method, body }) {
-	const hasKey = TAKE_A_KEY.includes(id) && isRecord(body) && Boolean(body["idempotencyKey"]);
-	return method === "GET" || IDEMPOTENT.includes(id) || hasKey;
-}
-function withUnknownOutcome(error) {
-	const fix = "the request may have taken effect, so it was not repeated; check before you send it again";
-	return new KobeError(error.code, error.message, {
-		...error,
-		fix,
-		cause: error.cause
-	});
-}
-function errorOfResponse(response, target) {
-	const { status, headers } = response;
-	const body = typeof response.body === "object" && response.body !== null ? response.body : {};
-	const advised = String(headers["retry-after"]);
-	const retryAfter = Number(advised) || (Date.parse(advised) - Date.now()) / 1e3;
-	const fromGateway = body.error === void 0 && [
-		502,
-		503,
-		504
-	].includes(status);
-	return new KobeError("refused", body.error ?? `the server returned ${status}`, {
-		status,
-		why: body.detail ?? (body.error === void 0 ? describeStranger(target, fromGateway, retryAfter) : void 0),
-		reason: body.reason,
-		fromGateway,
-		fix: fixFor(status, body, target),
-		retryAfterSeconds: retryAfter > 0 ? retryAfter : void 0
-	});
-}
-function describeStranger({ endpoint }, fromGateway, retryAfter) {
-	const proxy = `a proxy at ${endpoint} answered in place of Kobe`;
-	if (retryAfter > 0) return `${proxy}, and asks to retry after ${Math.ceil(retryAfter)} s`;
-	return fromGateway ? proxy : `${endpoint} does not look like a Kobe server`;
-}
-function fixFor(status, body, target) {
-	if (status === 401) return tokenFix(target);
-	if (status < 500 || body.error !== void 0) return void 0;
-	return "if an ingress or load balancer is in front of Kobe, its log says why it cannot reach the operator";
-}
-function tokenFix({ token, credentials, source }) {
-	if (token === void 0 && credentials !== void 0) return credentials.fix;
-	return token === void 0 ? `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file` : "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
-}
-var CREATE_OPTIONS, SHORTEST_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
-var init_api = __esmMin((() => {
-	init_is_record();
-	init_errors();
-	init_event_parser();
-	init_operations();
-	init_retry();
-	init_transport();
-	CREATE_OPTIONS = {
-		patienceMs: 12e4,
-		graceMs: 3e3
-	};
-	SHORTEST_ATTEMPT_MS = 5e3;
-	IDEMPOTENT = [
-		"planRolloutOfSettings",
-		"planRotation",
-		"heartbeatLease",
-		"releaseLease",
-		"cancelOperation"
-	];
-	TAKE_A_KEY = [
-		"createLease",
-		"createOperation",
-		"rotateCluster"
-	];
-}));
-// src/client/probe-cluster.ts
-init_api();
-init_is_record();
-init_omit_undefined();
-init_errors();
-init_transport();
-const PROBE_TIMEOUT_MS = 5e3;
-const ENDED_STATUSES = [
-	401,
-	409,
-	410
-];
-const DOWN_STATUSES = [
-	502,
-	503,
-	504
-];
-const targetOf = ({ server, caData, token }) => omitUndefined({
-	endpoint: server,
-	source: "the kubeconfig",
-	token,
-	ca: caData && Buffer.from(caData, "base64").toString()
-});
-async function probeCluster(access) {
-	if (!URL.canParse(access.server)) return { state: "unknown" };
-	try {
-		const request = {
-			method: "GET",
-			path: "/version",
-			timeoutMs: PROBE_TIMEOUT_MS
-		};
-		return probeOf(await exchange(targetOf(access), request));
-	} catch (error) {
-		if (!(error instanceof KobeError)) throw error;
-		return { state: isRecord(error.cause) && error.cause["connected"] === true ? "down" : "unknown" };
-	}
-}
-function probeOf({ status, body }) {
-	const message = isRecord(body) && typeof body["message"] === "string" ? body["message"] : void 0;
-	if (ENDED_STATUSES.includes(status)) return {
-		state: "ended",
-		message
-	};
-	return {
-		state: DOWN_STATUSES.includes(status) ? "down" : "up",
-		message
-	};
+// src/base/short-duration.ts
+init_retry();
+function shortDuration(ms) {
+	const seconds = Math.max(0, Math.round(ms / 1e3));
+	if (seconds < 60) return `${seconds}s`;
+	const minutes = Math.floor(seconds / 60);
+	if (minutes < 60) return `${minutes}m`;
+	return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`;
 }
 // src/client/poll.ts
 init_errors();
-init_retry();
 init_transport();
 async function poll({ clock = systemClock }, wait) {
 	const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait;
@@ -1682,8 +1322,827 @@ function accessOf({ kubeconfig }) {
 		token: field("token") ?? ""
 	};
 }
+// src/base/builtin-group.ts
+const GROUPS = new Set("admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration".split(" ").map((name) => `${name}.k8s.io`));
+const isBuiltinGroup = (group) => !group.includes(".") || GROUPS.has(group);
+// src/diagnostics/redact.ts
+init_is_record();
+const LEFT_OUT = "(left out)";
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+function redact(object) {
+	const { managedFields: _bookkeeping, annotations, ...metadata } = object.metadata ?? {};
+	const kept = Object.entries(annotations ?? {}).filter(([key]) => key !== LAST_APPLIED);
+	return withoutValues({
+		...object,
+		metadata: {
+			...metadata,
+			annotations: Object.fromEntries(kept)
+		}
+	});
+}
+function withoutValues(value, key) {
+	if (Array.isArray(value)) {
+		if (key === "env" || key === "httpHeaders") return value.map(withoutValue);
+		if (key === "args") return value.map(() => LEFT_OUT);
+		if (key === "command") return value.map((word, index) => index === 0 && !/\s/.test(word) ? word : LEFT_OUT);
+		return value.map((item) => withoutValues(item));
+	}
+	if (!isRecord(value)) return value;
+	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutValues(part, name)]));
+}
+const withoutValue = (pair) => isRecord(pair) && "value" in pair ? {
+	...pair,
+	value: LEFT_OUT
+} : pair;
+const CREDENTIAL = /(passw(or)?d|passphrase|secret|token|credential|(private|api|access|secret)[-_]?key|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
+const URL_LOGIN = /(?<=:\/\/)[^\s/@]+(?=@)/g;
+function redactCustom(object) {
+	const parts = Object.entries(redact(object)).map(([name, part]) => {
+		return [name, withoutCredentials(part, ![
+			"apiVersion",
+			"kind",
+			"metadata",
+			"status"
+		].includes(name) && (CREDENTIAL.test(name) || CREDENTIAL.test(object.kind ?? "")))];
+	});
+	return Object.fromEntries(parts);
+}
+function withoutCredentials(value, isSecret) {
+	if (Array.isArray(value)) return value.map((item) => withoutCredentials(item, isSecret));
+	if (!isRecord(value)) {
+		if (isSecret) return LEFT_OUT;
+		return typeof value === "string" ? value.replace(URL_LOGIN, LEFT_OUT) : value;
+	}
+	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutCredentials(part, isSecret || CREDENTIAL.test(name))]));
+}
+// src/diagnostics/collect.ts
+const RESOURCES = [
+	["events", "/api/v1/events"],
+	["nodes", "/api/v1/nodes"],
+	["pods", "/api/v1/pods"],
+	["namespaces", "/api/v1/namespaces"],
+	["deployments", "/apis/apps/v1/deployments"],
+	["statefulsets", "/apis/apps/v1/statefulsets"],
+	["daemonsets", "/apis/apps/v1/daemonsets"],
+	["replicasets", "/apis/apps/v1/replicasets"],
+	["jobs", "/apis/batch/v1/jobs"],
+	["services", "/api/v1/services"],
+	["persistentvolumeclaims", "/api/v1/persistentvolumeclaims"],
+	["persistentvolumes", "/api/v1/persistentvolumes"],
+	["cronjobs", "/apis/batch/v1/cronjobs"],
+	["ingresses", "/apis/networking.k8s.io/v1/ingresses"],
+	["networkpolicies", "/apis/networking.k8s.io/v1/networkpolicies"],
+	["endpointslices", "/apis/discovery.k8s.io/v1/endpointslices"],
+	["horizontalpodautoscalers", "/apis/autoscaling/v2/horizontalpodautoscalers"],
+	["poddisruptionbudgets", "/apis/policy/v1/poddisruptionbudgets"],
+	["resourcequotas", "/api/v1/resourcequotas"]
+];
+const LIMITS = {
+	totalMs: 25e3,
+	requestMs: 5e3,
+	maxBytes: 8388608,
+	logLines: 1e3
+};
+const MAX_ITEMS = 500;
+const MAX_LOGS = 100;
+const LOG_BYTES = 65536;
+async function collect(guest, options) {
+	const gathering = {
+		guest,
+		options,
+		resources: {},
+		logs: [],
+		omitted: [],
+		bytes: 0,
+		silent: false
+	};
+	const pods = [];
+	for (const [name, path] of RESOURCES) {
+		const items = await list(gathering, name, path);
+		if (name === "pods") pods.push(...items);
+		gathering.resources[name] = items.map(redact).filter((item) => fits(gathering, name, item));
+	}
+	const { custom, skipped } = await discover(gathering);
+	await collectCustom(gathering, custom);
+	if (options.logLines !== void 0) await collectLogs(gathering, pods);
+	const { resources, logs, omitted } = gathering;
+	return {
+		resources,
+		logs,
+		omitted: [...new Set(omitted)],
+		skipped
+	};
+}
+async function discover(gathering) {
+	const read = async (path) => await ask(gathering, `the kinds of ${path}`, path) ?? {};
+	const { groups = [] } = await read("/apis");
+	const versions = groups.flatMap(({ name, versions = [] }) => versions.map(({ groupVersion }) => [name, `/apis/${groupVersion}`]));
+	const [custom, skipped] = [new Map(), new Set()];
+	const add = (group, plural, path) => {
+		const name = group === "" ? plural : `${plural}.${group}`;
+		if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path);
+		else if (!Object.hasOwn(gathering.resources, plural)) skipped.add(name);
+	};
+	for (const [group, path] of [["", "/api/v1"], ...versions]) if (group.endsWith("metrics.k8s.io")) skipped.add(`*.${group}`);
+	else for (const name of listable(await read(path))) add(group, name, `${path}/${name}`);
+	return {
+		custom,
+		skipped: [...skipped]
+	};
+}
+const listable = ({ resources = [] }) => resources.filter(({ name, verbs }) => !name.includes("/") && verbs?.includes("list")).map(({ name }) => name);
+async function collectCustom(gathering, paths) {
+	const maxBytes = Math.floor((gathering.bytes + gathering.options.maxBytes) / 2);
+	for (const [name, path] of paths) {
+		const items = (await list(gathering, name, path)).map(redactCustom);
+		if (items.length > 0) gathering.resources[name] = items.filter((item) => fits(gathering, name, item, maxBytes));
+	}
+}
+async function list(gathering, name, path, query = "") {
+	const { items, metadata } = await ask(gathering, name, `${path}?limit=${MAX_ITEMS}${query}`) ?? {};
+	if (!metadata?.continue) return items ?? [];
+	gathering.omitted.push(`${name}: only the first ${MAX_ITEMS}`);
+	if (name !== "events") return items ?? [];
+	const warnings = await list(gathering, "warning events", path, "&fieldSelector=type%3DWarning");
+	return [...new Map([...warnings, ...items ?? []].map((event) => [event.metadata.uid, event])).values()];
+}
+async function collectLogs(gathering, pods) {
+	const containers = pods.flatMap(containersOf);
+	if (containers.length > MAX_LOGS) gathering.omitted.push(`logs: only of the first ${MAX_LOGS} containers`);
+	const query = `tailLines=${gathering.options.logLines}&limitBytes=${LOG_BYTES}`;
+	for (const { namespace, pod, container } of containers.slice(0, MAX_LOGS)) {
+		const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
+		const answer = await ask(gathering, `log of ${namespace}/${pod}/${container}`, `${path}?container=${encodeURIComponent(container)}&${query}`);
+		if (answer === void 0) continue;
+		const log = {
+			namespace,
+			pod,
+			container,
+			text: typeof answer === "string" ? answer : JSON.stringify(answer)
+		};
+		if (fits(gathering, "logs", log)) gathering.logs.push(log);
+	}
+}
+function containersOf({ metadata, ...rest }) {
+	const { spec } = rest;
+	const { namespace = "", name: pod } = metadata;
+	return [...spec?.initContainers ?? [], ...spec?.containers ?? []].map(({ name: container }) => ({
+		namespace,
+		pod,
+		container
+	}));
+}
+async function ask(gathering, what, path) {
+	const { guest, options, omitted, silent } = gathering;
+	if (silent || !options.hasTime()) {
+		omitted.push(`${what}: ${silent ? "the cluster does not answer" : "the time was over"}`);
+		return;
+	}
+	const { body, failure } = await guest(path);
+	if (failure !== void 0) omitted.push(`${what}: ${failure}`);
+	if (failure === "Unreachable") gathering.silent = (await guest("/version")).failure !== void 0;
+	return body;
+}
+function fits(gathering, what, item, maxBytes = gathering.options.maxBytes) {
+	const bytes = Buffer.byteLength(JSON.stringify(item));
+	if (gathering.bytes + bytes > maxBytes) {
+		gathering.omitted.push(`${what}: the bundle has reached ${maxBytes} bytes`);
+		return false;
+	}
+	gathering.bytes += bytes;
+	return true;
+}
+// src/diagnostics/summary.ts
+init_is_record();
+const MOST_OBJECTS = 10;
+const LONGEST_LINE = 240;
+const GOOD_PHASE = /^(active|available|bound|completed?|deployed|done|healthy|provisioned|ready|running|succeeded|synced)$/i;
+const BAD_CONDITION = /^((Ready|Available|Synced|Healthy|Accepted|Programmed|PodScheduled)=(False|Unknown)|(Failed|Stalled|Degraded)=True)$/;
+const fields = (value) => isRecord(value) ? value : {};
+const each = (value) => Array.isArray(value) ? value.filter(isRecord) : [];
+const texts = (separator, ...parts) => parts.filter((part) => typeof part === "string" && part !== "").join(separator);
+const nameOf = ({ namespace, name }) => texts("/", namespace, name);
+function summarize({ resources }) {
+	const troubled = Object.entries(resources).reverse().flatMap(([kind, objects]) => each(objects).flatMap((object) => {
+		const why = troubleOf(kind, object);
+		return why ? `not ready: ${kind} ${nameOf(fields(object["metadata"]))}: ${why}` : [];
+	}));
+	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
+	return [
+		...troubled.slice(0, MOST_OBJECTS),
+		...more,
+		...lastWarnings(each(resources["events"]))
+	].map((line) => line.replace(/\s+/g, " ").slice(0, LONGEST_LINE));
+}
+function troubleOf(kind, { metadata, spec, status }) {
+	const { deletionTimestamp, finalizers } = fields(metadata);
+	if (deletionTimestamp && Array.isArray(finalizers)) return `its deletion waits for ${texts(", ", ...finalizers)}`;
+	if (kind === "pods") return podTrouble(fields(status));
+	if (![
+		"deployments",
+		"statefulsets",
+		"daemonsets"
+	].includes(kind)) return statusTrouble(fields(status));
+	const { numberReady = 0, readyReplicas: ready = numberReady, desiredNumberScheduled } = fields(status);
+	const wanted = fields(spec)["replicas"] ?? desiredNumberScheduled;
+	return Number(ready) < Number(wanted) ? `${ready} of ${wanted} ready` : void 0;
+}
+function podTrouble(status) {
+	if (status["phase"] === "Succeeded") return void 0;
+	return [...each(status["initContainerStatuses"]), ...each(status["containerStatuses"])].flatMap(({ name, state }) => {
+		const { reason, message, exitCode } = fields(fields(state)["waiting"] ?? fields(state)["terminated"]);
+		return reason && exitCode !== 0 ? texts(": ", `container ${name}`, reason, message) : [];
+	})[0] ?? statusTrouble(status);
+}
+function statusTrouble({ conditions, state, phase = state, message }) {
+	const stateOf = ({ type, status }) => texts("=", type, status);
+	const bad = each(conditions).find((condition) => BAD_CONDITION.test(stateOf(condition)));
+	if (bad !== void 0) return texts(": ", stateOf(bad), bad["reason"], bad["message"]);
+	if (each(conditions).map(stateOf).includes("Ready=True")) return void 0;
+	return typeof phase === "string" && !GOOD_PHASE.test(phase) ? texts(": ", phase, message) : void 0;
+}
+function lastWarnings(events) {
+	const at = ({ series, lastTimestamp, eventTime, metadata }) => Date.parse(String(fields(series)["lastObservedTime"] ?? lastTimestamp ?? eventTime ?? fields(metadata)["creationTimestamp"]));
+	return events.filter(({ type }) => type === "Warning").sort((a, b) => at(a) - at(b)).slice(-5).map(({ involvedObject, reason, message }) => {
+		const about = fields(involvedObject);
+		return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
+	});
+}
+// src/cli/unpack-diagnostics.ts
+init_error_code();
+init_error_message();
+init_is_record();
+init_make_folder();
+init_save_file();
+function bundleFiles(bundle) {
+	const { resources, logs } = bundle;
+	return withoutClashes([
+		{
+			path: "bundle.json",
+			content: jsonText(bundle)
+		},
+		...Object.entries(isRecord(resources) ? resources : {}).map(([name, items]) => ({
+			path: `resources/${plainName(name)}.json`,
+			content: jsonText(items)
+		})),
+		...(Array.isArray(logs) ? logs : []).flatMap(logFile)
+	]);
+}
+function logFile(log) {
+	const { namespace, pod, container, text } = isRecord(log) ? log : {};
+	if (typeof text !== "string") return [];
+	return [{
+		path: `logs/${[
+			namespace,
+			pod,
+			container
+		].map(plainName).join("_")}.log`,
+		content: text
+	}];
+}
+const jsonText = (value) => `${JSON.stringify(value, null, 2)}\n`;
+const LONGEST_PART = 80;
+function plainName(name) {
+	return String(name ?? "").replaceAll(/[^A-Za-z0-9.-]|\.{2,}/g, "_").replace(/^[.-]+/, "_").slice(0, LONGEST_PART) || "_";
+}
+function withoutClashes(files) {
+	const taken = new Set();
+	return files.map(({ path, content }) => {
+		let free = path;
+		for (let n = 2; taken.has(free.toLowerCase()); n += 1) free = path.replace(/(\.\w+)$/, `-${n}$1`);
+		taken.add(free.toLowerCase());
+		return {
+			path: free,
+			content
+		};
+	});
+}
+function writeBundle(folder, files, force) {
+	const targets = files.map(({ path, content }) => ({
+		path: join(folder, path),
+		content
+	}));
+	const standing = force ? void 0 : targets.find(({ path }) => lstatOf(path) !== void 0);
+	if (standing !== void 0) throw alreadyThere(standing.path);
+	for (const inside of new Set(targets.map(({ path }) => dirname(path)))) makeOwnFolder(inside);
+	for (const { path, content } of targets) force ? writePrivate(path, content) : writeNew(path, content);
+	return targets.map(({ path }) => path);
+}
+function makeOwnFolder(folder) {
+	if (lstatOf(folder)?.isSymbolicLink() === true) throw new UserError(`${folder} is a link`, { fix: "remove it, or choose another --output-dir" });
+	try {
+		makeFolder(folder);
+	} catch (cause) {
+		const why = errorMessage(cause);
+		throw new UserError(`cannot create ${folder}`, {
+			why,
+			fix: "choose another --output-dir",
+			cause
+		});
+	}
+}
+function writeNew(path, content) {
+	try {
+		writeFileSync(path, content, {
+			flag: "wx",
+			mode: 384
+		});
+	} catch (cause) {
+		if (codeOf(cause) === "EEXIST") throw alreadyThere(path);
+		const why = errorMessage(cause);
+		throw new UserError(`cannot write ${path}`, {
+			why,
+			fix: "choose another --output-dir",
+			cause
+		});
+	}
+}
+const lstatOf = (path) => lstatSync(path, { throwIfNoEntry: false });
+const alreadyThere = (path) => new UserError(`${path} already exists`, { fix: "choose another --output-dir, or overwrite it with --force" });
+// src/cli/failure-report.ts
+init_error_message();
+init_errors();
+init_transport();
+async function reportFailure(lease, dir, say, signal) {
+	const logLines = dir === void 0 ? void 0 : LIMITS.logLines;
+	const start = new Date();
+	try {
+		const hasTime = () => Date.now() - start.getTime() < LIMITS.totalMs;
+		const collected = await collect(guestOf(lease, signal), {
+			maxBytes: LIMITS.maxBytes,
+			logLines,
+			hasTime
+		});
+		const { omitted } = collected;
+		const summary = [...summarize(collected), ...omitted.slice(0, 2).map((what) => `not read: ${what}`)];
+		for (const line of summary) say(line);
+		if (dir === void 0) return;
+		const folder = join(dir, plainName(lease.id));
+		writeBundle(folder, bundleFiles({
+			lease_id: lease.id,
+			captured_at: start.toISOString(),
+			complete: omitted.length === 0,
+			summary,
+			...collected
+		}), true);
+		say(`the cluster's objects, Events and logs are in ${folder}`);
+	} catch (error) {
+		if (!signal?.aborted) say(`no report on ${lease.id} was made: ${withCause(error)}`);
+	}
+}
+async function reportKeeping(id, expiry, say) {
+	try {
+		say(`${id} is kept until ${await expiry}; open it with \`kobe wait lease ${id} --kubeconfig kept.yaml\``);
+		return true;
+	} catch (error) {
+		say(`${id} could not be kept: ${withCause(error)}`);
+		return false;
+	}
+}
+const withCause = (error) => (error instanceof KobeError || error instanceof UserError) && error.why ? `${error.message} (${error.why})` : errorMessage(error);
+function guestOf(lease, signal) {
+	const target = targetOf(accessOf(lease));
+	return async (path) => {
+		try {
+			const { status, body } = await exchange(target, {
+				method: "GET",
+				path,
+				signal,
+				timeoutMs: LIMITS.requestMs
+			});
+			return status === 200 ? { body } : { failure: `status ${status}` };
+		} catch (error) {
+			if (!(error instanceof KobeError)) throw error;
+			return { failure: "Unreachable" };
+		}
+	};
+}
+// src/cli/progress.ts
+const FIRST_REPEAT_MS = 3e4;
+const MAX_REPEAT_MS = 3e5;
+function createLogProgress(stderr, now = () => performance.now()) {
+	const printed = new Set();
+	let intervalMs = FIRST_REPEAT_MS;
+	let printedAt = 0;
+	return {
+		show(text) {
+			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
+			if (printed.has(wording)) {
+				if (now() - printedAt < intervalMs) return;
+				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
+			}
+			printed.add(wording);
+			printedAt = now();
+			stderr.write(`${text}\n`);
+		},
+		done() {
+			printed.clear();
+			intervalMs = FIRST_REPEAT_MS;
+		}
+	};
+}
+// src/client/event-parser.ts
+function createEventParser() {
+	throw new Error("this bundle reads no event streams");
+}
+var init_event_parser = __esmMin((() => {}));
+// src/client/generated/routes.ts
+var ROUTES;
+var init_routes = __esmMin((() => {
+	ROUTES = {
+		createLease: {
+			method: "POST",
+			path: "/v1/leases"
+		},
+		listLeases: {
+			method: "GET",
+			path: "/v1/leases"
+		},
+		getLease: {
+			method: "GET",
+			path: "/v1/leases/{id}"
+		},
+		extendLease: {
+			method: "PATCH",
+			path: "/v1/leases/{id}"
+		},
+		releaseLease: {
+			method: "DELETE",
+			path: "/v1/leases/{id}"
+		},
+		keepLease: {
+			method: "POST",
+			path: "/v1/leases/{id}/keep"
+		},
+		heartbeatLease: {
+			method: "POST",
+			path: "/v1/leases/{id}/heartbeat"
+		},
+		watchLease: {
+			method: "GET",
+			path: "/v1/leases/{id}/events"
+		},
+		getLeaseDiagnostics: {
+			method: "GET",
+			path: "/v1/leases/{id}/diagnostics"
+		},
+		downloadLeaseDiagnostics: {
+			method: "GET",
+			path: "/v1/leases/{id}/diagnostics/bundle"
+		},
+		planLease: {
+			method: "GET",
+			path: "/v1/leases/{id}/plan"
+		},
+		explainLease: {
+			method: "GET",
+			path: "/v1/leases/{id}/explain"
+		},
+		getReceipt: {
+			method: "GET",
+			path: "/v1/leases/{id}/receipt"
+		},
+		acknowledgeReceipt: {
+			method: "POST",
+			path: "/v1/leases/{id}/receipt/acknowledge"
+		},
+		listPools: {
+			method: "GET",
+			path: "/v1/pools"
+		},
+		getPool: {
+			method: "GET",
+			path: "/v1/pools/{name}"
+		},
+		explainPool: {
+			method: "GET",
+			path: "/v1/pools/{name}/explain"
+		},
+		planPool: {
+			method: "GET",
+			path: "/v1/pools/{name}/plan"
+		},
+		listPoolLeases: {
+			method: "GET",
+			path: "/v1/pools/{name}/leases"
+		},
+		listQuarantine: {
+			method: "GET",
+			path: "/v1/quarantine"
+		},
+		getQuarantine: {
+			method: "GET",
+			path: "/v1/quarantine/{name}"
+		},
+		retryQuarantine: {
+			method: "POST",
+			path: "/v1/quarantine/{name}/retry"
+		},
+		releaseQuarantine: {
+			method: "POST",
+			path: "/v1/quarantine/{name}/release"
+		},
+		listClusters: {
+			method: "GET",
+			path: "/v1/clusters"
+		},
+		createCluster: {
+			method: "POST",
+			path: "/v1/clusters"
+		},
+		getCluster: {
+			method: "GET",
+			path: "/v1/clusters/{name}"
+		},
+		deleteCluster: {
+			method: "DELETE",
+			path: "/v1/clusters/{name}"
+		},
+		planRollout: {
+			method: "GET",
+			path: "/v1/clusters/{name}/plan"
+		},
+		planRolloutOfSettings: {
+			method: "POST",
+			path: "/v1/clusters/{name}/plan"
+		},
+		setClusterSettings: {
+			method: "PATCH",
+			path: "/v1/clusters/{name}/settings"
+		},
+		setClusterKubeconfig: {
+			method: "PATCH",
+			path: "/v1/clusters/{name}/connection"
+		},
+		rotateCluster: {
+			method: "POST",
+			path: "/v1/clusters/{name}/rotate"
+		},
+		planRotation: {
+			method: "POST",
+			path: "/v1/clusters/{name}/rotate/plan"
+		},
+		freezeCluster: {
+			method: "POST",
+			path: "/v1/clusters/{name}/freeze"
+		},
+		unfreezeCluster: {
+			method: "DELETE",
+			path: "/v1/clusters/{name}/freeze"
+		},
+		listOperations: {
+			method: "GET",
+			path: "/v1/operations"
+		},
+		createOperation: {
+			method: "POST",
+			path: "/v1/operations"
+		},
+		getOperation: {
+			method: "GET",
+			path: "/v1/operations/{name}"
+		},
+		explainOperation: {
+			method: "GET",
+			path: "/v1/operations/{name}/explain"
+		},
+		cancelOperation: {
+			method: "POST",
+			path: "/v1/operations/{name}/cancel"
+		},
+		watchOperation: {
+			method: "GET",
+			path: "/v1/operations/{name}/events"
+		},
+		getStatus: {
+			method: "GET",
+			path: "/v1/status"
+		},
+		getDoctor: {
+			method: "GET",
+			path: "/v1/doctor"
+		},
+		getAuthDiscovery: {
+			method: "GET",
+			path: "/.well-known/kunobi-auth"
+		},
+		getOidcAuthorization: {
+			method: "GET",
+			path: "/oidc/authorization"
+		},
+		redeemOidcGrant: {
+			method: "POST",
+			path: "/oidc/token"
+		},
+		revokeOidcToken: {
+			method: "POST",
+			path: "/oidc/revoke"
+		},
+		getOverview: {
+			method: "GET",
+			path: "/v1/overview"
+		},
+		watchOverview: {
+			method: "GET",
+			path: "/v1/overview/events"
+		},
+		createLoginLink: {
+			method: "POST",
+			path: "/v1/login/links"
+		},
+		redeemLoginLink: {
+			method: "POST",
+			path: "/v1/login/links/redeem"
+		}
+	};
+}));
+// src/client/operations.ts
+function requestOf(id, { params, query, body }) {
+	const { method, path } = ROUTES[id];
+	return {
+		method,
+		path: pathOf(path, params, query),
+		body
+	};
+}
+function pathOf(template, params = {}, query = {}) {
+	const path = template.replaceAll(/\{(\w+)\}/g, (_, name) => encodeURIComponent(params[name] ?? ""));
+	const given = Object.entries(query).filter((entry) => entry[1] !== void 0);
+	return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`;
+}
+var init_operations = __esmMin((() => {
+	init_routes();
+}));
+// src/client/api.ts
+function createApi(target, defaults = {}) {
+	const { clock = systemClock } = defaults;
+	const send = async (options, mayRepeat, transfer) => {
+		const { graceMs, leftMs = Number.POSITIVE_INFINITY } = options;
+		const deadline = clock.now() + leftMs;
+		const signal = graceMs && options.signal ? delayed(options.signal, graceMs) : options.signal;
+		const rethrow = (error) => {
+			if (isTransient(error) ? !hadNoEffect(error) : signal?.aborted) options.onUnknownOutcome?.();
+			throw error;
+		};
+		let attempts = 0;
+		const attempt = async () => {
+			attempts += 1;
+			signal?.throwIfAborted();
+			const timeoutMs = attemptTimeoutMs(deadline - clock.now(), options.timeoutMs);
+			const response = await transfer({
+				signal,
+				timeoutMs
+			}).catch(rethrow);
+			return response.status >= 400 ? rethrow(errorOfResponse(response, target)) : response.body;
+		};
+		try {
+			return await withRetry(attempt, {
+				...defaults,
+				...omitUndefined(options),
+				clock,
+				mayRepeat
+			});
+		} finally {
+			if (attempts > 1) defaults.onRetriesOver?.();
+		}
+	};
+	return {
+		target,
+		clock,
+		async call(id, input, options = {}) {
+			const request = requestOf(id, input);
+			const mayRepeat = (error) => isIdempotent(id, request) || hadNoEffect(error);
+			try {
+				return await send(options, mayRepeat, (limits) => exchange(target, {
+					...request,
+					...limits
+				}));
+			} catch (error) {
+				throw isTransient(error) && !mayRepeat(error) ? withUnknownOutcome(error) : error;
+			}
+		},
+		async events(id, input, options) {
+			const { lastEventId } = options;
+			const headers = {
+				accept: "text/event-stream",
+				...lastEventId === void 0 ? {} : { "last-event-id": lastEventId }
+			};
+			const stream = createStream(options);
+			await send(options, stream.isUnopened, (limits) => exchangeStream(target, {
+				...requestOf(id, input),
+				headers,
+				...limits
+			}, stream.onText).catch(stream.rethrow));
+		}
+	};
+}
+function attemptTimeoutMs(leftMs, timeoutMs = ANSWER_TIMEOUT_MS) {
+	return Math.min(timeoutMs, Math.max(SHORTEST_ATTEMPT_MS, Math.ceil(leftMs / 1e3 + .1) * 1e3));
+}
+function createStream({ onEvent, onOpen }) {
+	const parser = createEventParser();
+	let isOpen = false;
+	let failure;
+	return {
+		isUnopened: () => !isOpen,
+		onText(text) {
+			try {
+				if (!isOpen) onOpen?.();
+				isOpen = true;
+				for (const event of parser.push(text)) onEvent(event);
+			} catch (error) {
+				failure = { error };
+				throw error;
+			}
+		},
+		rethrow(error) {
+			throw failure === void 0 ? error : failure.error;
+		}
+	};
+}
+function delayed(signal, ms) {
+	const late = new AbortController();
+	const abort = () => setTimeout(() => late.abort(signal.reason), ms).unref();
+	if (signal.aborted) late.abort(signal.reason);
+	else signal.addEventListener("abort", abort, { once: true });
+	return late.signal;
+}
+function isIdempotent(id, { method, body }) {
+	const hasKey = TAKE_A_KEY.includes(id) && isRecord(body) && Boolean(body["idempotencyKey"]);
+	return method === "GET" || IDEMPOTENT.includes(id) || hasKey;
+}
+function withUnknownOutcome(error) {
+	const fix = "the request may have taken effect, so it was not repeated; check before you send it again";
+	return new KobeError(error.code, error.message, {
+		...error,
+		fix,
+		cause: error.cause
+	});
+}
+function errorOfResponse(response, target) {
+	const { status, headers } = response;
+	const body = typeof response.body === "object" && response.body !== null ? response.body : {};
+	const advised = String(headers["retry-after"]);
+	const retryAfter = Number(advised) || (Date.parse(advised) - Date.now()) / 1e3;
+	const fromGateway = body.error === void 0 && [
+		502,
+		503,
+		504
+	].includes(status);
+	return new KobeError("refused", body.error ?? `the server returned ${status}`, {
+		status,
+		why: body.detail ?? (body.error === void 0 ? describeStranger(target, fromGateway, retryAfter) : void 0),
+		reason: body.reason,
+		fromGateway,
+		fix: fixFor(status, body, target),
+		retryAfterSeconds: retryAfter > 0 ? retryAfter : void 0
+	});
+}
+function describeStranger({ endpoint }, fromGateway, retryAfter) {
+	const proxy = `a proxy at ${endpoint} answered in place of Kobe`;
+	if (retryAfter > 0) return `${proxy}, and asks to retry after ${Math.ceil(retryAfter)} s`;
+	return fromGateway ? proxy : `${endpoint} does not look like a Kobe server`;
+}
+function fixFor(status, body, target) {
+	if (status === 401) return tokenFix(target);
+	if (status < 500 || body.error !== void 0) return void 0;
+	return "if an ingress or load balancer is in front of Kobe, its log says why it cannot reach the operator";
+}
+function tokenFix({ token, credentials, source }) {
+	if (token === void 0 && credentials !== void 0) return credentials.fix;
+	return token === void 0 ? `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file` : "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
+}
+var CREATE_OPTIONS, SHORTEST_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
+var init_api = __esmMin((() => {
+	init_is_record();
+	init_omit_undefined();
+	init_errors();
+	init_event_parser();
+	init_operations();
+	init_retry();
+	init_transport();
+	CREATE_OPTIONS = {
+		patienceMs: 12e4,
+		graceMs: 3e3
+	};
+	SHORTEST_ATTEMPT_MS = 5e3;
+	IDEMPOTENT = [
+		"planRolloutOfSettings",
+		"planRotation",
+		"heartbeatLease",
+		"keepLease",
+		"releaseLease",
+		"cancelOperation"
+	];
+	TAKE_A_KEY = [
+		"createLease",
+		"createOperation",
+		"rotateCluster"
+	];
+}));
 // src/client/lease-cluster.ts
 init_omit_undefined();
+init_api();
 init_errors();
 init_retry();
 async function requestLease(api, options) {
@@ -1751,6 +2210,10 @@ const RELEASE_OPTIONS = {
 	patienceMs: 6e4,
 	timeoutMs: ATTEMPT_TIMEOUT_MS
 };
+const keepLease = async (api, id, ttl) => (await api.call("keepLease", {
+	params: { id },
+	body: { ttl }
+}, RELEASE_OPTIONS)).expires_at;
 const FORK_PATIENCE_MS = 3e4;
 async function releaseAfterForks(api, id) {
 	const { clock = systemClock } = api;
@@ -1832,14 +2295,16 @@ init_errors();
 init_retry();
 init_save_file();
 init_config();
+const LOCAL = "this job";
+const REPORTED = "reported";
 const HELD = "lease.json";
 const [TROUBLE, LOSS] = ["trouble.txt", "loss.txt"];
 const read = (folder, name) => contentOf(join(folder, name))?.toString() ?? "";
 const heldIn = (folder) => JSON.parse(read(folder, HELD) || "null") ?? void 0;
-function connect(runner, target) {
+function connect(runner, { target, audience }) {
 	return createApi(target.token === void 0 ? {
 		...target,
-		credentials: runner.credentials()
+		credentials: runner.credentials(audience)
 	} : target, { onRetry(error, _pauseMs, isBrief) {
 		if (!isBrief) runner.report("info", `${error.message}; retrying`);
 	} });
@@ -1855,8 +2320,16 @@ async function lease(runner, given, signal) {
 	const idleTimeoutMs = durationOf("idle-timeout", idleTimeout);
 	const waitTimeout = runner.input("wait-timeout");
 	const waitTimeoutMs = waitTimeout === void 0 ? void 0 : durationOf("wait-timeout", waitTimeout);
+	const keepFor = runner.input("keep-on-failure");
+	if (keepFor !== void 0) durationOf("keep-on-failure", keepFor);
 	const { target, ...local } = await chooseServer(runner, folder, signal);
-	const api = connect(runner, target);
+	const settings = {
+		target,
+		audience: runner.input("audience"),
+		keepFor,
+		idleTimeoutMs
+	};
+	const api = connect(runner, settings);
 	const leftMs = countDown(waitTimeoutMs);
 	const pool = runner.input("pool") ?? await onlyPool(api, signal);
 	const { id } = await requestLease(api, {
@@ -1869,9 +2342,8 @@ async function lease(runner, given, signal) {
 	});
 	const save = (held) => writePrivate(join(folder, HELD), JSON.stringify(held));
 	save({
-		target,
-		id,
-		idleTimeoutMs
+		...settings,
+		id
 	});
 	const bound = await awaitCluster(runner, api, id, {
 		signal,
@@ -1879,9 +2351,8 @@ async function lease(runner, given, signal) {
 	});
 	runner.mask(accessOf(bound).token);
 	save({
-		target,
+		...settings,
 		id,
-		idleTimeoutMs,
 		bound
 	});
 	const kubeconfig = join(folder, "kubeconfig");
@@ -1917,28 +2388,40 @@ function durationOf(name, text) {
 async function chooseServer(runner, folder, signal) {
 	const env = readEnvironment(processEnv());
 	const endpoint = runner.input("endpoint") ?? env.endpoint;
+	if (!runner.input("endpoint") && endpoint !== void 0 && endpoint === processEnv()["KOBE_ACTION_ENDPOINT"]) {
+		admitLocal(runner, void 0);
+		return { target: omitUndefined({
+			endpoint,
+			token: env.token,
+			source: LOCAL
+		}) };
+	}
 	if (endpoint === void 0) {
-		runner.report("info", "no endpoint is given, so a Kobe is started on this machine");
+		admitLocal(runner, env.token);
 		const { endpoint, token, bin } = await startLocalKobe(folder, signal);
 		runner.mask(token);
 		return {
 			target: {
 				endpoint,
 				token,
-				source: "this job"
+				source: LOCAL
 			},
 			variables: {
 				KOBE_ENDPOINT: endpoint,
+				KOBE_ACTION_ENDPOINT: endpoint,
 				KOBE_TOKEN: token
 			},
 			path: bin
 		};
 	}
+	return { target: teamServer(runner, endpoint, env) };
+}
+function teamServer(runner, endpoint, env) {
 	if (!/^https?:\/\//.test(endpoint) || !URL.canParse(endpoint)) throw new KobeError("config", `${endpoint} is not an http or https URL`, { fix: "correct the endpoint" });
 	const token = runner.input("token") ?? (endpoint === env.endpoint ? env.token : void 0);
 	if (token !== void 0) runner.mask(token);
 	const ca = runner.input("ca") ?? env.ca;
-	return { target: omitUndefined({
+	return omitUndefined({
 		endpoint,
 		token,
 		ca: ca && parseCertificates(ca.includes("-----BEGIN") ? {
@@ -1946,7 +2429,17 @@ async function chooseServer(runner, folder, signal) {
 			text: ca
 		} : readUserFile(ca, { flag: "ca" })),
 		source: "the job's settings"
-	}) };
+	});
+}
+function admitLocal(runner, tokenVariable) {
+	if ((runner.input("require-endpoint")?.toLowerCase() ?? "false") !== "false") throw new KobeError("config", "no endpoint is given, and require-endpoint is set", { fix: "set the endpoint, and check the name of the variable or secret that holds it" });
+	const ignored = [
+		(runner.input("token") ?? tokenVariable) && "the token",
+		runner.input("ca") && "the CA",
+		runner.hasIdToken && "the job's OIDC token"
+	].filter(Boolean);
+	const unused = ignored.length > 0 ? ` Ignored: ${ignored.join(", ")}.` : "";
+	runner.report("warning", `no endpoint is given, so the cluster comes from a Kobe on this machine. Its pods are simulated: no container runs.${unused} Set require-endpoint to make this an error.`);
 }
 async function onlyPool(api, signal) {
 	const names = (await api.call("listPools", {}, { signal })).map(({ name }) => name);
@@ -1983,7 +2476,7 @@ async function keep(runner, folder) {
 		onTrouble: noteIn(TROUBLE),
 		onEnded: noteIn(LOSS)
 	};
-	const alive = keepAlive(connect(runner, held.target), held.bound, options);
+	const alive = keepAlive(connect(runner, held), held.bound, options);
 	while (isWanted() && !alive.signal.aborted) await setTimeout$1(500);
 	alive.stop();
 }
@@ -2000,10 +2493,12 @@ async function post(runner, folder) {
 	}
 }
 async function finish(runner, folder, held) {
-	const api = connect(runner, held.target);
+	const api = connect(runner, held);
 	for (const line of read(folder, TROUBLE).split("\n").filter(Boolean)) runner.report("warning", line);
 	const loss = read(folder, LOSS).trim() || await findLoss(api, held);
+	const isKept = loss === void 0 && await afterFailure(runner, api, folder, held);
 	rmSync(join(folder, HELD));
+	if (isKept) return;
 	try {
 		await releaseAfterForks(api, held.id);
 		runner.report("info", `${held.id} released`);
@@ -2012,6 +2507,22 @@ async function finish(runner, folder, held) {
 		runner.report("warning", `${held.id} could not be released, and ends at its idle timeout: ${explain(error)}`);
 	}
 	if (loss !== void 0) throw new KobeError("ended", "the cluster was lost while the job ran", { why: loss });
+}
+async function report(runner, folder, dir) {
+	const bound = heldIn(folder)?.bound;
+	if (bound === void 0) return;
+	await reportFailure(bound, dir, (line) => runner.report("info", line));
+	writePrivate(join(folder, REPORTED), "");
+}
+async function afterFailure(runner, api, folder, held) {
+	const { id, bound, keepFor, target } = held;
+	if (runner.input("job-status") !== "failure" || bound === void 0) return false;
+	if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir);
+	if (keepFor === void 0) return false;
+	const say = (line) => runner.report("warning", line);
+	if (target.source !== LOCAL) return await reportKeeping(id, keepLease(api, id, keepFor), say);
+	say(`${id} is not kept, because its Kobe ends with the job`);
+	return false;
 }
 async function findLoss(api, { bound, idleTimeoutMs }) {
 	if (bound === void 0) return void 0;
@@ -2038,6 +2549,7 @@ const cancelled = new AbortController();
 try {
 	const started = folder ?? runner.savedFolder;
 	if (command === "keep" && started !== void 0) await keep(runner, started);
+	else if ("INPUT_REPORT-DIR" in processEnv() && started === void 0) for (const each of jobFolders(processEnv())) await report(runner, each, runner.input("report-dir") ?? "kobe-report");
 	else if (command !== "lease" && started !== void 0) await post(runner, started);
 	else {
 		for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => cancelled.abort());

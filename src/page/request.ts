@@ -5,10 +5,12 @@ import { sentence } from './sentence.ts'
 export class RequestError extends Error {
   /** Undefined if there was no response. */
   readonly status: number | undefined
+  readonly reason: string | undefined
 
-  constructor(message: string, status?: number) {
+  constructor(message: string, status?: number, reason?: string) {
     super(message)
     this.status = status
+    this.reason = reason
   }
 }
 
@@ -35,7 +37,7 @@ export async function request<Id extends OperationId>(
     throw new RequestError('Kobe does not answer. Check that it is running and that you are online.')
   })
   if (response.ok) return response
-  const { error, detail }: { error?: string; detail?: string } = await response.json().catch(() => ({}))
+  const { error, detail, reason }: Partial<Record<string, string>> = await response.json().catch(() => ({}))
   const sentences = [error ?? `A proxy answered with status ${response.status} in place of Kobe`, detail ?? []].flat()
-  throw new RequestError(sentences.map(sentence).join(' '), response.status)
+  throw new RequestError(sentences.map(sentence).join(' '), response.status, reason)
 }

@@ -1,5 +1,6 @@
 /** The view and its filters are in the fragment of the URL, as in `#/pools/ci?q=outdated`. */
 import { signal } from '@preact/signals'
+import { filterByWords, type Words } from '../base/filter-by-words.ts'
 
 function parse() {
   const [, section = '', name = '', search] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? []
@@ -22,13 +23,5 @@ export function setParameter(name: string, value: string): void {
   route.value = parse()
 }
 
-/** Returns the items whose words contain every term of the filter, and no term that begins with `!`. */
-export function filtered<T>(items: readonly T[], wordsOf: (item: T) => readonly (string | false | undefined)[]) {
-  const terms = parameter('q').toLowerCase().split(/\s+/)
-  const given = terms.filter((term) => term !== '' && term !== '!')
-  if (given.length === 0) return items
-  return items.filter((item) => {
-    const words = wordsOf(item).filter(Boolean).join(' ').toLowerCase()
-    return given.every((term) => (term.startsWith('!') ? !words.includes(term.slice(1)) : words.includes(term)))
-  })
-}
+export const filtered = <T>(items: readonly T[], wordsOf: (item: T) => Words) =>
+  filterByWords(parameter('q'), items, wordsOf)

@@ -71,6 +71,10 @@ export interface Operations {
        */
       idle_timeout?: string
       /**
+       * When its holder left the cluster for inspection (RFC 3339).
+       */
+      kept_at?: string
+      /**
        * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
@@ -90,6 +94,19 @@ export interface Operations {
        * The alias, if there is one.
        */
       alias?: string
+      /**
+       * The CI job that holds the lease, from `job` and `run` of its metadata.
+       */
+      job?: {
+        /**
+         * Name of the job.
+         */
+        name: string
+        /**
+         * Address of its run on GitHub or GitLab.
+         */
+        url: string
+      }
       /**
        * The metadata from the request.
        */
@@ -210,6 +227,10 @@ export interface Operations {
        */
       idle_timeout?: string
       /**
+       * When its holder left the cluster for inspection (RFC 3339).
+       */
+      kept_at?: string
+      /**
        * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
@@ -229,6 +250,19 @@ export interface Operations {
        * The alias, if there is one.
        */
       alias?: string
+      /**
+       * The CI job that holds the lease, from `job` and `run` of its metadata.
+       */
+      job?: {
+        /**
+         * Name of the job.
+         */
+        name: string
+        /**
+         * Address of its run on GitHub or GitLab.
+         */
+        url: string
+      }
       /**
        * The metadata from the request.
        */
@@ -353,6 +387,10 @@ export interface Operations {
        */
       idle_timeout?: string
       /**
+       * When its holder left the cluster for inspection (RFC 3339).
+       */
+      kept_at?: string
+      /**
        * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
@@ -372,6 +410,19 @@ export interface Operations {
        * The alias, if there is one.
        */
       alias?: string
+      /**
+       * The CI job that holds the lease, from `job` and `run` of its metadata.
+       */
+      job?: {
+        /**
+         * Name of the job.
+         */
+        name: string
+        /**
+         * Address of its run on GitHub or GitLab.
+         */
+        url: string
+      }
       /**
        * The metadata from the request.
        */
@@ -543,6 +594,38 @@ export interface Operations {
        * Why somebody else's lease is ended, as one line. Its holder is shown this text.
        */
       reason?: string
+    }
+  }
+  /**
+   * Keep a cluster for inspection.
+   */
+  keepLease: {
+    params: {
+      /**
+       * Id of the lease.
+       */
+      id: string
+    }
+    query?: {
+      /**
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
+       */
+      fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
+    }
+    body: {
+      /**
+       * How long to keep the cluster from now, such as `30m`.
+       */
+      ttl: string
+    }
+    /**
+     * The extended lease.
+     */
+    answer: {
+      /**
+       * The new expiry (RFC 3339).
+       */
+      expires_at: string
     }
   }
   /**
@@ -804,6 +887,10 @@ export interface Operations {
        */
       idle_timeout?: string
       /**
+       * When its holder left the cluster for inspection (RFC 3339).
+       */
+      kept_at?: string
+      /**
        * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
@@ -823,6 +910,19 @@ export interface Operations {
        * The alias, if there is one.
        */
       alias?: string
+      /**
+       * The CI job that holds the lease, from `job` and `run` of its metadata.
+       */
+      job?: {
+        /**
+         * Name of the job.
+         */
+        name: string
+        /**
+         * Address of its run on GitHub or GitLab.
+         */
+        url: string
+      }
       /**
        * The metadata from the request.
        */
@@ -1721,6 +1821,10 @@ export interface Operations {
        */
       idle_timeout?: string
       /**
+       * When its holder left the cluster for inspection (RFC 3339).
+       */
+      kept_at?: string
+      /**
        * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
@@ -1740,6 +1844,19 @@ export interface Operations {
        * The alias, if there is one.
        */
       alias?: string
+      /**
+       * The CI job that holds the lease, from `job` and `run` of its metadata.
+       */
+      job?: {
+        /**
+         * Name of the job.
+         */
+        name: string
+        /**
+         * Address of its run on GitHub or GitLab.
+         */
+        url: string
+      }
       /**
        * The metadata from the request.
        */
@@ -3543,6 +3660,10 @@ export interface Operations {
        */
       cluster: string
       /**
+       * Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.
+       */
+      digest?: string
+      /**
        * State of the cluster.
        */
       state:
@@ -3963,6 +4084,10 @@ export interface Operations {
        * Name of the cluster.
        */
       cluster: string
+      /**
+       * Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.
+       */
+      digest?: string
       /**
        * State of the cluster.
        */
@@ -4974,6 +5099,10 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
+       * The `digest` of the plan that was shown. If the plan is another by now, nothing starts.
+       */
+      planDigest?: string
+      /**
        * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
        */
       idempotencyKey?: string
@@ -5383,6 +5512,10 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
+       * The `digest` of the plan that was shown. If the plan is another by now, nothing starts.
+       */
+      planDigest?: string
+      /**
        * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
        */
       idempotencyKey?: string
@@ -5395,6 +5528,10 @@ export interface Operations {
        * Name of the cluster.
        */
       cluster: string
+      /**
+       * Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.
+       */
+      digest?: string
       /**
        * State of the cluster.
        */
@@ -6786,6 +6923,10 @@ export interface Operations {
        */
       nodes?: string[]
       /**
+       * The `digest` of the plan that was shown. If the plan is another by now, nothing starts.
+       */
+      planDigest?: string
+      /**
        * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
        */
       idempotencyKey?: string
@@ -8161,7 +8302,7 @@ export interface Operations {
         /**
          * The area.
          */
-        check: 'operator' | 'rights' | 'crds' | 'certificates' | 'pools' | 'clusters'
+        check: 'operator' | 'rights' | 'crds' | 'certificates' | 'policies' | 'pools' | 'clusters'
         /**
          * What was checked, such as `pool ci`.
          */
@@ -8317,6 +8458,14 @@ export interface Operations {
        */
       cluster?: string
       /**
+       * Only the `events` that are warnings.
+       */
+      warnings?: 'true' | 'false'
+      /**
+       * Only the `events` that contain each of these words, and none that begins with `!`.
+       */
+      filter?: string
+      /**
        * Only the `events` of this pool.
        */
       pool?: string
@@ -8435,6 +8584,22 @@ export interface Operations {
           queueTimeout?: string
         }
         /**
+         * Type of its backend.
+         */
+        backend: string
+        /**
+         * Kubernetes version of new members.
+         */
+        version: string
+        /**
+         * The most members that it may have.
+         */
+        limit: number
+        /**
+         * Whether pods run in its members.
+         */
+        pods: 'real' | 'simulated' | 'none'
+        /**
          * Ready members that an upgrade must leave.
          */
         floor: number
@@ -8517,6 +8682,19 @@ export interface Operations {
          * Lifecycle phase of the lease.
          */
         phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
+        /**
+         * The CI job that holds the lease, from `job` and `run` of its metadata.
+         */
+        job?: {
+          /**
+           * Name of the job.
+           */
+          name: string
+          /**
+           * Address of its run on GitHub or GitLab.
+           */
+          url: string
+        }
         /**
          * Identity of the requester.
          */
@@ -9278,6 +9456,14 @@ export interface Operations {
        * Only the `events` of this cluster. Without it, `nodes` is empty.
        */
       cluster?: string
+      /**
+       * Only the `events` that are warnings.
+       */
+      warnings?: 'true' | 'false'
+      /**
+       * Only the `events` that contain each of these words, and none that begins with `!`.
+       */
+      filter?: string
       /**
        * Only the `events` of this pool.
        */

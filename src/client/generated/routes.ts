@@ -5,6 +5,7 @@ export const ROUTES = {
   getLease: { method: 'GET', path: '/v1/leases/{id}' },
   extendLease: { method: 'PATCH', path: '/v1/leases/{id}' },
   releaseLease: { method: 'DELETE', path: '/v1/leases/{id}' },
+  keepLease: { method: 'POST', path: '/v1/leases/{id}/keep' },
   heartbeatLease: { method: 'POST', path: '/v1/leases/{id}/heartbeat' },
   watchLease: { method: 'GET', path: '/v1/leases/{id}/events' },
   getLeaseDiagnostics: { method: 'GET', path: '/v1/leases/{id}/diagnostics' },

@@ -58,6 +58,9 @@ const PlannedNodeView = object('One node.', {
 
 export const RolloutPlanView = object('A read-only preview of a rollout.', {
   cluster: text('Name of the cluster.'),
+  digest: optional(
+    text('Stands for the nodes, their changes and the stored groups. Pass it as `planDigest` to start only this plan.'),
+  ),
   state: choice(CLUSTER_STATES, 'State of the cluster.'),
   refused: optional(
     object('Why a rollout cannot start now; absent if it can.', {

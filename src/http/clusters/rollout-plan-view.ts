@@ -1,12 +1,28 @@
 /** The plan of a rollout on the wire. */
+
+import { hash } from 'node:crypto'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
 import type { PlannedBatch, RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import { ApiError } from '../errors.ts'
 import { noteView } from '../server/note-schema.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'
 
+/** What a user agrees to. The order of the nodes and the places of pods change all the time, and are left out. */
+function digestOf({ batches }: RolloutPlan, { metadata, spec }: ManagedCluster): string {
+  const changes = batches.flatMap(({ nodes }) => nodes.map(({ name, reasons }) => [name, ...reasons].join()))
+  return hash('sha256', canonicalJson([metadata.uid, changes.sort(), spec.nodeGroups])).slice(0, 16)
+}
+
+export function requireShownPlan(digest: string, plan: RolloutPlan, cluster: ManagedCluster): void {
+  if (digest !== digestOf(plan, cluster)) throw new ApiError('plan_changed', { field: 'planDigest' })
+}
+
 /** Copies the arrays, because the schema's types are mutable. */
-export function rolloutPlanView(plan: RolloutPlan): RolloutPlanView {
+export function rolloutPlanView(plan: RolloutPlan, cluster: ManagedCluster): RolloutPlanView {
   return {
     ...plan,
+    digest: digestOf(plan, cluster),
     groups: [...plan.groups],
     batches: plan.batches.map(batchView),
     leftOut: [...plan.leftOut],

@@ -17,6 +17,7 @@ import { stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { acceptedGroups, requireFree } from '../clusters/refusals.ts'
+import { requireShownPlan } from '../clusters/rollout-plan-view.ts'
 import { ApiError } from '../errors.ts'
 import { refusedByServer } from '../server/error-handler.ts'
 import type { OperationRequest } from './operation-request.ts'
@@ -40,6 +41,7 @@ export async function createOperation(
   // Validated again once the operation holds the cluster, which may change until then.
   if (request.settings !== undefined)
     await acceptedGroups(services, current, { settings: request.settings, rollout: true })
+  await requirePlan(services, request, current)
   try {
     const operation = await services.deps.client.create(NODE_OPERATIONS, newOperation(services, request, name))
     services.operations.wrote(operation)
@@ -49,6 +51,12 @@ export async function createOperation(
       return { operation: await overtaken(services, request, name), created: false }
     throw refusedByServer(error, 'operation')
   }
+}
+
+async function requirePlan({ deps }: Stores, request: OperationRequest, cluster: ManagedCluster): Promise<void> {
+  const { principal: _who, cluster: _name, idempotency: _key, planDigest, type, ...asked } = request
+  if (planDigest !== undefined && (type === 'Rollout' || type === 'Upgrade' || type === 'Scale'))
+    requireShownPlan(planDigest, await deps.insight.plan(cluster, { ...asked, type }), cluster)
 }
 
 /** Fails early, so that a request that cannot succeed leaves no operation behind. */

@@ -7,6 +7,11 @@ export const OPERATION_ERRORS = {
     'The operation does not exist, or the caller may not view its cluster.',
   ),
   operation_ended: define(409, 'The operation has ended', 'An ended operation cannot be cancelled or given settings.'),
+  plan_changed: define(
+    409,
+    'The cluster has changed since the plan',
+    'Nothing was started. Ask for the plan again, and pass its `digest`.',
+  ),
   operation_unsupported: define(
     422,
     'The operation is not supported',

@@ -23,6 +23,7 @@ export interface OperationRequest
   readonly allowLastWorker?: boolean
   readonly selector?: NodeSelector
   readonly restart?: RestartRequest
+  readonly planDigest?: string
   readonly idempotency?: { readonly keyHash: string; readonly requestHash: string }
 }
 
@@ -36,6 +37,7 @@ const TYPES_BY_FIELD: Readonly<Record<keyof RequestFields, readonly OperationReq
   groups: ['Rollout'],
   overrides: ['Rollout', 'Upgrade', 'Scale'],
   restart: ['Rollout'],
+  planDigest: ['Rollout', 'Upgrade', 'Scale'],
   version: ['Upgrade'],
   allowApiDowntime: ['Upgrade'],
   allowRemovedApis: ['Upgrade'],
@@ -69,6 +71,7 @@ export function parseOperationRequest(
     cluster,
     type,
     restart: body.restart,
+    planDigest: body.planDigest,
     groups: body.groups,
     overrides: body.overrides,
     settings,

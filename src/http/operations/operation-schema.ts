@@ -29,6 +29,9 @@ export const CreateOperationBody = object(
     overrides: optional(OverridesBody),
     restart: optional(RestartBody),
     ...ScaleUpgradeFields.properties,
+    planDigest: optional(
+      text('The `digest` of the plan that was shown. If the plan is another by now, nothing starts.'),
+    ),
     idempotencyKey: optional(
       text(
         'Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.',

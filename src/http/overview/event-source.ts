@@ -52,7 +52,8 @@ function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
     warning: event.type === 'Warning',
     count: event.series?.count ?? event.count ?? 1,
   })
-  return [{ ...sharedEntry(item, maySee), ...place }]
+  const words = [item.reason, item.message, about, place.pool, place.cluster]
+  return [{ ...sharedEntry(item, maySee), ...place, event: { warning: item.warning, words } }]
 }
 
 const OF_QUARANTINE: ReadonlySet<string | undefined> = new Set([Reason.Quarantined, Reason.QuarantineReleased])

@@ -1,8 +1,12 @@
 /** A collection that is computed once for all of its readers, and only while it has any. */
+
+import type { Words } from '../../base/filter-by-words.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import type { HttpDeps } from '../deps.ts'
 
 export interface Entry {
+  /** What the filters of Events look at. */
+  readonly event?: { readonly warning: boolean; readonly words: Words }
   readonly name: string
   /** The pool or cluster that it belongs to, for readers that narrow the collection. */
   readonly pool?: string | undefined

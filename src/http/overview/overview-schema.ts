@@ -16,6 +16,10 @@ const may = <const Verbs extends readonly [string, ...string[]]>(verbs: Verbs) =
 
 const PoolItem = object('One pool.', {
   ...PoolView.properties,
+  backend: text('Type of its backend.'),
+  version: text('Kubernetes version of new members.'),
+  limit: count('The most members that it may have.'),
+  pods: choice(['real', 'simulated', 'none'], 'Whether pods run in its members.'),
   floor: count('Ready members that an upgrade must leave.'),
   notes: array("The planner's current notes, one for each reason.", NoteView),
   may: may(['lease']),
@@ -110,6 +114,10 @@ export const OverviewQuery = Type.Object({
     maxLength: 100,
   }),
   cluster: optional(text('Only the `events` of this cluster. Without it, `nodes` is empty.', { maxLength: 253 })),
+  warnings: optional(choice(['true', 'false'], 'Only the `events` that are warnings.')),
+  filter: optional(
+    text('Only the `events` that contain each of these words, and none that begins with `!`.', { maxLength: 200 }),
+  ),
   pool: optional(text('Only the `events` of this pool.', { maxLength: 253 })),
 })
 export type OverviewQuery = Static<typeof OverviewQuery>

@@ -175,3 +175,17 @@ describe('the stream of the overview', () => {
     await expect.poll(() => listeners.size).toBe(0)
   })
 })
+
+it('filters Events before it cuts them', async () => {
+  const world = await start()
+  const involvedObject = { kind: 'ClusterPool', name: 'a', namespace: NAMESPACE }
+  const add = (name: string, type: string) =>
+    world.kube.create(EVENTS, { metadata: { name, namespace: NAMESPACE }, involvedObject, type, message: name })
+  await add('broken', 'Warning')
+  for (let n = 0; n < 300; n++) await add(`fine-${n}`, 'Normal')
+  const names = async (query: string) =>
+    namesOf((await world.call('GET', `/v1/overview?collections=events${query}`)).body.events)
+  expect(await names('')).not.toContain('broken')
+  for (const query of ['&warnings=true', '&filter=BROKEN', '&filter=!fine'])
+    expect(await names(query)).toEqual(['broken'])
+})

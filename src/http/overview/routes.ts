@@ -1,6 +1,7 @@
 /** `/v1/overview`: whole collections, once or as a stream of changes. */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { filterByWords } from '../../base/filter-by-words.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster } from '../../core/access/rule.ts'
 import { ApiError } from '../errors.ts'
@@ -81,11 +82,18 @@ function leave(joined: Joined): void {
   for (const feed of joined.values()) feed.leave()
 }
 
+const askedEvents = (entries: readonly Entry[], query: OverviewQuery) =>
+  filterByWords(query.filter ?? '', entries, ({ event }) => event?.words ?? []).filter(
+    ({ pool, cluster, event }) =>
+      (query.pool ?? pool) === pool &&
+      (query.cluster ?? cluster) === cluster &&
+      (query.warnings !== 'true' || event?.warning),
+  )
+
 /** The JSON of each item that the principal may see, by name. */
 function visible(collection: Collection, entries: readonly Entry[], principal: Principal, query: OverviewQuery) {
   const items = new Map<string, string>()
-  const isAsked = ({ pool, cluster }: Entry) => (query.pool ?? pool) === pool && (query.cluster ?? cluster) === cluster
-  const [asked, most] = collection === 'events' ? [entries.filter(isAsked), MOST_EVENTS] : [entries, entries.length]
+  const [asked, most] = collection === 'events' ? [askedEvents(entries, query), MOST_EVENTS] : [entries, entries.length]
   for (const entry of asked) {
     const json = entry.show(principal)
     if (json !== undefined && items.set(entry.name, json).size === most) break

@@ -84,9 +84,16 @@ function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
   const { name } = pool.metadata
   const observed = observePool(name)
   const notes = observed === undefined ? [] : poolNotes(observed, clock.now())
-  const item = {
+  const { floor, ceiling } = resolvePoolOptions(pool.spec, 1)
+  const backend = pool.spec.backend.type
+  const embeddedPods = observed?.capabilities.gates.has('DeploymentReady') ? 'simulated' : 'none'
+  const item: Omit<Item<'pools'>, 'may'> = {
     ...poolView(pool),
-    floor: resolvePoolOptions(pool.spec, 1).floor,
+    backend,
+    version: pool.spec.cluster.version,
+    limit: ceiling,
+    pods: backend === 'embedded' ? embeddedPods : 'real',
+    floor,
     notes: [...new Map(notes.map((note) => [note.reason, note])).values()],
   }
   return personalEntry<'pools', 'may'>(item, ({ rule }) =>

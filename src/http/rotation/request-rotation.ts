@@ -12,6 +12,7 @@ import { invalidOption } from '../../core/nodes/rotation/validate-request.ts'
 import type { RolloutPlan, RotateRequest } from '../../core/nodes/state/cluster-insight.ts'
 import { imageChanges, renderRotation } from '../../core/nodes/targets/rotate-request.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { requireShownPlan } from '../clusters/rollout-plan-view.ts'
 import { ApiError, invalidRequest } from '../errors.ts'
 import { refusalError } from '../operations/await-operation.ts'
 import type { Stores } from '../operations/create-operation.ts'
@@ -21,15 +22,16 @@ export interface RotateCall {
   readonly principal: Principal
   readonly request: RotateRequest
   readonly idempotencyKey: string | undefined
+  readonly planDigest?: string | undefined
 }
 
 const sha256 = (value: unknown): string => hash('sha256', canonicalJson(value))
 
 /** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError */
 export async function requestRotation(
-  { deps, operations }: Stores,
+  { deps, operations, clusters }: Stores,
   cluster: ManagedCluster,
-  { principal, request, idempotencyKey = deps.random.uuid() }: RotateCall,
+  { principal, request, planDigest, idempotencyKey = deps.random.uuid() }: RotateCall,
 ): Promise<NodeOperation> {
   requireValid(request)
   const mark = `${sha256([ownerKey(principal), idempotencyKey])}.${sha256([cluster.metadata.uid, request])}`
@@ -42,6 +44,10 @@ export async function requestRotation(
       refusalError(refusal.reason, refusal.message) ??
       new ApiError('cluster_unreachable', { detail: refusal.message, retryAfterSeconds: 5 })
     )
+  if (planDigest !== undefined) {
+    const current = (await clusters.read(cluster.metadata.name)) ?? cluster
+    requireShownPlan(planDigest, await previewRotation({ deps }, current, request), current)
+  }
   const annotations = { [Annotation.requestedBy]: principal.identity, [Annotation.idempotency]: mark }
   try {
     const draft = renderRotation(cluster, { name, annotations }, request, { at: deps.clock.now(), groups })
@@ -66,7 +72,7 @@ function requireValid(request: RotateRequest): void {
 
 /** Like any plan, except that a running rotation is no obstacle. @throws ApiError `invalid_request` */
 export async function previewRotation(
-  { deps }: Stores,
+  { deps }: Pick<Stores, 'deps'>,
   cluster: ManagedCluster,
   request: RotateRequest,
 ): Promise<RolloutPlan> {

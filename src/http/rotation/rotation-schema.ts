@@ -30,6 +30,7 @@ export const RotateBody = object(
     createdBefore: optional(text('Also replace machines created before this instant (RFC 3339).')),
     cordonAllOld: optional(flag('Cordon every outdated node from the start.')),
     allowLastWorker: optional(AllowLastWorker),
+    planDigest: CreateOperationBody.properties.planDigest,
     idempotencyKey: CreateOperationBody.properties.idempotencyKey,
   },
   { additionalProperties: false },

@@ -30,6 +30,7 @@ const ROTATE_SCHEMA = clusterRoute('rotateCluster', {
     'invalid_idempotency_key',
     'cluster_forbidden',
     'cluster_busy',
+    'plan_changed',
     'cluster_state_refused',
     'idempotency_mismatch',
     'settings_refused',
@@ -81,11 +82,11 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
     '/v1/clusters/:name/rotate',
     { schema: ROTATE_SCHEMA, onRequest },
     async (request, reply) => {
-      const { idempotencyKey: _key, ...asked } = request.body
+      const { idempotencyKey: _key, planDigest, ...asked } = request.body
       const { image, drainTimeout, overrides } = asked
       const cluster = await authorize(services, request, (image ?? drainTimeout ?? overrides) !== undefined)
       const idempotencyKey = idempotencyKeyOf(request.body, request.headers['idempotency-key'])
-      const call = { principal: sessions.principalOf(request), request: asked, idempotencyKey }
+      const call = { principal: sessions.principalOf(request), request: asked, idempotencyKey, planDigest }
       const operation = await requestRotation(services, cluster, call)
       const { name } = operation.metadata
       recordChange(services, request, {
@@ -101,9 +102,9 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
     '/v1/clusters/:name/rotate/plan',
     { schema: PLAN_SCHEMA, onRequest },
     async (request) => {
-      const { idempotencyKey: _key, ...asked } = request.body
+      const { idempotencyKey: _key, planDigest: _digest, ...asked } = request.body
       const cluster = await visibleCluster(services, sessions.principalOf(request), request.params.name)
-      return rolloutPlanView(await previewRotation(services, cluster, asked))
+      return rolloutPlanView(await previewRotation(services, cluster, asked), cluster)
     },
   )
   const path = '/v1/clusters/:name/freeze'

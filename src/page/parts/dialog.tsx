@@ -89,8 +89,8 @@ export function Dialog(props: DialogProps) {
       <form {...handlers}>
         <h2 id="dialog-title">{props.title}</h2>
         {props.children}
-        <div role="alert">{problem && <Notice tone="bad">{problem}</Notice>}</div>
         <div class="tools">
+          <div role="alert">{problem && <Notice tone="bad">{problem}</Notice>}</div>
           <button type="button" onClick={close}>
             Close
           </button>

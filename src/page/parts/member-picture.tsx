@@ -4,7 +4,8 @@ import type { Item } from '../live.ts'
 import { type Look, lookOf } from './badge.tsx'
 import { Icon } from './icon.tsx'
 
-type Member = Item<'members'>
+/** `lease` is set if the user may see it. */
+export type Member = Item<'members'> & { readonly lease?: Item<'leases'> | undefined }
 
 /** A larger pool is drawn with small tiles, which do not move. */
 const MOST_LARGE_TILES = 60
@@ -75,13 +76,8 @@ function Lane({ title, members, isDense, floor = 0, target = 0 }: LaneProps) {
   ]
   if (floor > 0) tiles.splice(floor, 0, <span key="floor" class="floor" />)
   return (
-    <div
-      class={`lane lane-${title.toLowerCase()}`}
-      style={{ '--tiles': Math.max(members.length, target) }}
-      role="img"
-      aria-label={`${title}: ${members.length}, of which ${outdated} outdated`}
-    >
-      <div class="label">
+    <div class={`lane lane-${title.toLowerCase()}`} style={{ '--tiles': Math.max(members.length, target) }}>
+      <div class="label" role="img" aria-label={`${title}: ${members.length}, of which ${outdated} outdated`}>
         {title} <b>{members.length}</b>
       </div>
       <div class="tiles">{tiles}</div>
@@ -90,14 +86,27 @@ function Lane({ title, members, isDense, floor = 0, target = 0 }: LaneProps) {
 }
 
 function Tile({ member, isDense }: { member: Member; isDense: boolean }) {
-  const { name, state, outdated, message } = member
+  const { name, state, outdated, message, lease } = member
   const [tone, icon]: Look = lookOf(outdated && state === 'ready' ? 'Outdated' : stateOf(member))
-  const title = [`${name}: ${state}`, outdated && 'outdated', message].filter(Boolean).join(', ')
+  const title = [`${name}: ${state}`, lease && `held by ${lease.holder}`, outdated && 'outdated', message]
+    .filter(Boolean)
+    .join(', ')
+  const shared = { class: `tile ${tone}${outdated ? ' outdated' : ''}`, title, 'data-name': name }
+  const face = !isDense && (
+    <>
+      <Icon name={icon} />#{/\d+$/.exec(name)?.[0]}
+    </>
+  )
+  if (lease === undefined)
+    return (
+      <span {...shared} aria-hidden="true">
+        {face}
+      </span>
+    )
   return (
-    <span class={`tile ${tone}${outdated ? ' outdated' : ''}`} title={title} data-name={name}>
-      {!isDense && <Icon name={icon} />}
-      {!isDense && /\d+$/.exec(name)?.[0]}
-    </span>
+    <a {...shared} href={`#/leases?q=${lease.name}`} aria-label={title}>
+      {face}
+    </a>
   )
 }
 

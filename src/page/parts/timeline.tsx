@@ -31,7 +31,7 @@ export const Timeline = ({ events, first = 50 }: { events: Events; first?: numbe
             <a href={linkOf(event)}>{event.about}</a>
             {event.count > 1 && <span class="muted">{event.count} times</span>}
           </div>
-          <p class="muted">{sentence(event.message)}</p>
+          {event.message !== event.reason.toLowerCase() && <p class="muted">{sentence(event.message)}</p>}
         </div>
       </>
     )}

@@ -27,9 +27,18 @@ export function headingOf(cluster: Cluster) {
   }
 }
 
-export const ClusterNotices = ({ cluster: { frozen, lastError, policy, healthChecks = [] } }: { cluster: Cluster }) => (
+export const ClusterNotices = ({
+  cluster: { frozen, freezes = [], lastError, policy, healthChecks = [] },
+}: {
+  cluster: Cluster
+}) => (
   <>
-    {frozen !== undefined && <Notice tone="warn">Nothing new starts while the cluster is frozen: {frozen}</Notice>}
+    {frozen !== undefined && (
+      <Notice tone="warn">
+        Nothing new starts while the cluster is frozen: {frozen}
+        {freezes.length > 0 && ` (by ${freezes.map(({ requestedBy, name }) => requestedBy ?? name).join(', ')})`}
+      </Notice>
+    )}
     {lastError && <Notice tone="bad">The last operation stopped: {lastError}</Notice>}
     {healthChecks
       .filter(({ result }) => result !== 'Passing')

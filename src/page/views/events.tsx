@@ -1,11 +1,22 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { type Overview, useOverview } from '../live.ts'
-import { Filter, Loading, NoMatch, Toggle, View } from '../parts/layout.tsx'
+import { Elapsed, Filter, Loading, NoMatch, Toggle, View } from '../parts/layout.tsx'
 import { NoEvents, Timeline } from '../parts/timeline.tsx'
 import { filtered, parameter } from '../route.ts'
 
+/** Each new filter opens a stream, so the server gets it only when the typing pauses. */
+function useSettled(text: string): string {
+  const [settled, setSettled] = useState(text)
+  useEffect(() => {
+    const timer = setTimeout(setSettled, 400, text)
+    return () => clearTimeout(timer)
+  }, [text])
+  return settled
+}
+
 export function Events() {
-  const live = useOverview({ collections: 'events' })
+  const filter = useSettled(parameter('q').slice(0, 200))
+  const live = useOverview({ collections: 'events', filter, warnings: parameter('warnings') ? 'true' : 'false' })
   const [paused, setPaused] = useState<Overview>()
   const { events } = paused ?? live
   const tools = (
@@ -28,10 +39,13 @@ export function Events() {
 function Shown({ events }: { events: NonNullable<Overview['events']> }) {
   const wanted = parameter('warnings') ? events.filter(({ warning }) => warning) : events
   const shown = filtered(wanted, ({ reason, message, about, pool, cluster }) => [reason, message, about, pool, cluster])
-  if (events.length === 0) return <NoEvents />
-  if (shown.length === 0) return <NoMatch />
+  const oldest = shown.at(-1)
+  if (oldest === undefined) return parameter('q') || parameter('warnings') ? <NoMatch /> : <NoEvents />
   return (
     <div class="card">
+      <p class="muted">
+        This list reaches back <Elapsed at={oldest.at} />.
+      </p>
       <Timeline events={shown} />
     </div>
   )

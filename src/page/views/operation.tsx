@@ -44,7 +44,7 @@ export function Operation({ operation }: { operation: OperationItem }) {
   )
 }
 
-export function Progress({ operation: { type, progress, eta } }: { operation: OperationItem }) {
+export function Progress({ operation: { type, phase, progress, eta } }: { operation: OperationItem }) {
   if (progress === undefined) return null
   const { total, done, inFlight, failed, skipped } = progress
   const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
@@ -57,7 +57,7 @@ export function Progress({ operation: { type, progress, eta } }: { operation: Op
           </strong>
           {others.map(([what, count]) => `, ${count} ${what}`)}
         </span>
-        {eta && Date.parse(eta) > now.value && (
+        {eta && phase !== 'Frozen' && Date.parse(eta) > now.value && (
           <span class="muted">
             about <Elapsed at={eta} future /> left
           </span>

@@ -1,16 +1,23 @@
 import { plural } from '../../base/plural.ts'
-import { type Item, useOverview } from '../live.ts'
+import { type Item, type Overview, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action } from '../parts/dialog.tsx'
 import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Notice, Remarks, View } from '../parts/layout.tsx'
-import { isUpgrading, MemberPicture, stateOf } from '../parts/member-picture.tsx'
+import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/member-picture.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
 import { sentence } from '../sentence.ts'
-import { LeaseDialog } from './lease-dialogs.tsx'
+import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
 
 type PoolItem = Item<'pools'>
-type Members = readonly Item<'members'>[]
+type Members = readonly Member[]
+
+function withLeases({ members, leases = [], ...rest }: Overview) {
+  const byMember = new Map(leases.filter(({ phase }) => phase === 'Bound').map((lease) => [lease.member, lease]))
+  return { ...rest, members: members?.map((member) => ({ ...member, lease: byMember.get(member.name) })) }
+}
+
+const PODS = { real: false, simulated: 'pods are simulated', none: 'no pods run' }
 
 /** An outdated member that is leased stays until its lease ends, which is no upgrade in progress. */
 function stateOfPool({ stalled, phase }: PoolItem, members: Members): string {
@@ -19,7 +26,7 @@ function stateOfPool({ stalled, phase }: PoolItem, members: Members): string {
 }
 
 export function Pools() {
-  const { pools, members } = useOverview({ collections: 'pools,members' })
+  const { pools, members } = withLeases(useOverview({ collections: 'pools,members,leases' }))
   const sum = (count: (pool: PoolItem) => number) => pools?.reduce((total, pool) => total + count(pool), 0) ?? 0
   const about = `${plural(
     sum((pool) => pool.ready),
@@ -58,7 +65,9 @@ function headingOf(pool: PoolItem, members: Members) {
   const { policy, queueDepth, outdated, may } = pool
   const facts = [
     `Keeps ${policy.warmTarget} warm`,
-    policy.mode === 'autoscaled' && `grows to ${policy.maxClusters}`,
+    `at most ${pool.limit}`,
+    `${pool.backend} ${pool.version}`,
+    PODS[pool.pods],
     `leases last ${policy.ttl}`,
     outdated && `${outdated} outdated`,
     queueDepth > 0 && `${plural(queueDepth, 'lease')} in the queue`,
@@ -100,7 +109,7 @@ function PoolState({ pool, members }: { pool: PoolItem; members: Members }) {
 }
 
 export function Pool({ name }: { name: string }) {
-  const { pools, members, events } = useOverview({ collections: 'pools,members,events', pool: name })
+  const { pools, members, events } = withLeases(useOverview({ collections: 'pools,members,leases,events', pool: name }))
   const pool = pools?.find((candidate) => candidate.name === name)
   const own = members?.filter((member) => member.pool === name)
   if (pools === undefined || own === undefined) return <View title={name}>{<Loading what="the pool" />}</View>
@@ -136,7 +145,9 @@ function MemberList({ members }: { members: Members }) {
               <Badge state={stateOf(member)} />
               {member.outdated && <Badge state="Outdated" />}
             </span>
-            <span class="muted">{member.message}</span>
+            <span class="muted">
+              {member.lease && <a href={`#/leases?q=${member.lease.name}`}>{nameOf(member.lease)}</a>} {member.message}
+            </span>
             <span class="muted end">
               for <Elapsed at={member.since} />
             </span>

@@ -5,6 +5,7 @@ import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { type Plan, PlanPreview } from '../parts/plan.tsx'
+import { RequestError } from '../request.ts'
 import { call } from '../session.ts'
 
 type Cluster = Item<'clusters'>
@@ -19,24 +20,29 @@ const CHANGES = {
 type Change = keyof typeof CHANGES
 
 export function RolloutDialog({ cluster }: { cluster: Cluster }) {
-  const [shown, setShown] = useState<{ plan: Plan; gist: string }>()
-  const plan = shown?.plan
+  const [plan, setPlan] = useState<Plan>()
+  const [groups, setGroups] = useState(cluster.groups)
   const edits = useRef(0)
   const onEdit = (): void => {
     edits.current += 1
-    setShown(undefined)
+    setPlan(undefined)
   }
   const onSubmit = async (submission: Submission) => {
     const request = requestOf(cluster.name, submission)
     const planned = edits.current
-    // The API has no precondition for a rollout, so Start plans again and compares.
+    const started = plan && (await request.start(plan.digest ?? '').catch(unlessPlanChanged))
+    if (started) return `${started.name} has started.`
+    // After a refusal the new plan has to be asked for, so that a second click starts nothing.
+    setPlan(undefined)
     const made = await request.plan()
-    const gist = gistOf(made, await call('getCluster', { params: { name: cluster.name } }))
-    if (planned !== edits.current) return undefined
-    if (gist === shown?.gist) return `${(await request.start()).name} has started.`
-    setShown({ plan: made, gist })
-    if (shown === undefined) return undefined
-    throw new Error('Nothing was started, because the cluster has changed since the plan. Read the new plan.')
+    const current = await call('getCluster', { params: { name: cluster.name } })
+    setGroups(current.groups)
+    if (plan) {
+      const what = differences(factsOf(plan, groups), factsOf(made, current.groups))
+      throw new Error(`Nothing was started, because the cluster has changed since the plan. ${what}`)
+    }
+    if (planned === edits.current) setPlan(made)
+    return undefined
   }
   return (
     <Dialog
@@ -47,16 +53,31 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
       onEdit={onEdit}
       onSubmit={onSubmit}
     >
-      <Fields cluster={cluster} />
-      {plan && <PlanPreview key={shown?.gist} plan={plan} />}
+      <Fields cluster={{ ...cluster, groups }} />
+      {plan && <PlanPreview key={plan.digest} plan={plan} />}
     </Dialog>
   )
 }
 
-/** What a user agrees to. The order of the nodes and the places of pods change all the time, and are left out. */
-function gistOf({ batches }: Plan, { groups }: Pick<Cluster, 'groups'>): string {
-  const changes = batches.flatMap(({ nodes }) => nodes.map(({ name, reasons }) => [name, ...reasons].join()))
-  return JSON.stringify([changes.sort(), groups.map(({ settings, maxUnavailable }) => [settings, maxUnavailable])])
+function unlessPlanChanged(error: unknown): undefined {
+  if (!(error instanceof RequestError) || error.reason !== 'plan_changed') throw error
+}
+
+const factsOf = ({ batches }: Plan, groups: Cluster['groups']): string[] => [
+  ...groups.flatMap(({ name, settings, maxUnavailable }) =>
+    Object.entries({ ...settings, maxUnavailable }).flatMap(([key, value]) =>
+      value === undefined ? [] : `${key} of ${name} is ${JSON.stringify(value)}`,
+    ),
+  ),
+  ...batches.flatMap(({ nodes }) => nodes.map(({ name }) => `${name} is rolled`)),
+]
+
+function differences(before: readonly string[], after: readonly string[]): string {
+  const only = (label: string, facts: readonly string[], others: readonly string[]) => {
+    const own = facts.filter((fact) => !others.includes(fact))
+    return own.length === 0 ? '' : `${label}: ${own.slice(0, 3).join(', ')}${own.length > 3 ? ', and more' : ''}. `
+  }
+  return only('Before', before, after) + only('Now', after, before)
 }
 
 function Fields({ cluster: { groups, may } }: { cluster: Cluster }) {
@@ -105,7 +126,7 @@ function requestOf(cluster: string, { field, idempotencyKey }: Submission) {
     const body = omitUndefined<Input<'planRotation'>['body']>({ ...shared, image: field('image') })
     return {
       plan: () => call('planRotation', { params, body }),
-      start: () => call('rotateCluster', { params, body: { ...body, idempotencyKey } }),
+      start: (planDigest: string) => call('rotateCluster', { params, body: { ...body, idempotencyKey, planDigest } }),
     }
   }
   const body = omitUndefined<Omit<PlanBody, 'type'>>({
@@ -115,7 +136,8 @@ function requestOf(cluster: string, { field, idempotencyKey }: Submission) {
   })
   return {
     plan: () => call('planRolloutOfSettings', { params, body }),
-    start: () => call('createOperation', { body: { ...body, cluster, type: 'Rollout', idempotencyKey } }),
+    start: (planDigest: string) =>
+      call('createOperation', { body: { ...body, cluster, type: 'Rollout', idempotencyKey, planDigest } }),
   }
 }
 

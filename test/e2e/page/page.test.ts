@@ -13,6 +13,7 @@ import { needs } from '../../support/needs.ts'
 import { NODE, ok, ROOT, until } from '../../support/run.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>'
+const JOB = { job: 'test (linux, 24)', run: 'https://github.example/a/b/actions/runs/7' }
 const PATIENT = { timeout: PATIENCE_MS }
 
 describe.runIf(needs('chromium'))('the web page', () => {
@@ -35,6 +36,15 @@ describe.runIf(needs('chromium'))('the web page', () => {
   const heading = ({ page }: Tab, name: string) => page.getByRole('heading', { name, exact: true }).waitFor()
   const row = (name: string) =>
     tab.page.getByRole('listitem').filter({ has: tab.page.getByText(name, { exact: true }) })
+
+  /** Leaves a picture of each in .cache/pictures. */
+  async function atBothWidths(name: string, check: () => Promise<unknown>): Promise<void> {
+    for (const width of [375, 1280]) {
+      await tab.page.setViewportSize({ width, height: 800 })
+      await check()
+      await tab.page.screenshot({ path: join(ROOT, '.cache', 'pictures', `${name}-${width}.png`) })
+    }
+  }
 
   test('logs in by the link of `kobe open`, which works once', async () => {
     await tab.see('No pools that you may use')
@@ -117,6 +127,16 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await lane('Leased: 1, of which 1 outdated')
   })
 
+  test('says what a pool gives, and leads from a leased member to its lease', async () => {
+    await atBothWidths('pools', () => tab.see(/at most \d+ · embedded v1.36.0 · pods are simulated/))
+    await tab.page.getByRole('link', { name: 'held by local-admin' }).click()
+    await row('mine').waitFor()
+    await tab.go('events?q=ready')
+    await atBothWidths('events', () => tab.see('This list reaches back'))
+    await tab.go('pools')
+    await heading(tab, 'Pools')
+  })
+
   test('keeps the view and its filter over a reload', async () => {
     await tab.page.getByRole('link', { name: 'ci', exact: true }).click()
     await heading(tab, 'Members')
@@ -148,7 +168,15 @@ describe.runIf(needs('chromium'))('the web page', () => {
       return groups.some(({ settings }) => settings.offering === 'medium')
     })
     await tab.answer({}, 'Start the rollout')
-    await tab.see('Nothing was started, because the cluster has changed since the plan')
+    const refusal = await tab.see(/Nothing was started.* Now: offering of workers is "medium"/)
+    await atBothWidths('changed-plan', async () => {
+      const { y, height } = (await refusal.boundingBox())!
+      expect(y + height).toBeLessThan(800)
+    })
+    expect(await tab.page.getByLabel('Offering').getAttribute('placeholder')).toBe('medium')
+    const stale = { params: { name: 'demo' }, body: { image: 'other', groups: ['workers'], planDigest: 'earlier' } }
+    await expect(stage.api.call('rotateCluster', stale)).rejects.toMatchObject({ reason: 'plan_changed' })
+    await tab.answer({}, 'Show the plan')
     expect((await stage.api.call('listOperations', {})).operations).toEqual([])
     await stage.machinesTake('10m')
     await tab.answer({}, 'Start the rollout')
@@ -156,7 +184,7 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await tab.see(/^default\/(web|api|db)-.* worker-\d$/)
     await tab.press('Freeze')
     await tab.answer({ Reason: MARKUP }, 'Freeze')
-    await tab.see(`Nothing new starts while the cluster is frozen: ${MARKUP}`)
+    await tab.see(`Nothing new starts while the cluster is frozen: ${MARKUP} (by local-admin)`)
     expect(await tab.audit()).toEqual([])
     await stage.machinesTake('50ms')
     await until('the rollout is frozen', async () => {
@@ -164,6 +192,7 @@ describe.runIf(needs('chromium'))('the web page', () => {
       return operation?.phase === 'Frozen' && operation.nodes.length === 0
     })
     await tab.see(/^[12] of 5 nodes done$/)
+    await tab.page.getByText(/^about .* left$/).waitFor({ state: 'detached' })
   })
 
   test('offers a viewer no action, and shows no lease of others', async () => {
@@ -229,10 +258,14 @@ describe.runIf(needs('chromium'))('the web page', () => {
   test("shows the queue, and releases one's own and another's lease", async () => {
     const { api } = await stage.user('odd', MARKUP)
     await stage.pool('full', 1, { maxClusters: 1 })
-    await api.call('createLease', { body: { pool: 'full', alias: 'first' } })
+    await api.call('createLease', { body: { pool: 'full', alias: 'first', metadata: JOB } })
     const queued = await api.call('createLease', { body: { pool: 'full', alias: 'second' } })
     await tab.go('leases')
     await tab.see('Number 1, waiting for')
+    expect(await tab.page.getByRole('link', { name: JOB.job }).getAttribute('href')).toBe(JOB.run)
+    await atBothWidths('leases', async () =>
+      expect((await row('first').locator('p').first().boundingBox())!.width).toBeGreaterThan(200),
+    )
     expect(await row('first').textContent()).toContain(MARKUP)
     expect(await row('first').getByRole('button').allInnerTexts()).toEqual(['Release'])
     await row('second').getByRole('button', { name: 'Release' }).click()

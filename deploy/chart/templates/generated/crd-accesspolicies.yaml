@@ -194,7 +194,7 @@ spec:
                     type: object
                     properties:
                       match:
-                        description: Which requesters the rule is for.
+                        description: "Which requesters the rule is for: `claim` with `value`, or `claims`."
                         type: object
                         properties:
                           claim:
@@ -204,9 +204,23 @@ spec:
                           value:
                             description: Value the claim must have, or contain if it is a list.
                             type: string
-                        required:
-                          - claim
-                          - value
+                          claims:
+                            type: object
+                            description: Claims by name. Every one must have one of its values.
+                            additionalProperties:
+                              description: Accepted values.
+                              x-kubernetes-list-type: atomic
+                              minItems: 1
+                              type: array
+                              items:
+                                description: One whole value.
+                                type: string
+                            minProperties: 1
+                        x-kubernetes-validations:
+                          - rule: has(self.claim) == has(self.value) && has(self.claim) != has(self.claims)
+                            message: give either claim with value, or claims
+                          - rule: "!has(self.claims) || size(self.claims) <= 16"
+                            message: give at most 16 claims
                       pools:
                         description: Patterns of pool names.
                         x-kubernetes-list-type: atomic
@@ -245,7 +259,7 @@ spec:
                             - release
                           description: One verb.
                       leases:
-                        description: "Permissions on other requesters' leases in `pools`. `view`: list them, without credentials or metadata. `release`: end them; needs `view` too. Default: none."
+                        description: "Permissions on other requesters' leases in `pools`. `view`: list them, with their CI job but without credentials or other metadata. `release`: end them; needs `view` too. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -253,6 +267,7 @@ spec:
                           enum:
                             - view
                             - release
+                            - inspect
                           description: One verb.
                       sandbox:
                         description: "Not implemented: there are no sandbox pools, so this grants nothing. Permissions on sandbox pools."

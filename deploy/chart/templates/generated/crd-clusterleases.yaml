@@ -344,6 +344,10 @@ spec:
                   description: Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.
                   format: date-time
                   type: string
+                keptAt:
+                  description: When its holder left the cluster for inspection. From then on, `idleTimeout` does not apply.
+                  format: date-time
+                  type: string
                 endedAt:
                   description: When it was released or expired.
                   format: date-time

@@ -120,7 +120,8 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
         maxUnavailable: amountOf(maxUnavailable),
         allowLastWorker: allowLastWorker === 'true',
       })
-      return rolloutPlanView(await deps.insight.plan(await visible(request), asked))
+      const cluster = await visible(request)
+      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster)
     },
   )
   app.post<{ Params: ClusterParams; Body: PlanBody }>(
@@ -132,7 +133,8 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
         ...request.body,
         maxUnavailable: amountOf(request.body.maxUnavailable),
       })
-      return rolloutPlanView(await deps.insight.plan(await visible(request), asked))
+      const cluster = await visible(request)
+      return rolloutPlanView(await deps.insight.plan(cluster, asked), cluster)
     },
   )
   app.patch<{ Params: ClusterParams; Body: StoreSettingsBody }>(
