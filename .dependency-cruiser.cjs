@@ -65,7 +65,7 @@ module.exports = {
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
       '^src/control-plane/',
-      ['^src/pki/', '^src/net/'],
+      ['^src/(pki|net|api/builtin/generated)/'],
     ),
     only(
       'controllers',

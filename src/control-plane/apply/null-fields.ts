@@ -2,8 +2,10 @@
  * In a custom object, a map or list becomes null when its last owned entry is removed, which the schema may forbid.
  * Like the real server, this one rejects such an apply; the owner must apply an empty value first.
  */
+
+import { fieldSchema } from '../schema/default.ts'
 import { childPath, indexPath } from '../schema/field-error.ts'
-import { isObject, own } from '../schema/json.ts'
+import { isObject } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { checkType } from '../schema/validate-type.ts'
 
@@ -28,11 +30,6 @@ function visit(schema: Schema, value: unknown, path: string, walk: Walk): void {
     for (const [name, field] of Object.entries(value))
       visitField(fieldSchema(schema, name), field, childPath(path, name), walk)
   }
-}
-
-function fieldSchema(schema: Schema, name: string): Schema | undefined {
-  const rest = schema.additionalProperties
-  return own(schema.properties, name) ?? (typeof rest === 'object' ? rest : undefined)
 }
 
 function visitField(schema: Schema | undefined, field: unknown, path: string, walk: Walk): void {

@@ -50,7 +50,7 @@ export function escapeHtml(json: string): string {
   return json.replace(HTML, escapeUnit)
 }
 
-function escapeUnit(unit: string): string {
+export function escapeUnit(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
 }
 

@@ -2,6 +2,8 @@
  * HorizontalPodAutoscalers are stored as v2. v1 supports only CPU utilisation, so the other fields are kept as JSON in annotations and a
  * write through v1 loses nothing [k8s autoscaling/v1 conversion].
  */
+
+import { parseJson } from '../../base/parse-json.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { at, type Fields, fieldsAt, isFields, listAt, textAt } from './fields.ts'
 
@@ -88,10 +90,5 @@ function withAnnotations({ metadata }: StoredObject, values: Fields): StoredObje
 /** Returns undefined if the annotation is missing, or is not JSON and so was not written by this conversion. */
 function readAnnotation({ metadata }: StoredObject, name: string): unknown {
   const text = metadata.annotations?.[name]
-  if (text === undefined) return undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return text === undefined ? undefined : parseJson(text)
 }

@@ -65,3 +65,9 @@ export function ensureFields(fields: Fields, name: string): Fields {
 export function except(fields: unknown, ...names: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(isFields(fields) ? fields : {}).filter(([name]) => !names.includes(name)))
 }
+
+export function hasCondition(object: unknown, type: string): boolean {
+  return listAt(object, 'status.conditions').some(
+    (condition) => textAt(condition, 'type') === type && textAt(condition, 'status') === 'True',
+  )
+}

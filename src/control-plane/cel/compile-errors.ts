@@ -1,4 +1,6 @@
 /** Checks that the validation rules of a CRD schema compile, use only available variables, and stay within the cost limits. */
+
+import { escapeUnit } from '../apply/path-element.ts'
 import { childPath, indexPath, invalidError, keyPath } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError, Schema, ValidationRule } from '../schema/schema.ts'
@@ -142,10 +144,6 @@ function ruleError(path: string, rule: ValidationRule, detail: string): FieldErr
     FieldPath: rule.fieldPath ?? '',
     OptionalOldSelf: rule.optionalOldSelf ?? null,
   }
-  const text = JSON.stringify(shown).replace(/[<>&\u2028\u2029]/g, escapeUnicode)
+  const text = JSON.stringify(shown).replace(/[<>&\u2028\u2029]/g, escapeUnit)
   return { reason: 'FieldValueInvalid', field: path, message: `Invalid value: ${text}: ${detail}` }
-}
-
-function escapeUnicode(char: string): string {
-  return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
 }

@@ -16,7 +16,7 @@ export function declareType(schema: Schema, isResource = isEmbedded(schema)): Ce
   return type
 }
 
-function isEmbedded(schema: Schema): boolean {
+export function isEmbedded(schema: Schema): boolean {
   return schema['x-kubernetes-embedded-resource'] === true
 }
 

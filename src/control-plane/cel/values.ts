@@ -4,7 +4,7 @@ import { type ExactInteger, isExactInteger } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'
 import { type CelValue, ListValue, MapValue, ObjectValue } from './cel-value.ts'
-import { withResourceFields } from './declare.ts'
+import { isEmbedded, withResourceFields } from './declare.ts'
 import { escapeFieldName } from './field-names.ts'
 import { parseDuration, parseTimestamp } from './time-text.ts'
 
@@ -46,10 +46,6 @@ function toList(value: readonly unknown[], schema: Schema): ListValue {
     schema['x-kubernetes-list-type'] ?? 'atomic',
     keys,
   )
-}
-
-function isEmbedded(schema: Schema): boolean {
-  return schema['x-kubernetes-embedded-resource'] === true
 }
 
 function toContainer(value: JsonObject, schema: Schema, isResource: boolean): CelValue {

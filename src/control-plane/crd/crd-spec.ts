@@ -33,14 +33,6 @@ export function schemaOf(version: JsonObject): JsonObject | undefined {
   return objectAt(objectAt(version, 'schema'), 'openAPIV3Schema')
 }
 
-/** Whether a condition of the CRD's status is true. */
-export function hasCondition(crd: unknown, type: string): boolean {
-  const status = isObject(crd) ? objectAt(crd, 'status') : undefined
-  return objectsAt(status, 'conditions').some(
-    (condition) => textAt(condition, 'type') === type && textAt(condition, 'status') === 'True',
-  )
-}
-
 /**
  * If all versions share a field, kube-apiserver reports its errors once, under a legacy name directly below `spec`. With a single version,
  * every field is shared.

@@ -2,11 +2,13 @@
  * Validation of a CustomResourceDefinition, with the causes of the real API server. Defaults (singular, listKind,
  * conversion) must have been filled in; metadata in general is checked elsewhere.
  */
+
+import { hasCondition } from '../builtin/fields.ts'
 import { childPath, invalidError, notSupportedError, requiredError } from '../schema/field-error.ts'
 import { equalJson, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, own } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { subschemas } from '../schema/schema-node.ts'
-import { hasCondition, objectAt, schemaOf, specOf, textAt, textsAt, versionsOf } from './crd-spec.ts'
+import { objectAt, schemaOf, specOf, textAt, textsAt, versionsOf } from './crd-spec.ts'
 import { checkApproval } from './validate-approval.ts'
 import { checkConversion } from './validate-conversion.ts'
 import { checkGroup, checkNames, checkRequiredNames } from './validate-names.ts'

@@ -1,28 +1,17 @@
 /** Group and names of a CRD. */
 import { childPath, indexPath, invalidError, requiredError } from '../schema/field-error.ts'
 import type { JsonObject } from '../schema/json.ts'
+import { DNS_1035_LABEL, formatProblems, SUBDOMAIN } from '../schema/name-formats.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { textAt, textsAt } from './crd-spec.ts'
 
-const LABEL_PROBLEM =
-  "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and " +
-  "end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is " +
-  "'[a-z]([-a-z0-9]*[a-z0-9])?')"
-const SUBDOMAIN_PROBLEM =
-  "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end " +
-  "with an alphanumeric character (e.g. 'example.com', regex used for validation is " +
-  "'[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
-
 /** Returns the reasons why a string is not a DNS label (RFC 1035). */
 export function labelProblems(text: string): string[] {
-  const problems = text.length > 63 ? ['must be no more than 63 characters'] : []
-  return /^[a-z](?:[-a-z0-9]*[a-z0-9])?$/.test(text) ? problems : [...problems, LABEL_PROBLEM]
+  return formatProblems(DNS_1035_LABEL, text, 'characters')
 }
 
 export function subdomainProblems(text: string): string[] {
-  const problems = text.length > 253 ? ['must be no more than 253 characters'] : []
-  const isSubdomain = text.split('.').every((part) => /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/.test(part))
-  return isSubdomain ? problems : [...problems, SUBDOMAIN_PROBLEM]
+  return formatProblems(SUBDOMAIN, text, 'characters')
 }
 
 export function checkGroup(group: string): FieldError[] {

@@ -2,6 +2,8 @@
  * `POST pods/NAME/eviction`: a deletion that PodDisruptionBudgets may refuse. A budget is honoured as its status says;
  * granting an eviction counts it down at once, so that two callers cannot use the same allowance.
  */
+
+import { hasCondition } from '../builtin/fields.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'
 import { checkPreconditions, deleteObject } from '../registry/delete-object.ts'
@@ -73,7 +75,7 @@ function spendBudget({ core, namespace = '', name = '' }: ApiRequest, pod: Entry
   }
   const object = budget.copy()
   const status: JsonObject = isObject(object['status']) ? object['status'] : {}
-  if (!isReady(pod.object) && sparesUnready(object, status)) return
+  if (!hasCondition(pod.object, 'Ready') && sparesUnready(object, status)) return
   const allowed = status['disruptionsAllowed']
   if (isBehind(object, status) || typeof allowed !== 'number' || allowed <= 0) throw budgetExhausted(object, status)
   if (dryRun) return
@@ -85,12 +87,6 @@ function spendBudget({ core, namespace = '', name = '' }: ApiRequest, pod: Entry
     disruptedPods: { ...disrupted, [name]: formatTime(core.now()) },
   }
   core.store.put(BUDGETS, budget.key, object, budget)
-}
-
-function isReady(pod: StoredObject): boolean {
-  const conditions = isObject(pod['status']) ? pod['status']['conditions'] : undefined
-  if (!Array.isArray(conditions)) return false
-  return conditions.some((one) => isObject(one) && one['type'] === 'Ready' && one['status'] === 'True')
 }
 
 /** An unready pod uses no budget if the budget is healthy without it, or with `AlwaysAllow` `[k8s unhealthyPodEvictionPolicy]`. */

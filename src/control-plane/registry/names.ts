@@ -1,30 +1,21 @@
 /** Rules for names, label keys and label values, worded as the real server words them `[k8s apimachinery validation]`. */
 import { randomInt } from 'node:crypto'
+import {
+  DNS_LABEL,
+  formatProblems,
+  LABEL_VALUE,
+  NAME_PART,
+  NAME_WORDS,
+  type NameFormat,
+  SUBDOMAIN,
+} from '../schema/name-formats.ts'
 import type { NameRule } from './kind-traits.ts'
 
-const SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
-const LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/
-const QUALIFIED = /^([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$/
-const LABEL_VALUE = /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/
-
-const SUBDOMAIN_RULE =
-  "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
-const LABEL_RULE =
-  "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')"
-const QUALIFIED_RULE =
-  "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
-const LABEL_VALUE_RULE =
-  "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
-
-const MAX_SUBDOMAIN = 253
-
-function checkPattern(value: string, pattern: RegExp, rule: string, maxLength: number): string[] {
-  const broken: string[] = []
-  const unit = maxLength === MAX_SUBDOMAIN ? 'characters' : 'bytes'
-  if (value.length > maxLength) broken.push(`must be no more than ${maxLength} ${unit}`)
+function checkPattern(value: string, format: NameFormat): string[] {
+  const unit = format === SUBDOMAIN ? 'characters' : 'bytes'
   // The length is checked first, to avoid running the pattern over a huge string.
-  else if (!pattern.test(value)) broken.push(rule)
-  return broken
+  if (value.length > format.maxLength) return [`must be no more than ${format.maxLength} ${unit}`]
+  return formatProblems(format, value)
 }
 
 function checkPathSegment(name: string): string[] {
@@ -38,9 +29,9 @@ export function checkName(rule: NameRule, name: string): string[] {
     case 'path':
       return checkPathSegment(name)
     case 'label':
-      return name.includes('.') ? ['must not contain dots'] : checkPattern(name, LABEL, LABEL_RULE, 63)
+      return name.includes('.') ? ['must not contain dots'] : checkPattern(name, DNS_LABEL)
     case 'subdomain':
-      return checkPattern(name, SUBDOMAIN, SUBDOMAIN_RULE, MAX_SUBDOMAIN)
+      return checkPattern(name, SUBDOMAIN)
   }
 }
 
@@ -54,23 +45,23 @@ export function checkQualifiedName(value: string): string[] {
   const parts = value.split('/')
   if (parts.length > 2) {
     return [
-      `a valid label key must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character, with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
+      `a valid label key must ${NAME_WORDS}, with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
     ]
   }
   const name = parts.at(-1) ?? ''
   const broken = parts.length === 2 ? checkPrefix(parts[0] ?? '') : []
   if (name === '') return [...broken, 'name part must be non-empty']
   if (name.length > 63) return [...broken, 'name part must be no more than 63 bytes']
-  return QUALIFIED.test(name) ? broken : [...broken, QUALIFIED_RULE]
+  return NAME_PART.matches(name) ? broken : [...broken, NAME_PART.rule]
 }
 
 function checkPrefix(prefix: string): string[] {
   if (prefix === '') return ['prefix part must be non-empty']
-  return checkPattern(prefix, SUBDOMAIN, SUBDOMAIN_RULE, 253).map((text) => `prefix part ${text}`)
+  return checkPattern(prefix, SUBDOMAIN).map((text) => `prefix part ${text}`)
 }
 
 export function checkLabelValue(value: string): string[] {
-  return checkPattern(value, LABEL_VALUE, LABEL_VALUE_RULE, 63)
+  return checkPattern(value, LABEL_VALUE)
 }
 
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789'

@@ -112,7 +112,7 @@ function isNullable(field: Schema, walk: Walk): boolean {
   return field.nullable === true || resolveSchema(field, walk.resolve).nullable === true
 }
 
-function fieldSchema(schema: Schema, key: string): Schema | undefined {
+export function fieldSchema(schema: Schema, key: string): Schema | undefined {
   const property = own(schema.properties, key)
   if (property !== undefined) return property
   return typeof schema.additionalProperties === 'object' ? schema.additionalProperties : undefined

@@ -1,6 +1,7 @@
 /** `x-kubernetes-embedded-resource`: the value must say its apiVersion and kind; metadata must be an object. */
 import { childPath, invalidError, requiredError } from './field-error.ts'
 import { isObject, type JsonObject, own } from './json.ts'
+import { DNS_1035_LABEL, hasFormat } from './name-formats.ts'
 import type { FieldError } from './schema.ts'
 import { checkWhere } from './schema-search.ts'
 
@@ -35,12 +36,8 @@ function apiVersionProblem(text: string): string | undefined {
 }
 
 function kindProblem(text: string): string | undefined {
-  if (/^[a-z](?:[-a-z0-9]*[a-z0-9])?$/.test(text.toLowerCase()) && text.length <= 63) return undefined
-  return (
-    "may have mixed case, but should otherwise match: a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
-    "start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', " +
-    "regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')"
-  )
+  if (hasFormat(DNS_1035_LABEL, text.toLowerCase())) return undefined
+  return `may have mixed case, but should otherwise match: ${DNS_1035_LABEL.rule}`
 }
 
 function checkMetadata(value: JsonObject, path: string): FieldError[] {

@@ -4,6 +4,7 @@
  */
 import { isIPv4, isIPv6 } from 'node:net'
 import { isGoBase64 } from './go-base64.ts'
+import { DNS_LABEL, hasFormat, SUBDOMAIN } from './name-formats.ts'
 import type { Schema } from './schema.ts'
 
 type Check = (text: string) => boolean
@@ -35,8 +36,8 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['isbn', (text) => isIsbn10(text) || isIsbn13(text)],
   ['isbn10', isIsbn10],
   ['isbn13', isIsbn13],
-  ['k8slongname', isLongName],
-  ['k8sshortname', isShortName],
+  ['k8slongname', (text: string) => hasFormat(SUBDOMAIN, text)],
+  ['k8sshortname', (text: string) => hasFormat(DNS_LABEL, text)],
   ['mac', isMac],
   ['password', () => true],
   ['rgbcolor', isRgbColor],
@@ -163,14 +164,6 @@ function isMac(text: string): boolean {
     /^[0-9a-fA-F]{2}(?:-[0-9a-fA-F]{2})+$/,
     /^[0-9a-fA-F]{4}(?:\.[0-9a-fA-F]{4})+$/,
   ].some((pattern) => pattern.test(text) && [12, 16, 40].includes(text.replace(/[:.-]/g, '').length))
-}
-
-function isShortName(text: string): boolean {
-  return text.length <= 63 && /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/.test(text)
-}
-
-function isLongName(text: string): boolean {
-  return text.length <= 253 && text.split('.').every((part) => /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/.test(part))
 }
 
 function isRgbColor(text: string): boolean {

@@ -1,4 +1,5 @@
 /** The `continue` token of a paged list, which holds the last key and the revision of the list. */
+import { parseJson } from '../../base/parse-json.ts'
 
 export interface ContinueToken {
   /** -1 continues at the current revision, which may be inconsistent with the earlier pages. */
@@ -12,12 +13,7 @@ export function encodeContinue({ revision, lastKey }: ContinueToken): string {
 
 /** Returns undefined for an invalid token. */
 export function decodeContinue(text: string): ContinueToken | undefined {
-  let value: unknown
-  try {
-    value = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'))
-  } catch {
-    return undefined
-  }
+  const value = parseJson(Buffer.from(text, 'base64url').toString('utf8'))
   if (typeof value !== 'object' || value === null) return undefined
   const { rv, start } = value as { rv?: unknown; start?: unknown }
   if (typeof rv !== 'number' || !Number.isInteger(rv) || typeof start !== 'string') return undefined

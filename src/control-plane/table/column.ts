@@ -101,9 +101,3 @@ export function listWithMore(entries: readonly string[], max: number): string {
   const shown = entries.slice(0, max).join(',')
   return entries.length > max ? `${shown} + ${entries.length - max} more...` : shown
 }
-
-export function hasCondition(object: unknown, type: string): boolean {
-  return listAt(object, 'status.conditions').some(
-    (condition) => textAt(condition, 'type') === type && textAt(condition, 'status') === 'True',
-  )
-}

@@ -4,6 +4,7 @@
  *
  *   .spec.replicas   .metadata.labels['a/b']   .status.conditions[?(@.type=="Ready")].status   .spec.hosts[0]   .spec.ports[*].port
  */
+import { isRecord } from '../../base/is-record.ts'
 
 export type JsonPath = readonly Step[]
 
@@ -102,7 +103,7 @@ export function evaluateJsonPath(path: JsonPath, root: unknown): unknown[] {
 function applyStep(step: Step, value: unknown): unknown[] {
   switch (step.kind) {
     case 'field':
-      return isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : []
+      return isRecord(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : []
     case 'index':
       return Array.isArray(value) && value.at(step.index) !== undefined ? [value.at(step.index)] : []
     case 'slice':
@@ -116,7 +117,7 @@ function applyStep(step: Step, value: unknown): unknown[] {
 
 function elements(value: unknown): unknown[] {
   if (Array.isArray(value)) return value
-  return isObject(value) ? Object.values(value) : []
+  return isRecord(value) ? Object.values(value) : []
 }
 
 function matches(step: Extract<Step, { kind: 'filter' }>, element: unknown): boolean {
@@ -138,8 +139,4 @@ function inOrder(difference: number, operator: Operator): boolean {
   if (operator === '<') return difference < 0
   if (operator === '<=') return difference <= 0
   return operator === '>' ? difference > 0 : difference >= 0
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,51 +1,9 @@
-/** The fields of a pod that the Pod Security Standards restrict, and the wording that their checks share. */
+/** What the Pod Security Standards look at, and the wording that their checks share. */
+import type * as k8s from '../../../api/builtin/generated/types.ts'
 
-interface Profile {
-  readonly type?: string
-}
-
-export interface SecurityContext {
-  readonly allowPrivilegeEscalation?: boolean
-  readonly appArmorProfile?: Profile
-  readonly capabilities?: { readonly add?: readonly string[]; readonly drop?: readonly string[] }
-  readonly privileged?: boolean
-  readonly procMount?: string
-  readonly runAsNonRoot?: boolean
-  readonly runAsUser?: number
-  readonly seLinuxOptions?: { readonly type?: string; readonly user?: string; readonly role?: string }
-  readonly seccompProfile?: Profile
-  readonly sysctls?: readonly { readonly name: string }[]
-  readonly windowsOptions?: { readonly hostProcess?: boolean }
-}
-
-interface Handler {
-  readonly httpGet?: { readonly host?: string }
-  readonly tcpSocket?: { readonly host?: string }
-}
-
-export interface Container {
-  readonly name: string
-  readonly image?: string
-  readonly securityContext?: SecurityContext
-  readonly ports?: readonly { readonly hostPort?: number }[]
-  readonly livenessProbe?: Handler
-  readonly readinessProbe?: Handler
-  readonly startupProbe?: Handler
-  readonly lifecycle?: { readonly postStart?: Handler; readonly preStop?: Handler }
-}
-
-export interface PodSpec {
-  readonly initContainers?: readonly Container[]
-  readonly containers?: readonly Container[]
-  readonly ephemeralContainers?: readonly Container[]
-  readonly securityContext?: SecurityContext
-  readonly volumes?: readonly { readonly name: string; readonly [source: string]: unknown }[]
-  readonly hostNetwork?: boolean
-  readonly hostPID?: boolean
-  readonly hostIPC?: boolean
-  readonly hostUsers?: boolean
-  readonly os?: { readonly name: string }
-}
+export type SecurityContext = k8s.SecurityContext & k8s.PodSecurityContext
+export type Container = k8s.Container
+export type PodSpec = Partial<k8s.PodSpec>
 
 /** A pod, or the template of one. */
 export interface Pod {

@@ -15,7 +15,6 @@ import {
   inContexts,
   named,
   quoted,
-  type SecurityContext,
   type Subject,
   unless,
   useFor,
@@ -62,7 +61,7 @@ const safeVolumes: Check = ({ spec }) => {
 }
 
 /** Names the containers for which neither they nor the pod set the field. */
-function lacking(pod: Subject, field: keyof SecurityContext): string {
+function lacking(pod: Subject, field: 'runAsNonRoot' | 'seccompProfile'): string {
   if (pod.spec.securityContext?.[field] !== undefined) return ''
   const { who } = inContainers(pod, ({ securityContext }) => when(securityContext?.[field] === undefined))
   return who && `pod or ${who}`

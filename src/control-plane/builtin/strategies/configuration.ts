@@ -1,5 +1,6 @@
 /** Namespaces, ConfigMaps, Secrets and nodes [k8s core/v1]. */
 
+import { parseJson } from '../../../base/parse-json.ts'
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError, invalidError, requiredError, tooLongError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
@@ -112,16 +113,8 @@ function validateSecretType(secret: StoredObject, data: Fields): FieldError[] {
 function validateDockerJson(data: Fields, keys: readonly string[]): FieldError[] {
   return keys
     .filter((key) => key.startsWith('.docker'))
-    .filter((key) => !isJsonObject(Buffer.from(String(data[key]), 'base64').toString()))
+    .filter((key) => !isFields(parseJson(Buffer.from(String(data[key]), 'base64').toString())))
     .map((key) => invalidError(`data[${key}]`, '<secret contents redacted>', 'must be a JSON object'))
-}
-
-function isJsonObject(text: string): boolean {
-  try {
-    return isFields(JSON.parse(text))
-  } catch {
-    return false
-  }
 }
 
 /** `podCIDR` and the first entry of `podCIDRs` are the same field in kube-apiserver's internal type. */

@@ -1,7 +1,7 @@
 /** Columns of nodes, namespaces, configuration, access, events and leases. */
-import { at, fieldsAt, listAt, numberAt, textAt } from '../../builtin/fields.ts'
+import { at, fieldsAt, hasCondition, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
-import { AGE, column, count, hasCondition, integer, NAME, NONE, text, wide } from '../column.ts'
+import { AGE, column, count, integer, NAME, NONE, text, wide } from '../column.ts'
 import { age, humanDuration } from '../human-duration.ts'
 
 const keyCount = (...paths: string[]): PrinterColumn =>

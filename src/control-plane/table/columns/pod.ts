@@ -1,7 +1,7 @@
 /** The columns of a Pod. The status is a summary in this order: reason of the pod, its init containers, its containers, deletion. */
-import { at, isFields, listAt, numberAt, textAt } from '../../builtin/fields.ts'
+import { at, hasCondition, isFields, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
-import { AGE, column, hasCondition, NAME, NONE, text, wide } from '../column.ts'
+import { AGE, column, NAME, NONE, text, wide } from '../column.ts'
 import { age } from '../human-duration.ts'
 
 export const podColumns: readonly PrinterColumn[] = [

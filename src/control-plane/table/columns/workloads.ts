@@ -1,5 +1,5 @@
 /** The columns of workload kinds, their autoscalers and their disruption budgets. */
-import { at, listAt, numberAt, textAt } from '../../builtin/fields.ts'
+import { at, hasCondition, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
 import {
   AGE,
@@ -7,7 +7,6 @@ import {
   containers,
   count,
   formatLabels,
-  hasCondition,
   integer,
   NAME,
   NONE,
