@@ -9,6 +9,7 @@ import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
 import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate, SnapshotSettings } from '../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../api/v1alpha1/reasons.ts'
+import { CodedError } from '../base/error-code.ts'
 import type { Inspection } from '../core/cleanup/inspection.ts'
 
 /** Identifies a member and holds the spec that it was created with, not the pool's current spec. */
@@ -143,13 +144,8 @@ export interface Backend {
 
 type BackendErrorCode = 'NotFound' | 'NotReady' | 'CreateFailed' | 'InsufficientCapacity' | 'Unsupported'
 
-export class BackendError extends Error {
+export class BackendError extends CodedError<BackendErrorCode> {
   override readonly name = 'BackendError'
-  readonly code: BackendErrorCode
-  constructor(code: BackendErrorCode, message: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause })
-    this.code = code
-  }
 }
 
 export function isBackendError(error: unknown, ...codes: BackendErrorCode[]): error is BackendError {

@@ -6,7 +6,8 @@ export function canonicalJson(value: unknown): string {
   return JSON.stringify(sorted(value)) ?? 'null'
 }
 
-function sorted(value: unknown): unknown {
+/** Returns a copy in which the keys of every object are in order. */
+export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item) => (item === undefined ? null : sorted(item)))
   if (value === null || typeof value !== 'object') return stable(value)
   const entries = Object.entries(value).filter(([, member]) => member !== undefined)

@@ -1,4 +1,5 @@
 /** Kubernetes API errors. Distinguish them by `code`, never by message. */
+import { CodedError } from '../base/error-code.ts'
 
 export type KubeErrorCode =
   | 'BadRequest'
@@ -28,14 +29,12 @@ export interface KubeErrorDetails {
   readonly retryAfterSeconds?: number
 }
 
-export class KubeError extends Error {
+export class KubeError extends CodedError<KubeErrorCode> {
   override readonly name = 'KubeError'
-  readonly code: KubeErrorCode
   readonly details: KubeErrorDetails
 
   constructor(code: KubeErrorCode, message: string, details: KubeErrorDetails = {}, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause })
-    this.code = code
+    super(code, message, cause)
     this.details = details
   }
 }

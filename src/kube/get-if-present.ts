@@ -1,5 +1,5 @@
 /** Requests for an object that may not exist. */
-import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient, ObjectRef } from './client/client.ts'
 import { isKubeError } from './errors.ts'
 
@@ -20,4 +20,16 @@ export async function getIfPresent<T extends KubeObject>(
   ref: ObjectRef,
 ): Promise<T | undefined> {
   return await ignoreNotFound(client.get(type, ref))
+}
+
+export async function createIfMissing<T extends KubeObject>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  object: NoInfer<Draft<T>>,
+): Promise<void> {
+  try {
+    await client.create(type, object)
+  } catch (error) {
+    if (!isKubeError(error, 'AlreadyExists')) throw error
+  }
 }

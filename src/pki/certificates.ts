@@ -3,6 +3,7 @@ import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
+import { DAY_MS } from '../base/day.ts'
 
 /** Keys and certificates of one cluster, all PEM. ECDSA P-256. */
 export interface Pki {
@@ -44,7 +45,6 @@ export interface IssuedCertificate {
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
-const DAY_MS = 86_400_000
 /** Certificates are backdated to allow for clock skew between client and server. */
 const BACKDATED_MS = 3_600_000
 const DEFAULT_VALID_DAYS = 3650

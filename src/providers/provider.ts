@@ -7,10 +7,9 @@
  * suite in `test/contract/provider-contract.ts`.
  */
 
-import type { CoreCondition } from '../api/builtin/common.ts'
 import type { Node } from '../api/builtin/node.ts'
-import type { ContainerStatus } from '../api/builtin/pod.ts'
-import type { KubeObject } from '../api/resource.ts'
+import type { TrimmedPod } from '../api/builtin/pod.ts'
+import { CodedError } from '../base/error-code.ts'
 import type { EtcdMemberFacts } from '../core/nodes/model.ts'
 import type {
   Capabilities,
@@ -54,16 +53,8 @@ export interface ClusterApi {
   readonly pods: { list(): readonly ClusterPod[] }
 }
 
-/** Only Kobe's own pods and those of the control plane are sure to have all of these fields. */
-export interface ClusterPod extends KubeObject {
-  readonly spec?: { readonly nodeName?: string }
-  readonly status?: {
-    readonly reason?: string
-    readonly message?: string
-    readonly conditions?: readonly CoreCondition[]
-    readonly containerStatuses?: readonly Partial<ContainerStatus>[]
-  }
-}
+/** Only Kobe's own pods and those of the control plane are sure to have their whole status. */
+export type ClusterPod = TrimmedPod
 
 export const SETTING_NAMES = ['offering', 'rootDiskSizeGB', 'affinityGroups', 'image'] as const
 
@@ -226,15 +217,13 @@ export type ProviderErrorCode =
   /** A timeout or another failure that may be temporary. Whether the call had an effect is unknown. */
   | 'Transient'
 
-export class ProviderError extends Error {
+export class ProviderError extends CodedError<ProviderErrorCode> {
   override readonly name = 'ProviderError'
-  readonly code: ProviderErrorCode
   /** The delay in milliseconds before a retry. It is set with Throttled if the provider reports one. */
   readonly retryAfterMs?: number
 
   constructor(code: ProviderErrorCode, message: string, options: { cause?: unknown; retryAfterMs?: number } = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause })
-    this.code = code
+    super(code, message, options.cause)
     if (options.retryAfterMs !== undefined) this.retryAfterMs = options.retryAfterMs
   }
 }

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import { NODES } from '../api/builtin/node.ts'
 import type { KubeClient } from '../kube/client/client.ts'
-import { isKubeError } from '../kube/errors.ts'
+import { createIfMissing } from '../kube/get-if-present.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
 import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
 import { awaitNodes } from './await-nodes.ts'
@@ -102,9 +102,5 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
 }
 
 async function addNode(client: KubeClient, spec: NodeSpec): Promise<void> {
-  try {
-    await client.create(NODES, renderNode(spec))
-  } catch (error) {
-    if (!isKubeError(error, 'AlreadyExists')) throw error
-  }
+  await createIfMissing(client, NODES, renderNode(spec))
 }

@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/builtin/core.ts'
-import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
 import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
@@ -10,6 +9,7 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fencedPatch } from '../kube/fenced-patch.ts'
+import { createIfMissing } from '../kube/get-if-present.ts'
 import { encodeSecretData, secretText } from '../kube/secret-data.ts'
 
 const ADMIN = 'local-admin'
@@ -101,16 +101,4 @@ export async function ensureFirstPool(
     },
   })
   await createIfMissing(client, CLUSTER_POOLS, pool)
-}
-
-export async function createIfMissing<T extends KubeObject>(
-  client: KubeClient,
-  type: ResourceType<T>,
-  object: NoInfer<Draft<T>>,
-): Promise<void> {
-  try {
-    await client.create(type, object)
-  } catch (error) {
-    if (!isKubeError(error, 'AlreadyExists')) throw error
-  }
 }

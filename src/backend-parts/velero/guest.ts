@@ -7,6 +7,7 @@ import { apiVersionOf, type DraftObject, type ResourceType } from '../../api/res
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent, ignoreNotFound } from '../../kube/get-if-present.ts'
+import { requestToken } from '../../kube/request-token.ts'
 import { BACKUPS, RESTORES, SnapshotError } from './model.ts'
 import { GUEST_NAMESPACE, HELPER, HELPER_LABELS, UNBIND_CLAIMS } from './requests.ts'
 
@@ -48,10 +49,7 @@ export async function installHelper(guest: KubeClient, seconds: number): Promise
     roleRef: { apiGroup: CLUSTER_ROLE_BINDINGS.group, kind: 'ClusterRole', name: 'cluster-admin' },
     subjects: [{ kind: SERVICE_ACCOUNTS.kind, ...inGuest(HELPER) }],
   })
-  const path = `/api/v1/namespaces/${GUEST_NAMESPACE}/serviceaccounts/${HELPER}/token`
-  const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: seconds } }
-  const { status } = (await guest.raw('POST', path, request)) as { status: { token: string } }
-  return status.token
+  return await requestToken(guest, inGuest(HELPER), { expirationSeconds: seconds })
 }
 
 export async function prepareRestore(guest: KubeClient, image: string): Promise<void> {

@@ -1,6 +1,7 @@
 /** Starts the host API of `kobe up`. It runs in a detached process, which the next start adopts. */
 import { X509Certificate } from 'node:crypto'
 import { basename, dirname, join, resolve } from 'node:path'
+import { CodedError } from '../../base/error-code.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { TokenRecord } from '../../control-plane/index.ts'
 import { isEndingSoon } from '../../core/certificates/plan-certificates.ts'
@@ -64,13 +65,8 @@ export interface HostHandle {
 }
 
 /** `code` as in `LaunchState`, or `Timeout`. The message says what to do. */
-export class HostStartError extends Error {
+export class HostStartError extends CodedError<string> {
   override readonly name = 'HostStartError'
-  readonly code: string
-  constructor(code: string, message: string) {
-    super(message)
-    this.code = code
-  }
 }
 
 /** A state directory has only one host, so its UID is a constant. */

@@ -13,12 +13,11 @@ import { instanceUidOf } from '../../backend-parts/pods/host-namespace.ts'
 import { typeOf } from '../../backend-parts/pods/kinds.ts'
 import { type HostMember, MemberProblemError, recorded } from '../../backend-parts/pods/member.ts'
 import { describeVolume } from '../../backend-parts/pods/teardown.ts'
-import type { Manifest } from '../../backend-parts/render/manifest.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { getIfPresent } from '../../kube/get-if-present.ts'
+import { createIfMissing, getIfPresent } from '../../kube/get-if-present.ts'
 import type { MemberProblem } from '../backend.ts'
 import { guestNamespaceOf, type VkobeInput } from './render/input.ts'
 import { guestIsolation } from './render/isolation.ts'
@@ -31,26 +30,22 @@ const GRACE_SECONDS = 2
 
 export async function createGuestNamespace({ host, clock }: HostMember, input: VkobeInput): Promise<void> {
   const [manifest, ...bindings] = guestAccess(input)
-  await createIfMissing(host.client, manifest)
+  await createIfMissing(host.client, typeOf(manifest), manifest)
   const { metadata } = await host.client.get(NAMESPACES, { name: input.guestNamespace })
   const ownerReferences = [ownerReference(NAMESPACES, metadata)]
   for (const binding of bindings) {
-    await createIfMissing(host.client, { ...binding, metadata: { ...binding.metadata, ownerReferences } })
+    await createIfMissing(host.client, typeOf(binding), {
+      ...binding,
+      metadata: { ...binding.metadata, ownerReferences },
+    })
   }
   try {
-    for (const limit of guestIsolation(input)) await createIfMissing(host.client, limit)
+    for (const limit of guestIsolation(input)) await createIfMissing(host.client, typeOf(limit), limit)
   } catch (error) {
     const isNew = clock.now() - Date.parse(metadata.creationTimestamp ?? '') < BINDING_DELAY_MS
     if (!isNew || !isKubeError(error, 'Forbidden')) throw error
     throw new MemberProblemError({ state: 'Provisioning', message: `waiting for rights in namespace ${metadata.name}` })
   }
-}
-
-/** The name of the namespace is derived from the member's UID, so whatever exists under it is the member's. */
-async function createIfMissing(client: KubeClient, manifest: Manifest): Promise<void> {
-  await client.create(typeOf(manifest), manifest).catch((error: unknown) => {
-    if (!isKubeError(error, 'AlreadyExists')) throw error
-  })
 }
 
 export async function guestNamespaceLoss(member: HostMember): Promise<MemberProblem | undefined> {

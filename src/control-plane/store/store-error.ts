@@ -1,4 +1,5 @@
 /** Storage file errors, distinguished by `code`. */
+import { CodedError } from '../../base/error-code.ts'
 
 export type StoreErrorCode =
   /** Not a database, damaged, or holding something else. */
@@ -14,12 +15,6 @@ export type StoreErrorCode =
   /** The write would take the stored objects past their limit; nothing was changed. */
   | 'Full'
 
-export class StoreError extends Error {
+export class StoreError extends CodedError<StoreErrorCode> {
   override readonly name = 'StoreError'
-  readonly code: StoreErrorCode
-
-  constructor(code: StoreErrorCode, message: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause })
-    this.code = code
-  }
 }

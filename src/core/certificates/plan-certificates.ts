@@ -5,8 +5,8 @@
  * 3. Retire: clients are no longer given the old CA.
  * All times are epoch milliseconds.
  */
+import { DAY_MS } from '../../base/day.ts'
 
-const DAY_MS = 86_400_000
 export const SERVING_LIFETIME_MS = 365 * DAY_MS
 const RENEW_BEFORE_MS = 30 * DAY_MS
 const ANNOUNCE_BEFORE_MS = 90 * DAY_MS

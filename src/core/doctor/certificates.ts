@@ -1,10 +1,10 @@
 /** Judges the expiry of the certificates that an installation depends on. */
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { DAY_MS } from '../../base/day.ts'
 import { plural } from '../../base/plural.ts'
 import { CERTIFICATES, type CertificateName } from '../certificates/certificate-names.ts'
 import { error, ok, type Verdict, warning } from './finding.ts'
 
-const DAY_MS = 86_400_000
 const NOTICE_MS = 30 * DAY_MS
 
 /** `ends` has the expiry times in epoch milliseconds. */

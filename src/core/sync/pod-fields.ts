@@ -1,20 +1,11 @@
 /** The fields of a pod that may reach the host. What is refused here is what the `baseline` Pod Security level refuses, and more. */
+
+import { DEFAULT_CAPABILITIES, isDefaultCapability, SAFE_SYSCTLS } from '../../base/pod-baseline.ts'
 import { type AllowList, type Judge, keep, keepIf, refuse, skip } from './allow-list.ts'
 
 const NODE_ACCESS = 'it gives access to the node'
 
 const oneOf = (...values: readonly unknown[]): Judge => keepIf((value) => values.includes(value), NODE_ACCESS)
-
-const CAPABILITIES =
-  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'
-
-const SYSCTLS = [
-  'kernel.shm_rmid_forced',
-  ...['ip_local_port_range', 'ip_local_reserved_ports', 'ip_unprivileged_port_start', 'ping_group_range']
-    .concat('tcp_syncookies', 'tcp_fin_timeout', 'tcp_rmem', 'tcp_wmem')
-    .concat('tcp_keepalive_time', 'tcp_keepalive_intvl', 'tcp_keepalive_probes')
-    .map((name) => `net.ipv4.${name}`),
-]
 
 const PROFILE = { type: oneOf('RuntimeDefault', 'Localhost'), ...keep('localhostProfile') }
 
@@ -79,8 +70,8 @@ export const CONTAINER_FIELDS: AllowList = {
     capabilities: {
       ...keep('drop'),
       add: keepIf(
-        (names) => Array.isArray(names) && names.every((name) => CAPABILITIES.split(' ').includes(name)),
-        `only these may be added: ${CAPABILITIES}`,
+        (names) => Array.isArray(names) && names.every(isDefaultCapability),
+        `only these may be added: ${DEFAULT_CAPABILITIES}`,
       ),
     },
   },
@@ -150,7 +141,7 @@ export const POD_FIELDS: AllowList = {
   securityContext: {
     ...SECURITY,
     ...keep('fsGroup fsGroupChangePolicy supplementalGroups supplementalGroupsPolicy seLinuxChangePolicy'),
-    sysctls: { name: oneOf(...SYSCTLS), ...keep('value') },
+    sysctls: { name: oneOf(...SAFE_SYSCTLS.keys()), ...keep('value') },
   },
   affinity: {
     nodeAffinity: {

@@ -3,14 +3,13 @@ import type { Secret } from '../../api/builtin/core.ts'
 import type { ServiceAccountTokenProjection } from '../../api/builtin/generated/types.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import { DAY_MS } from '../../base/day.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type HostPlace, hashedName, hostMetadata, syncerKey } from './names.ts'
 import { NOTHING, type Plan, type TokenRequest } from './plan.ts'
 import { fileSourcesOf } from './pod-model.ts'
 
 export const RENEW_AT = syncerKey('renew-at')
-
-const DAY_MS = 86_400_000
 
 /** No Secret of the guest gets this name, because a namespace has no colon in its name. */
 export const tokenSecretName = (namespace: string, pod: string): string =>

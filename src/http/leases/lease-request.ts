@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { sorted } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -141,17 +142,6 @@ function requestHash(pool: string, body: CreateLeaseBody): string {
   // Appended only when present, so that stored hashes stay valid.
   const later = [body.diagnostics, body.from].filter((part) => part !== undefined && part !== null)
   return hash('sha256', JSON.stringify([pool, ...parts.map((part) => sorted(part) ?? null), ...later]))
-}
-
-/** Sorts object keys, so that their order does not affect the hash. */
-export function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted)
-  if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value)
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([key, one]) => [key, sorted(one)]),
-  )
 }
 
 /** Limits how much input an error echoes. */

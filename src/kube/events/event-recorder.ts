@@ -30,7 +30,7 @@ interface EventContent {
 }
 
 /** An Event would be deleted with its namespace anyway, so nothing is lost. */
-const isNamespaceGone = (error: unknown): boolean =>
+export const isNamespaceGone = (error: unknown): boolean =>
   isKubeError(error) &&
   (error.code === 'NotFound' || (error.details.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating'))
 

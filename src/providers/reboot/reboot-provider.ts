@@ -13,8 +13,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { getIfPresent } from '../../kube/get-if-present.ts'
+import { createIfMissing, getIfPresent } from '../../kube/get-if-present.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
 import {
   type ClusterApi,
@@ -104,11 +103,7 @@ async function ensureJob(api: ClusterApi, settings: RebootSettings, node: Node, 
   // Pod Security and most policies accept a Job and then deny its pods. A dry run gets their reason at once.
   const { metadata, spec } = job.spec.template
   await client.create(PODS, { metadata: { ...job.metadata, ...metadata }, spec }, { dryRun: true })
-  try {
-    await client.create(JOBS, job)
-  } catch (error) {
-    if (!isKubeError(error, 'AlreadyExists')) throw error
-  }
+  await createIfMissing(client, JOBS, job)
 }
 
 const deleteJob = (client: KubeClient, job: Job): Promise<void> =>

@@ -1,14 +1,14 @@
 /** Carries out a plan in order, in the guest and on the host. */
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
-import type { ResourceType } from '../../api/resource.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, TokenRequest } from '../../core/sync/plan.ts'
 import { RENEW_AT, renewAfterMs } from '../../core/sync/tokens.ts'
-import { objectPath } from '../../kube/client/request-path.ts'
 import { createWriter, type Writer } from '../../kube/controller/writer.ts'
 import { isKubeError, KubeError } from '../../kube/errors.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
+import { requestToken } from '../../kube/request-token.ts'
 import type { Frame } from './frame.ts'
 
 export const FIELD_MANAGER = { fieldManager: 'kobe-syncer' } as const
@@ -44,7 +44,7 @@ async function executeOne(frame: Frame, action: Action, writers: Record<'guest' 
 
 async function writeTokens(frame: Frame, { pod, requests, secret }: Action & { kind: 'WriteTokens' }): Promise<void> {
   const { client, cache } = frame.host
-  const tokens = await Promise.all(requests.map((request) => requestToken(frame, pod, request)))
+  const tokens = await Promise.all(requests.map((request) => tokenFor(frame, pod, request)))
   const renewAt = formatTimestamp(frame.clock.now() + renewAfterMs(Math.min(...tokens.map(({ life }) => life))))
   const filled = {
     ...secret,
@@ -55,19 +55,12 @@ async function writeTokens(frame: Frame, { pod, requests, secret }: Action & { k
   cache(SECRETS).record(await client[write]<Secret>(SECRETS, filled, FIELD_MANAGER))
 }
 
-const ACCOUNTS: ResourceType = { ...SECRETS, kind: 'ServiceAccount', plural: 'serviceaccounts' }
-
-async function requestToken({ guest }: Frame, pod: Pod, { key, audience, expirationSeconds }: TokenRequest) {
+async function tokenFor({ guest }: Frame, pod: Pod, { key, audience, expirationSeconds }: TokenRequest) {
   const { namespace = '', name, uid } = pod.metadata
-  const path = objectPath(ACCOUNTS, { namespace, name: pod.spec.serviceAccountName ?? 'default' }, 'token')
+  const account = { namespace, name: pod.spec.serviceAccountName ?? 'default' }
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name, uid }
   const spec = { audiences: audience === undefined ? [] : [audience], expirationSeconds, boundObjectRef }
-  const answer = await guest.client.raw('POST', path, {
-    apiVersion: 'authentication.k8s.io/v1',
-    kind: 'TokenRequest',
-    spec,
-  })
-  const { token } = (answer as { status: { token: string } }).status
+  const token = await requestToken(guest.client, account, omitUndefined(spec))
   // The response states an hour for the default token, which is really valid for a year. Its claims tell the truth.
   const claims: { iat: number; exp: number } = JSON.parse(
     Buffer.from(token.split('.')[1] ?? '', 'base64url').toString(),

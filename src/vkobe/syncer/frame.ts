@@ -1,6 +1,7 @@
 /** What the parts of the syncer share: a client and caches for the guest and for the host. */
 import { NAMESPACES } from '../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { CodedError } from '../../base/error-code.ts'
 import type { HostPlace } from '../../core/sync/names.ts'
 import type { SyncerSettings } from '../../core/sync/settings.ts'
 import { createInformer, type Informer } from '../../kube/cache/informer.ts'
@@ -48,14 +49,8 @@ export interface Part {
 export type CreatePart = (frame: Frame) => Part
 
 /** The syncer cannot go on. It has deleted nothing because of this. */
-export class SyncerError extends Error {
+export class SyncerError extends CodedError<'DataLost' | 'Replaced' | 'InvalidSettings'> {
   override readonly name = 'SyncerError'
-  readonly code: 'DataLost' | 'Replaced' | 'InvalidSettings'
-
-  constructor(code: SyncerError['code'], message: string) {
-    super(message)
-    this.code = code
-  }
 }
 
 export const dataLost = (expected: string, found: string | undefined): SyncerError =>

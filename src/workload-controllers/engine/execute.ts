@@ -5,6 +5,7 @@ import type { CreateObject, DeleteObject } from '../../api/write.ts'
 import type { Expectations } from '../../kube/cache/expectations.ts'
 import type { Writer } from '../../kube/controller/writer.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { isNamespaceGone } from '../../kube/events/event-recorder.ts'
 import { cacheOf } from './caches.ts'
 import type { ManagerDeps, Random } from './deps.ts'
 import type { Action } from './plan.ts'
@@ -40,7 +41,7 @@ async function createOne({ deps, expectations, key, write }: Execution, action: 
     if (created !== undefined) expectations.settled(key, type.kind, created)
   } catch (error) {
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(key, expected)
-    if (!isNamespaceGoing(error)) throw error
+    if (!isNamespaceGone(error)) throw error
   }
 }
 
@@ -52,14 +53,6 @@ function named(object: DraftObject, random: Random): DraftObject {
   if (generateName === undefined || metadata.name !== undefined) return object
   const suffix = Array.from({ length: 5 }, () => LETTERS[Math.floor(random() * LETTERS.length)]).join('')
   return { ...object, metadata: { ...metadata, generateName, name: `${generateName.slice(0, 58)}${suffix}` } }
-}
-
-function isNamespaceGoing(error: unknown): boolean {
-  if (isKubeError(error, 'NotFound')) return true
-  return (
-    isKubeError(error, 'Forbidden') &&
-    (error.details.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating')
-  )
 }
 
 async function deleteOne({ expectations, key, write }: Execution, action: DeleteObject): Promise<void> {

@@ -1,4 +1,6 @@
 /** The checks of the level `baseline`. [doc: Pod Security Standards] */
+
+import { isDefaultCapability, SAFE_SYSCTLS } from '../../../base/pod-baseline.ts'
 import { quoteGo } from '../../schema/field-error.ts'
 import {
   both,
@@ -36,15 +38,9 @@ const appArmor: Check = (pod) => {
   )
 }
 
-const DEFAULT_CAPABILITIES: ReadonlySet<string> = new Set(
-  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
-    ' ',
-  ),
-)
-
 export const defaultCapabilities: Check = (pod) => {
   const { who, values } = inContainers(pod, ({ securityContext }) =>
-    (securityContext?.capabilities?.add ?? []).filter((name) => !DEFAULT_CAPABILITIES.has(name)),
+    (securityContext?.capabilities?.add ?? []).filter((name) => !isDefaultCapability(name)),
   )
   return unless(
     who,
@@ -150,21 +146,6 @@ export const confinedSeccomp: Check = (pod) => {
   const { who, values } = inContexts(pod, ({ seccompProfile }) => unconfined(seccompProfile))
   return unless(who, 'seccompProfile', `must not set securityContext.seccompProfile.type to ${quoted(values)}`)
 }
-
-const SAFE_SYSCTLS: Allowed = new Map([
-  ['kernel.shm_rmid_forced', 0],
-  ['net.ipv4.ip_local_port_range', 0],
-  ['net.ipv4.tcp_syncookies', 0],
-  ['net.ipv4.ping_group_range', 0],
-  ['net.ipv4.ip_unprivileged_port_start', 0],
-  ['net.ipv4.ip_local_reserved_ports', 27],
-  ['net.ipv4.tcp_keepalive_time', 29],
-  ['net.ipv4.tcp_fin_timeout', 29],
-  ['net.ipv4.tcp_keepalive_intvl', 29],
-  ['net.ipv4.tcp_keepalive_probes', 29],
-  ['net.ipv4.tcp_rmem', 32],
-  ['net.ipv4.tcp_wmem', 32],
-])
 
 const sysctls: Check = ({ spec, minor }) => {
   const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name)

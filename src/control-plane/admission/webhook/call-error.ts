@@ -1,4 +1,6 @@
 /** Why a call to a webhook failed, in the words of kube-apiserver where it has them. */
+
+import { CodedError } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
@@ -8,14 +10,8 @@ import type { Endpoint } from './access.ts'
 /** `Unserved`: no pod runs behind its Service. `Forbidden`: its address is not allowed. `Unreached`: no connection came about. */
 type CallErrorCode = 'Unserved' | 'Forbidden' | 'Unreached' | 'Failed'
 
-export class CallError extends Error {
+export class CallError extends CodedError<CallErrorCode> {
   override readonly name = 'CallError'
-  readonly code: CallErrorCode
-
-  constructor(code: CallErrorCode, message: string) {
-    super(message)
-    this.code = code
-  }
 }
 
 const NOT_CONNECTED: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 /** Compares the result of a Prometheus query with a threshold. Any result but a single number fails, so missing data never passes. */
 import type { Comparison } from '../../../api/v1alpha1/health-check.ts'
+import { parseJson } from '../../../base/parse-json.ts'
 import { type OutsideResponse, shownUrl } from '../../../net/request.ts'
 import type { AsyncCheck } from './check.ts'
 import { ask } from './http-request.ts'
@@ -46,12 +47,8 @@ interface Body {
 }
 
 function parsed(text: string): Body | undefined {
-  try {
-    const body: unknown = JSON.parse(text)
-    return typeof body === 'object' && body !== null ? body : undefined
-  } catch {
-    return undefined
-  }
+  const body = parseJson(text)
+  return typeof body === 'object' && body !== null ? body : undefined
 }
 
 const saidIn = (body: Body | undefined): string =>

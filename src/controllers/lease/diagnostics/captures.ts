@@ -1,6 +1,7 @@
 /** Diagnostics captures in progress. They run in the background; reconciles observe their state. */
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
+import { DAY_MS } from '../../../base/day.ts'
 import { BUNDLE_INDEX, ownerKey } from '../../../core/access/owner.ts'
 import type { CaptureState } from '../../../core/lease/diagnostics.ts'
 import { type Collected, collect, LIMITS } from '../../../diagnostics/collect.ts'
@@ -12,7 +13,6 @@ import type { ControllerDeps } from '../../deps.ts'
 import { memberOf } from '../../instance/member-target.ts'
 
 const DEFAULT_RETENTION_DAYS = 7
-const DAY_MS = 86_400_000
 
 export interface Captures {
   start(lease: ClusterLease, instance: ClusterInstance): void

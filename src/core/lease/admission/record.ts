@@ -1,4 +1,6 @@
 /** How a principal's admissions are stored in a ConfigMap. The HTTP layer writes it, and the leader deletes it once it is idle. */
+
+import { parseJson } from '../../../base/parse-json.ts'
 import type { AdmissionEntry } from './decide.ts'
 
 export const RECORD_PREFIX = 'kobe-cluster-admission-'
@@ -6,12 +8,8 @@ export const RECORD_KEY = 'admitted'
 
 /** A corrupt record is treated as empty; the leases themselves still count. */
 export function parseEntries(text: string | undefined): AdmissionEntry[] {
-  try {
-    const parsed: unknown = JSON.parse(text ?? '[]')
-    return Array.isArray(parsed) ? parsed.filter(isEntry) : []
-  } catch {
-    return []
-  }
+  const parsed = parseJson(text ?? '[]')
+  return Array.isArray(parsed) ? parsed.filter(isEntry) : []
 }
 
 function isEntry(value: unknown): value is AdmissionEntry {

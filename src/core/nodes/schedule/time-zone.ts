@@ -1,6 +1,5 @@
 /** UTC offsets of IANA time zones, from the runtime's time zone database. */
-
-export const DAY_MS = 86_400_000
+import { DAY_MS } from '../../../base/day.ts'
 
 /** Epoch milliseconds; `end` is exclusive. */
 export interface Interval {

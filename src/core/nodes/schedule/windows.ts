@@ -6,9 +6,10 @@ import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { type MaintenanceWindow, type RotationPolicy, WEEKDAYS } from '../../../api/v1alpha1/rotation-policy.ts'
+import { DAY_MS } from '../../../base/day.ts'
 import type { Problem } from '../state/problem.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'
-import { DAY_MS, type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
+import { type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
 
 /** The reason why automatic work may not start. */
 export interface Hold extends Problem {

@@ -9,6 +9,7 @@ import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../api/v1alpha1/node-operation.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { parseJson } from '../../../base/parse-json.ts'
 import type { RotateRequest, SettingsChanges } from '../state/cluster-insight.ts'
 
 export type OperationOptions = Omit<NodeOperationInput['spec'], 'clusterRef'>
@@ -97,10 +98,6 @@ export const requestedRotations = (operations: readonly NodeOperation[]): Reques
 
 /** Empty if the annotation is absent or was edited into something else. */
 export function jsonAnnotation({ metadata }: KubeObject, key: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(metadata.annotations?.[key] ?? '{}')
-    return isRecord(value) ? value : {}
-  } catch {
-    return {}
-  }
+  const value = parseJson(metadata.annotations?.[key] ?? '{}')
+  return isRecord(value) ? value : {}
 }

@@ -1,34 +1,25 @@
 import { isKubeError } from '../../../../kube/errors.ts'
+import { requestToken } from '../../../../kube/request-token.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'
 import { DEFAULT_NAMESPACE, type Gate, type GateContext } from './gate.ts'
 
-const TOKEN_LIFE_SECONDS = 600
+const TOKEN_SPEC = { expirationSeconds: 600 }
 
 interface Answer {
-  status?: { token?: string; authenticated?: boolean; error?: string }
+  status?: { authenticated?: boolean; error?: string }
 }
 
 /** Passes when the member accepts a token that it has just made for a service account: pods can then talk to it. */
 export const inClusterToken: Gate = async (context, { namespace = DEFAULT_NAMESPACE, serviceAccount = 'default' }) => {
   const account = `${namespace}/${serviceAccount}`
   try {
-    const token = await requestToken(context, namespace, serviceAccount)
-    if (token === undefined) return waiting(`no token was made for ServiceAccount ${account}`)
+    const token = await requestToken(context.client, { namespace, name: serviceAccount }, TOKEN_SPEC)
+    if (token === '') return waiting(`no token was made for ServiceAccount ${account}`)
     return await review(context, account, token)
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
     return waiting(`ServiceAccount ${account} does not exist`)
   }
-}
-
-async function requestToken({ client }: GateContext, namespace: string, account: string): Promise<string | undefined> {
-  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/serviceaccounts/${encodeURIComponent(account)}/token`
-  const answer = await client.raw('POST', path, {
-    apiVersion: 'authentication.k8s.io/v1',
-    kind: 'TokenRequest',
-    spec: { expirationSeconds: TOKEN_LIFE_SECONDS },
-  })
-  return statusOf(answer).token
 }
 
 async function review({ client }: GateContext, account: string, token: string): Promise<StepResult> {
