@@ -1,7 +1,7 @@
 /** CPU time of whole passes of a restart among 150,000 pods and their workloads. Each starts from a new observation, without indexes. */
 import type { TrimmedPod } from '../../src/api/builtin/pod.ts'
+import { controllerOf } from '../../src/api/resource.ts'
 import { Label } from '../../src/api/v1alpha1/labels.ts'
-import { controllerOf } from '../../src/core/drain/pod.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../src/core/nodes/cluster/plan-node-operation.ts'
 import { workloadOf } from '../../src/core/nodes/limits/workload.ts'
 import type { NodesObserved } from '../../src/core/nodes/model.ts'

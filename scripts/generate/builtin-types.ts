@@ -6,7 +6,12 @@ const FOLDER = 'src/api/builtin/generated'
 
 /** The kinds that get a type, by API group. Whatever they refer to gets one too. */
 const KINDS = {
-  admissionregistration: ['MutatingWebhookConfiguration'],
+  admissionregistration: [
+    'MutatingAdmissionPolicy',
+    'MutatingWebhookConfiguration',
+    'ValidatingAdmissionPolicy',
+    'ValidatingAdmissionPolicyBinding',
+  ],
   apps: ['ControllerRevision', 'DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'],
   authentication: ['TokenRequest'],
   batch: ['CronJob', 'Job'],
@@ -28,6 +33,7 @@ const KINDS = {
   discovery: ['EndpointSlice'],
   networking: ['ServiceCIDR'],
   policy: ['PodDisruptionBudget'],
+  rbac: ['Role'],
   storage: ['CSINode', 'StorageClass', 'VolumeAttachment'],
 }
 
@@ -49,6 +55,7 @@ const GIVEN: Readonly<Record<string, string>> = {
 const ALWAYS_SET = [
   /^(DaemonSet|Deployment|Job|Pod|PodDisruptionBudget|ReplicaSet|ReplicationController|StatefulSet)\.spec$/,
   /^(JobTemplateSpec|PodTemplateSpec|PersistentVolume|PersistentVolumeClaim)\.spec$/,
+  /^ParamKind\./,
   /^(ReplicaSetSpec|ReplicationControllerSpec)\.template$/,
 ]
 

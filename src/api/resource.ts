@@ -84,3 +84,6 @@ export const ownerReference = (type: ResourceType, { name, uid }: { name: string
 /** Whether the object's deletion has been requested. */
 export const isDeleting = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
   metadata.deletionTimestamp !== undefined
+
+export const controllerOf = ({ metadata }: Pick<KubeObject, 'metadata'>): OwnerReference | undefined =>
+  metadata.ownerReferences?.find(({ controller }) => controller === true)

@@ -1,4 +1,4 @@
-/** Types that several built-in kinds share. */
+/** What several built-in kinds share. */
 
 /** A whole number or a percentage such as `25%`. */
 export type IntOrPercent = number | string
@@ -21,3 +21,8 @@ export interface CoreCondition {
   lastHeartbeatTime?: string
   lastUpdateTime?: string
 }
+
+export const findCondition = <T extends { readonly type: string }>(
+  conditions: readonly T[] | undefined,
+  type: string,
+): T | undefined => conditions?.find((condition) => condition.type === type)

@@ -41,4 +41,7 @@ export const containerStatusesOf = ({ status }: TrimmedPod): Partial<ContainerSt
   ...(status?.containerStatuses ?? []),
 ]
 
+export const isFinished = ({ status }: TrimmedPod): boolean =>
+  status?.phase === 'Succeeded' || status?.phase === 'Failed'
+
 export const PODS = kindsOf('')<Pod>('Pod', 'pods')

@@ -1,7 +1,10 @@
 /** Conditions: what is true of an object right now, and since when. */
 import type { Static } from '@sinclair/typebox'
+import { findCondition } from '../builtin/common.ts'
 import { choice, keyedList, longCount, object, optional, text, timestamp } from '../field.ts'
 import { formatTimestamp } from '../timestamp.ts'
+
+export { findCondition }
 
 const CONDITION_STATUSES = ['True', 'False', 'Unknown'] as const
 export type ConditionStatus = (typeof CONDITION_STATUSES)[number]
@@ -56,13 +59,6 @@ export type ConditionType = (typeof ConditionType)[keyof typeof ConditionType]
 
 /** A condition without its timestamp, as a planner produces it. */
 type ConditionInput = Omit<Condition, 'lastTransitionTime'>
-
-export function findCondition<T extends { readonly type: string } = Condition>(
-  conditions: readonly T[] | undefined,
-  type: string,
-): T | undefined {
-  return conditions?.find((condition) => condition.type === type)
-}
 
 /**
  * Adds or replaces this condition, and leaves the others unchanged and in place. `lastTransitionTime` changes only when `status` changes.

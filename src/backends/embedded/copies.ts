@@ -10,13 +10,13 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
+import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
 import type { Backend, CopyState, MemberTarget, SnapshotRef } from '../backend.ts'
 import type { Launcher } from './launcher.ts'
 import type { Load } from './lifecycle/member-load.ts'
-import { systemErrorCode } from './records/atomic-file.ts'
 
 const DOWNLOAD_TIMEOUT_MS = 60_000
 const SNAPSHOT_FILE = /^(?<name>[^_]+)_(?<uid>[^_]+)\.snapshot(?:\.tmp)?$/
@@ -91,7 +91,7 @@ export async function removeSnapshot(membersDir: string, snapshot: Named): Promi
 /** The golden members that have a complete or partial snapshot. */
 export async function listSnapshots(membersDir: string): Promise<Named[]> {
   const files = await readdir(membersDir).catch((error: unknown) => {
-    if (systemErrorCode(error) === 'ENOENT') return []
+    if (codeOf(error) === 'ENOENT') return []
     throw error
   })
   return files.flatMap((file) => {

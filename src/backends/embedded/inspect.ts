@@ -6,13 +6,13 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
+import { codeOf } from '../../base/error-code.ts'
 import { unbracketed } from '../../base/unbracketed.ts'
 import { type Inspection, isRecorded, lookupFailed, type SubjectState } from '../../core/cleanup/inspection.ts'
 import type { MemberTarget } from '../backend.ts'
 import { folderNames } from './launcher.ts'
 import { memberUrl } from './lifecycle/launch-state.ts'
 import { isAlive } from './processes/process-identity.ts'
-import { systemErrorCode } from './records/atomic-file.ts'
 import { openMemberFolder } from './records/member-folder.ts'
 import { CorruptRecordError, type MemberRecord } from './records/member-record.ts'
 
@@ -114,7 +114,7 @@ async function portPresence({ name, uid }: ManifestEntry): Promise<Presence> {
     return fingerprint === uid ? { state: 'present', how: 'still listening' } : gone
   } catch (error) {
     // ERR_SSL: the listener speaks another protocol.
-    if (/^(ECONNREFUSED|ERR_SSL_)/.test(String(systemErrorCode(error)))) return gone
+    if (/^(ECONNREFUSED|ERR_SSL_)/.test(codeOf(error))) return gone
     throw error
   } finally {
     socket.destroy()

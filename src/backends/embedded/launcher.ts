@@ -8,6 +8,7 @@
 
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { codeOf } from '../../base/error-code.ts'
 import type { Pki } from '../../control-plane/index.ts'
 import { renderKubeconfig } from '../../control-plane/index.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -29,7 +30,6 @@ import { createWakeups } from './lifecycle/wakeups.ts'
 import { createDetachedProcesses, type DetachedProcessOptions } from './processes/detached-process.ts'
 import { createInProcessRunner } from './processes/in-process-runner.ts'
 import { createProcessRunner } from './processes/process-runner.ts'
-import { systemErrorCode } from './records/atomic-file.ts'
 import { openMemberFolder } from './records/member-folder.ts'
 import { CorruptRecordError, type MemberRecord } from './records/member-record.ts'
 import { createSharedRunner } from './shared/shared-host.ts'
@@ -188,7 +188,7 @@ export async function folderNames(path: string): Promise<string[]> {
     const entries = await readdir(path, { withFileTypes: true })
     return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name)
   } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return []
+    if (codeOf(error) === 'ENOENT') return []
     throw error
   }
 }

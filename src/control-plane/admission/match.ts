@@ -1,4 +1,6 @@
 /** Which requests a webhook or a policy applies to. */
+
+import type * as k8s from '../../api/builtin/generated/types.ts'
 import { notFound } from '../errors.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -6,15 +8,7 @@ import type { Labels } from '../selectors/label-selector.ts'
 import { labelSelectorMatches, type ObjectLabelSelector } from '../selectors/match-label-selector.ts'
 import type { AdmissionHost, AdmissionRequest, Change, GroupVersionKind } from './plugin.ts'
 
-export interface Rule {
-  readonly operations?: readonly string[]
-  readonly apiGroups?: readonly string[]
-  readonly apiVersions?: readonly string[]
-  readonly resources?: readonly string[]
-  readonly scope?: string
-  /** Only policies have these. Empty means all. */
-  readonly resourceNames?: readonly string[]
-}
+export type Rule = k8s.NamedRuleWithOperations
 
 export interface Criteria {
   readonly rules?: readonly Rule[] | undefined

@@ -1,15 +1,11 @@
 /** One rule of a Role or ClusterRole, and what it allows `[k8s pkg/apis/rbac/v1/evaluation_helpers]`. */
+
+import type * as k8s from '../../api/builtin/generated/types.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Attributes, ResourceAttributes } from '../auth/authorize.ts'
 import { isObject } from '../schema/json.ts'
 
-export interface PolicyRule {
-  readonly verbs: readonly string[]
-  readonly apiGroups?: readonly string[]
-  readonly resources?: readonly string[]
-  readonly resourceNames?: readonly string[]
-  readonly nonResourceURLs?: readonly string[]
-}
+export type PolicyRule = k8s.PolicyRule
 
 /** The rules of a role that was validated, or is about to be. */
 export function readRules(role: { readonly [field: string]: unknown }): readonly PolicyRule[] {

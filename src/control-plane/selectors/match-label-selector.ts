@@ -1,17 +1,9 @@
 /** `metav1.LabelSelector`, the selector inside objects such as a Deployment or a PodDisruptionBudget. */
+
+import type * as k8s from '../../api/builtin/generated/types.ts'
 import type { Labels } from './label-selector.ts'
 
-export interface ObjectLabelSelector {
-  readonly matchLabels?: Labels
-  readonly matchExpressions?: readonly LabelExpression[]
-}
-
-interface LabelExpression {
-  readonly key: string
-  /** In, NotIn, Exists, DoesNotExist. Any other operator matches nothing. */
-  readonly operator: string
-  readonly values?: readonly string[]
-}
+export type ObjectLabelSelector = k8s.LabelSelector
 
 /** Undefined selects nothing; an empty selector selects everything. [doc: LabelSelector] */
 export function labelSelectorMatches(selector: ObjectLabelSelector | undefined, labels: Labels | undefined): boolean {
@@ -21,7 +13,7 @@ export function labelSelectorMatches(selector: ObjectLabelSelector | undefined, 
   return equal && (selector.matchExpressions ?? []).every((expression) => isMet(expression, actual))
 }
 
-function isMet({ key, operator, values = [] }: LabelExpression, labels: Labels): boolean {
+function isMet({ key, operator, values = [] }: k8s.LabelSelectorRequirement, labels: Labels): boolean {
   const value = labelOf(labels, key)
   if (operator === 'In') return value !== undefined && values.includes(value)
   if (operator === 'NotIn') return value === undefined || !values.includes(value)

@@ -1,5 +1,6 @@
 /** `POST serviceaccounts/NAME/token` `[k8s registry/core/serviceaccount/storage/token]`. */
 import { randomUUID } from 'node:crypto'
+import type * as k8s from '../../api/builtin/generated/types.ts'
 import { badRequest, conflict, invalid, notFound } from '../errors.ts'
 import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from '../handlers/api-request.ts'
 import { readObject } from '../handlers/read-body.ts'
@@ -17,12 +18,7 @@ const DEFAULT_SECONDS = 3600
 const MIN_SECONDS = 600
 const MAX_SECONDS = 2 ** 32
 
-interface BoundObjectRef {
-  readonly kind?: string
-  readonly apiVersion?: string
-  readonly name?: string
-  readonly uid?: string
-}
+type BoundObjectRef = k8s.BoundObjectReference
 
 interface TokenSpec {
   readonly audiences: readonly string[]

@@ -1,10 +1,10 @@
 /** Requests not to be disrupted, in the spellings of Kobe, Karpenter and the cluster autoscaler. */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { belongsToNode, isFinished, podName } from './pod.ts'
+import { belongsToNode, podName } from './pod.ts'
 
 const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
 const DO_NOT_DISRUPT = [Annotation.doNotDisrupt, 'karpenter.sh/do-not-disrupt', 'karpenter.sh/do-not-evict']

@@ -16,13 +16,13 @@
  * Rules 1, 2, 5, 9 and 10 are those of `kubectl drain`.
  */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { labelsMatch } from '../../api/label-selector.ts'
-import { isDeleting } from '../../api/resource.ts'
+import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { isProtected } from './do-not-disrupt.ts'
 import type { DrainObserved, DrainPolicy } from './model.ts'
-import { belongsToNode, controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue } from './pod.ts'
+import { belongsToNode, hasEmptyDir, isMirror, isOverdue } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
 
 export type PodVerdict =

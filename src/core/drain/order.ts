@@ -10,10 +10,11 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { controllerOf } from '../../api/resource.ts'
 import { budgetsOf } from './budgets.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainObserved } from './model.ts'
-import { claimsOf, controllerOf, isCritical, podName } from './pod.ts'
+import { claimsOf, isCritical, podName } from './pod.ts'
 import { hasReturned, workloadOf } from './returning-pods.ts'
 
 export interface Pending {

@@ -1,7 +1,7 @@
 /** Properties of a pod that drains and placement depend on. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import type { OwnerReference } from '../../api/resource.ts'
+import { controllerOf } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
 import type { PodRef } from './model.ts'
@@ -23,18 +23,10 @@ export function isMirror({ metadata }: TrimmedPod): boolean {
 /** Static pods and daemons run on every node, and do not move when it is drained. */
 export const belongsToNode = (pod: TrimmedPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
 
-export function isFinished({ status }: TrimmedPod): boolean {
-  return status?.phase === 'Succeeded' || status?.phase === 'Failed'
-}
-
 /** Whether the grace period is over, so a working kubelet would have removed the pod. `deletionTimestamp` includes the grace period. */
 export function isOverdue({ metadata }: TrimmedPod, now: number): boolean {
   const due = parseTimestamp(metadata.deletionTimestamp)
   return due !== undefined && due <= now
-}
-
-export function controllerOf({ metadata }: TrimmedPod): OwnerReference | undefined {
-  return metadata.ownerReferences?.find(({ controller }) => controller === true)
 }
 
 /** Whether the cluster's own services depend on the pod. Such pods are evicted last. */

@@ -1,6 +1,6 @@
 /** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -10,7 +10,7 @@ import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
-import { hasEmptyDir, isFinished, podName, toleratesCordon } from './pod.ts'
+import { hasEmptyDir, podName, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */

@@ -3,11 +3,12 @@
  * never end, so once they have come back they stay, like DaemonSet pods.
  */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { controllerOf } from '../../api/resource.ts'
 import { budgetsOf } from './budgets.ts'
 import type { DrainObserved, EvictionHistory } from './model.ts'
-import { controllerOf, isFinished, podName, toleratesCordon } from './pod.ts'
+import { podName, toleratesCordon } from './pod.ts'
 
 export const workloadOf = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? podName(pod)
 

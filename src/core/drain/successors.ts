@@ -2,9 +2,9 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
-import { isDeleting } from '../../api/resource.ts'
+import { controllerOf, isDeleting } from '../../api/resource.ts'
 import type { DrainObserved } from './model.ts'
-import { controllerOf, lastingClaimsOf } from './pod.ts'
+import { lastingClaimsOf } from './pod.ts'
 
 /** Other controllers, such as Jobs, may never start a successor. */
 const RECREATING: ReadonlySet<string | undefined> = new Set(['StatefulSet', 'ReplicaSet'])

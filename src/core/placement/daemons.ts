@@ -2,9 +2,8 @@
 
 import type { NodeConstraints } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
-import { isDeleting } from '../../api/resource.ts'
+import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { optsOut } from '../drain/do-not-disrupt.ts'
-import { controllerOf } from '../drain/pod.ts'
 import type { DaemonSet, PlacementNode, SchedulingFacts } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { snapshotOf } from './snapshot.ts'

@@ -9,9 +9,10 @@
 
 import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
+import { controllerOf } from '../../api/resource.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { claimsOf, controllerOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
+import { claimsOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
 import { someOf } from '../some-of.ts'
 import { identifies } from './future-nodes.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'

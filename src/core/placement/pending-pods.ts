@@ -1,8 +1,7 @@
 /** Pods for which the scheduler has found no node. */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
-import { isFinished } from '../drain/pod.ts'
 import { findPlace } from './find-place.ts'
 import type { Judgement, SchedulingFacts } from './model.ts'
 import { type PlacementRequest, uncordon } from './place-pods.ts'

@@ -1,11 +1,10 @@
 /** A working copy of a cluster in which pods can be moved and nodes exchanged, and in which a trial can be undone. */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { memoize } from '../../base/memoize.ts'
-import { isFinished } from '../drain/pod.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
 import { type Amounts, addQuantities, requestsOf } from './requests.ts'

@@ -13,11 +13,11 @@
  */
 
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
-import { PODS, type Pod, type PodStatus } from '../../api/builtin/pod.ts'
+import { isFinished, PODS, type Pod, type PodStatus } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'
 import type { Note } from '../../api/write.ts'
-import { ephemeralClaimsOf, isFinished } from '../drain/pod.ts'
+import { ephemeralClaimsOf } from '../drain/pod.ts'
 import { type HostPodInput, hostPod } from './host-pod.ts'
 import { guestOf } from './names.ts'
 import {

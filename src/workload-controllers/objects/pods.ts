@@ -1,9 +1,11 @@
 /** Pod helpers shared by the controllers. */
 
-import type { CoreCondition } from '../../api/builtin/common.ts'
-import type { Pod, PodTemplate } from '../../api/builtin/pod.ts'
+import { findCondition as conditionOf } from '../../api/builtin/common.ts'
+import { isFinished, type Pod, type PodTemplate } from '../../api/builtin/pod.ts'
+import { hasReadyCondition as isReady } from '../../api/node-facts.ts'
 import {
   apiVersionOf,
+  controllerOf as controllerRef,
   type Draft,
   isDeleting,
   type KubeObject,
@@ -14,21 +16,11 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 
-export function isFinished({ status }: Pod): boolean {
-  return status?.phase === 'Succeeded' || status?.phase === 'Failed'
-}
+export { conditionOf, controllerRef, isFinished, isReady }
 
 /** Counts against what its controller wants. */
 export function isActive(pod: Pod): boolean {
   return !isDeleting(pod) && !isFinished(pod)
-}
-
-export function conditionOf(conditions: readonly CoreCondition[] | undefined, type: string): CoreCondition | undefined {
-  return conditions?.find((condition) => condition.type === type)
-}
-
-export function isReady({ status }: Pod): boolean {
-  return conditionOf(status?.conditions, 'Ready')?.status === 'True'
 }
 
 /** Epoch milliseconds; undefined when the pod is not Ready. */
@@ -60,10 +52,6 @@ export function readinessOf(pods: readonly Pod[], minReadySeconds: number, now: 
     available: waits.length - later.length,
     nextInMs: earliest(...later),
   }
-}
-
-export function controllerRef({ metadata }: Pick<KubeObject, 'metadata'>): OwnerReference | undefined {
-  return metadata.ownerReferences?.find(({ controller }) => controller === true)
 }
 
 /** Owns what it creates, and is its controller. */

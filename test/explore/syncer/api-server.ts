@@ -1,8 +1,7 @@
 /** A stand-in for both API servers over values: preconditions, merge patches, binding, and the graceful deletion of pods. */
-import type { Pod } from '../../../src/api/builtin/pod.ts'
+import { isFinished, type Pod } from '../../../src/api/builtin/pod.ts'
 import type { KubeObject } from '../../../src/api/resource.ts'
 import { isRecord } from '../../../src/base/is-record.ts'
-import { isFinished } from '../../../src/core/drain/pod.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { put, type World, type Write } from './world.ts'
 

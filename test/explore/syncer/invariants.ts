@@ -1,8 +1,8 @@
 /** What no write of the syncer may do, and where the world must come to rest. */
 
 import type { ConfigMap } from '../../../src/api/builtin/core.ts'
+import { isFinished } from '../../../src/api/builtin/pod.ts'
 import { isDeleting } from '../../../src/api/resource.ts'
-import { isFinished } from '../../../src/core/drain/pod.ts'
 import { guestOf } from '../../../src/core/sync/names.ts'
 import { isTwin } from '../../../src/core/sync/plan.ts'
 import { AT, type Config, viewOf, type World, type Write, within } from './world.ts'

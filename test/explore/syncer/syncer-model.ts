@@ -1,6 +1,7 @@
 /** What can happen to a guest's pod: the syncer's passes, the host's scheduler and kubelet, the user, and faults. */
+
+import { isFinished } from '../../../src/api/builtin/pod.ts'
 import { isDeleting } from '../../../src/api/resource.ts'
-import { isFinished } from '../../../src/core/drain/pod.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { guestPod } from '../../support/fixtures/sync.ts'
 import { meta } from '../../support/fixtures/workloads.ts'

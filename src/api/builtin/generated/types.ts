@@ -19,9 +19,18 @@ export interface AppArmorProfile {
   readonly type: string
 }
 
+export interface ApplyConfiguration {
+  readonly expression?: string
+}
+
 export interface AttachedVolume {
   readonly devicePath: string
   readonly name: string
+}
+
+export interface AuditAnnotation {
+  readonly key: string
+  readonly valueExpression: string
 }
 
 export interface AzureDiskVolumeSource {
@@ -593,6 +602,11 @@ export interface ExecAction {
   readonly command?: ReadonlyArray<string>
 }
 
+export interface ExpressionWarning {
+  readonly fieldRef: string
+  readonly warning: string
+}
+
 export interface FCVolumeSource {
   readonly fsType?: string
   readonly lun?: number
@@ -732,6 +746,10 @@ export interface ImageVolumeStatus {
   readonly imageRef: string
 }
 
+export interface JSONPatch {
+  readonly expression?: string
+}
+
 export interface Job extends KubeObject {
   readonly spec: JobSpec
   readonly status?: JobStatus
@@ -859,9 +877,31 @@ export interface MatchCondition {
   readonly name: string
 }
 
+export interface MatchResources {
+  readonly excludeResourceRules?: ReadonlyArray<NamedRuleWithOperations>
+  readonly matchPolicy?: string
+  readonly namespaceSelector?: LabelSelector
+  readonly objectSelector?: LabelSelector
+  readonly resourceRules?: ReadonlyArray<NamedRuleWithOperations>
+}
+
 export interface ModifyVolumeStatus {
   readonly status: string
   readonly targetVolumeAttributesClassName?: string
+}
+
+export interface MutatingAdmissionPolicy extends KubeObject {
+  readonly spec?: MutatingAdmissionPolicySpec
+}
+
+export interface MutatingAdmissionPolicySpec {
+  readonly failurePolicy?: string
+  readonly matchConditions?: ReadonlyArray<MatchCondition>
+  readonly matchConstraints?: MatchResources
+  readonly mutations?: ReadonlyArray<Mutation>
+  readonly paramKind?: ParamKind
+  readonly reinvocationPolicy?: string
+  readonly variables?: ReadonlyArray<Variable>
 }
 
 export interface MutatingWebhook {
@@ -883,10 +923,25 @@ export interface MutatingWebhookConfiguration extends KubeObject {
   readonly webhooks?: ReadonlyArray<MutatingWebhook>
 }
 
+export interface Mutation {
+  readonly applyConfiguration?: ApplyConfiguration
+  readonly jsonPatch?: JSONPatch
+  readonly patchType: string
+}
+
 export interface NFSVolumeSource {
   readonly path: string
   readonly readOnly?: boolean
   readonly server: string
+}
+
+export interface NamedRuleWithOperations {
+  readonly apiGroups?: ReadonlyArray<string>
+  readonly apiVersions?: ReadonlyArray<string>
+  readonly operations?: ReadonlyArray<string>
+  readonly resourceNames?: ReadonlyArray<string>
+  readonly resources?: ReadonlyArray<string>
+  readonly scope?: string
 }
 
 export interface Namespace extends KubeObject {
@@ -1043,6 +1098,18 @@ export interface ObjectReference {
   readonly namespace?: string
   readonly resourceVersion?: string
   readonly uid?: string
+}
+
+export interface ParamKind {
+  readonly apiVersion: string
+  readonly kind: string
+}
+
+export interface ParamRef {
+  readonly name?: string
+  readonly namespace?: string
+  readonly parameterNotFoundAction?: string
+  readonly selector?: LabelSelector
 }
 
 export interface PersistentVolume extends KubeObject {
@@ -1367,6 +1434,14 @@ export interface PodTemplateSpec {
   readonly spec: PodSpec
 }
 
+export interface PolicyRule {
+  readonly apiGroups?: ReadonlyArray<string>
+  readonly nonResourceURLs?: ReadonlyArray<string>
+  readonly resourceNames?: ReadonlyArray<string>
+  readonly resources?: ReadonlyArray<string>
+  readonly verbs: ReadonlyArray<string>
+}
+
 export interface PortStatus {
   readonly error?: string
   readonly port: number
@@ -1518,6 +1593,10 @@ export interface ResourceRequirements {
 export interface ResourceStatus {
   readonly name: string
   readonly resources?: ReadonlyArray<ResourceHealth>
+}
+
+export interface Role extends KubeObject {
+  readonly rules?: ReadonlyArray<PolicyRule>
 }
 
 export interface RollingUpdateDaemonSet {
@@ -1865,6 +1944,10 @@ export interface TopologySpreadConstraint {
   readonly whenUnsatisfiable: string
 }
 
+export interface TypeChecking {
+  readonly expressionWarnings?: ReadonlyArray<ExpressionWarning>
+}
+
 export interface TypedLocalObjectReference {
   readonly apiGroup?: string
   readonly kind: string
@@ -1881,6 +1964,50 @@ export interface TypedObjectReference {
 export interface UncountedTerminatedPods {
   readonly failed?: ReadonlyArray<string>
   readonly succeeded?: ReadonlyArray<string>
+}
+
+export interface ValidatingAdmissionPolicy extends KubeObject {
+  readonly spec?: ValidatingAdmissionPolicySpec
+  readonly status?: ValidatingAdmissionPolicyStatus
+}
+
+export interface ValidatingAdmissionPolicyBinding extends KubeObject {
+  readonly spec: ValidatingAdmissionPolicyBindingSpec
+}
+
+export interface ValidatingAdmissionPolicyBindingSpec {
+  readonly matchResources?: MatchResources
+  readonly paramRef?: ParamRef
+  readonly policyName: string
+  readonly validationActions: ReadonlyArray<string>
+}
+
+export interface ValidatingAdmissionPolicySpec {
+  readonly auditAnnotations?: ReadonlyArray<AuditAnnotation>
+  readonly failurePolicy?: string
+  readonly matchConditions?: ReadonlyArray<MatchCondition>
+  readonly matchConstraints?: MatchResources
+  readonly paramKind?: ParamKind
+  readonly validations?: ReadonlyArray<Validation>
+  readonly variables?: ReadonlyArray<Variable>
+}
+
+export interface ValidatingAdmissionPolicyStatus {
+  readonly conditions?: ReadonlyArray<Condition>
+  readonly observedGeneration?: number
+  readonly typeChecking?: TypeChecking
+}
+
+export interface Validation {
+  readonly expression: string
+  readonly message?: string
+  readonly messageExpression?: string
+  readonly reason?: string
+}
+
+export interface Variable {
+  readonly expression: string
+  readonly name: string
 }
 
 export interface Volume {

@@ -1,10 +1,10 @@
 /** One health check of a control plane: GET /readyz over verified TLS. */
 
 import { Agent, type RequestOptions, request } from 'node:https'
+import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import type { ProbeResult } from '../../backend.ts'
 import type { Credentials } from '../launcher.ts'
-import { systemErrorCode } from '../records/atomic-file.ts'
 
 export const probeTimeoutMs = 5000
 
@@ -51,7 +51,7 @@ function send(url: URL, options: RequestOptions): Promise<number | StaleConnecti
       response.once('error', reject)
     })
     sent.once('error', (error) => {
-      const stale = sent.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '')
+      const stale = sent.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(codeOf(error))
       if (stale) resolve({ error })
       else reject(error)
     })

@@ -1,6 +1,7 @@
 /** Member states reported by a launcher, and the mapping from system errors to them. */
+
+import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { systemErrorCode } from '../records/atomic-file.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {
@@ -51,7 +52,7 @@ const adviceOf: Readonly<Record<string, Advice>> = {
 const fullHost: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'EAGAIN', 'ENOMEM'])
 
 export function describeLaunchError(error: unknown, path: string, nodePath: string): LaunchState {
-  const code = systemErrorCode(error) ?? 'StartFailed'
+  const code = codeOf(error) || 'StartFailed'
   const text = errorMessage(error)
   if (code !== 'ENOENT') {
     const state = fullHost.has(code) ? 'Unschedulable' : 'Failed'

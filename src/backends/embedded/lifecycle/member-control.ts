@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { codeOf } from '../../../base/error-code.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Pki } from '../../../control-plane/index.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { createKeyedQueue, type KeyedQueue } from '../../../kube/controller/keyed-queue.ts'
 import type { Log } from '../../../kube/log.ts'
-import { systemErrorCode } from '../records/atomic-file.ts'
 import { type MemberFolder, openMemberFolder } from '../records/member-folder.ts'
 import { CorruptRecordError, type Isolation, type MemberRecord, memberFile } from '../records/member-record.ts'
 import type { LaunchSpec } from './launch-spec.ts'
@@ -179,7 +179,7 @@ async function placeCopy(folder: MemberFolder, { copy }: LaunchSpec): Promise<st
     await copyFile(copy.path, join(folder.path, memberFile.copy))
     return copy.id
   } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
 }
@@ -235,14 +235,14 @@ function describeStep({ state, message, record, damaged }: MemberStep): LaunchSt
     state,
     message,
     storage: record.storage,
-    ...codeOf(record, state),
+    ...troubleOf(record, state),
     ...(pid === undefined || state === 'Failed' ? {} : { pid }),
     ...(state === 'Running' ? { url: memberUrl(record) } : {}),
     ...(damaged === undefined ? {} : { damaged }),
   }
 }
 
-function codeOf({ failure, lastCrash, crashes }: MemberRecord, state: MemberStep['state']): Partial<LaunchState> {
+function troubleOf({ failure, lastCrash, crashes }: MemberRecord, state: MemberStep['state']): Partial<LaunchState> {
   if (failure !== undefined) return { code: failure.code }
   if (state !== 'Provisioning' || crashes === 0 || lastCrash === undefined) return {}
   return { code: lastCrash.code, lastCrash: lastCrash.message }

@@ -2,11 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-
-/** `code` of a system error such as `ENOENT`; undefined for anything else. */
-export function systemErrorCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined
-}
+import { codeOf } from '../../../base/error-code.ts'
 
 /** Marks temporary files. Those that a crash leaves are ignored and removed with their folder. */
 const temporarySuffix = '.tmp'
@@ -62,7 +58,7 @@ export async function readTextIfThere(path: string): Promise<string | undefined>
     return await readFile(path, 'utf8')
   } catch (error) {
     // ENOTDIR: a file stands where its folder would be.
-    if (['ENOENT', 'ENOTDIR'].includes(systemErrorCode(error) ?? '')) return undefined
+    if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return undefined
     throw error
   }
 }

@@ -1,8 +1,9 @@
 /** The launcher's side of a member's folder: see `member-record.ts` for the files. */
 import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { codeOf } from '../../../base/error-code.ts'
 import type { Pki } from '../../../control-plane/index.ts'
-import { readTextIfThere, systemErrorCode, writeFileAtomically, writeFolderAtomically } from './atomic-file.ts'
+import { readTextIfThere, writeFileAtomically, writeFolderAtomically } from './atomic-file.ts'
 import {
   type FailureRecord,
   type MemberRecord,
@@ -92,7 +93,7 @@ async function lastLine(path: string): Promise<string | undefined> {
     const text = await readTail(path)
     return text.trim().split('\n').at(-1)?.trim() || undefined
   } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
 }
@@ -113,7 +114,7 @@ async function listIfThere(path: string): Promise<string[] | undefined> {
   try {
     return await readdir(path)
   } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
 }
@@ -127,7 +128,7 @@ async function removeFolder(path: string): Promise<boolean> {
     await rmdir(path)
     return true
   } catch (error) {
-    const code = systemErrorCode(error)
+    const code = codeOf(error)
     if (code === 'ENOENT') return true
     if (code === 'ENOTEMPTY') return false
     throw error

@@ -1,6 +1,6 @@
 /** Admission policies and their bindings as they are stored. [k8s admissionregistration/v1] */
-import type { ObjectLabelSelector } from '../../selectors/match-label-selector.ts'
-import type { Criteria } from '../match.ts'
+
+import type * as k8s from '../../../api/builtin/generated/types.ts'
 
 export interface PolicyResources {
   readonly policies: string
@@ -17,49 +17,14 @@ export const MUTATING: PolicyResources = {
   bindings: 'mutatingadmissionpolicybindings.admissionregistration.k8s.io',
 }
 
-export interface MatchResources extends Omit<Criteria, 'rules' | 'excludeRules'> {
-  readonly resourceRules?: Criteria['rules']
-  readonly excludeResourceRules?: Criteria['rules']
-}
+export type MatchResources = k8s.MatchResources
 
-export interface NamedExpression {
-  readonly name: string
-  readonly expression: string
-}
+export type NamedExpression = k8s.Variable
 
-export interface Validation {
-  readonly expression: string
-  readonly message?: string
-  readonly messageExpression?: string
-  readonly reason?: string
-}
+export type Validation = k8s.Validation
 
 /** The spec of either kind of policy. */
-export interface PolicySpec {
-  readonly failurePolicy?: string
-  readonly paramKind?: { readonly apiVersion: string; readonly kind: string }
-  readonly matchConstraints?: MatchResources
-  readonly matchConditions?: readonly NamedExpression[]
-  readonly variables?: readonly NamedExpression[]
-  readonly validations?: readonly Validation[]
-  readonly auditAnnotations?: readonly { readonly key: string; readonly valueExpression: string }[]
-  readonly mutations?: readonly {
-    readonly patchType: string
-    readonly applyConfiguration?: { readonly expression?: string }
-    readonly jsonPatch?: { readonly expression?: string }
-  }[]
-  readonly reinvocationPolicy?: string
-}
+export type PolicySpec = k8s.ValidatingAdmissionPolicySpec & k8s.MutatingAdmissionPolicySpec
 
 /** The spec of either kind of binding. */
-export interface BindingSpec {
-  readonly policyName?: string
-  readonly matchResources?: MatchResources
-  readonly paramRef?: {
-    readonly name?: string
-    readonly namespace?: string
-    readonly selector?: ObjectLabelSelector
-    readonly parameterNotFoundAction?: string
-  }
-  readonly validationActions?: readonly string[]
-}
+export type BindingSpec = Partial<k8s.ValidatingAdmissionPolicyBindingSpec>

@@ -1,4 +1,5 @@
 /** Where the calls to admission and conversion webhooks may lead. Whoever can write a webhook configuration chooses its address. */
+import type * as k8s from '../../../api/builtin/generated/types.ts'
 
 export interface WebhookOptions {
   /**
@@ -41,12 +42,7 @@ export interface WebhookAccess {
 }
 
 /** The `clientConfig` of a webhook. */
-export interface ClientConfig {
-  readonly url?: string
-  readonly service?: Omit<ServiceReference, 'port'> & { readonly port?: number; readonly path?: string }
-  /** PEM in base64. */
-  readonly caBundle?: string
-}
+export type ClientConfig = k8s.WebhookClientConfig
 
 export interface ConversionWebhook {
   readonly clientConfig: ClientConfig

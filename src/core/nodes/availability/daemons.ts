@@ -2,7 +2,7 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { containerStatusesOf } from '../../../api/builtin/pod.ts'
-import { isDeleting } from '../../../api/resource.ts'
+import { controllerOf, isDeleting } from '../../../api/resource.ts'
 import type { DaemonNode } from '../../../api/v1alpha1/availability-status.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
@@ -10,7 +10,7 @@ import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-stat
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
-import { belongsToNode, controllerOf, podName } from '../../drain/pod.ts'
+import { belongsToNode, podName } from '../../drain/pod.ts'
 import { daemonRunsOn } from '../../placement/daemons.ts'
 import { nodeOf, restartedNode } from '../../placement/future-nodes.ts'
 import type { DaemonSet } from '../../placement/model.ts'

@@ -1,11 +1,9 @@
 /** Whether a pod works, is still starting, or fails. */
 
-import type { ContainerStatus, TrimmedPod } from '../../../api/builtin/pod.ts'
-import { containerStatusesOf } from '../../../api/builtin/pod.ts'
+import { type ContainerStatus, containerStatusesOf, isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
-import { isFinished } from '../../drain/pod.ts'
 
 /** A pod that the scheduler has not tried yet counts too. One with a scheduling gate does not, because it is not asking for a node. */
 export const lacksNode = (pod: TrimmedPod): boolean =>

@@ -7,11 +7,12 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
+import { controllerOf } from '../../../api/resource.ts'
 import type { StartFirst } from '../../../api/v1alpha1/availability-status.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { budgetName } from '../../drain/budgets.ts'
-import { controllerOf, lastingClaimsOf, podName, toleratesCordon } from '../../drain/pod.ts'
+import { lastingClaimsOf, podName, toleratesCordon } from '../../drain/pod.ts'
 import { placeAdditionalPod } from '../../placement/place-pods.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { Note } from '../../plan.ts'

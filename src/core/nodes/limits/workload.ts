@@ -1,12 +1,12 @@
 /** The properties of a node's pods that decide when it is rolled: long jobs, service tier and volumes. */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { isDeleting } from '../../../api/resource.ts'
+import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
+import { controllerOf, isDeleting } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
-import { belongsToNode, controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
+import { belongsToNode, isMirror, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 

@@ -1,12 +1,13 @@
 /** What a plan says about workloads: which will have a gap, which Jobs will end, and what the operation does not wait for. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { controllerOf } from '../../../api/resource.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { budgetName } from '../../drain/budgets.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
 import { DRAIN_LABELS, isLongJob, needsNewPlace } from '../../drain/filters.ts'
-import { controllerOf, ownerName, podName } from '../../drain/pod.ts'
+import { ownerName, podName } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'

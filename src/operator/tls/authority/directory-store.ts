@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { systemErrorCode } from '../../../backends/embedded/records/atomic-file.ts'
+import { codeOf } from '../../../base/error-code.ts'
 import { makeFolder } from '../../../client/make-folder.ts'
 import { writePrivate } from '../../../client/save-file.ts'
 import { type AuthorityStore, ENTRY_NAMES, type Entries } from './authority.ts'
@@ -47,7 +47,7 @@ function whileLocked(dir: string, write: () => boolean): boolean {
   try {
     mkdirSync(lock)
   } catch (error) {
-    if (systemErrorCode(error) !== 'EEXIST') throw error
+    if (codeOf(error) !== 'EEXIST') throw error
     const lockedAt = statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Date.now()
     if (Math.abs(Date.now() - lockedAt) > STALE_LOCK_MS) unlock()
     return false
