@@ -21,6 +21,19 @@ const NODE_LAYERS = [
   'rotation',
 ]
 
+/** Also forbids what is imported on the way through other modules. */
+const neverReaches = (name, comment, from, to) => ({
+  name,
+  comment,
+  severity: 'error',
+  from: { path: from },
+  to: { ...to, reachable: true },
+})
+
+/** The files directly in src/: the entry point, the environment and the version. */
+const TOP = '^src/[^/]+$'
+const SCHEMA_PACKAGES = 'node_modules/(@sinclair/typebox|ajv)/'
+
 module.exports = {
   forbidden: [
     ...NODE_LAYERS.map((layer, index) => ({
@@ -44,7 +57,7 @@ module.exports = {
     only('pki-imports-nothing', 'pki/ issues certificates and renders kubeconfigs.', '^src/pki/', []),
     only('api-imports-nothing', 'api/ holds schemas and constants only.', '^src/api/', []),
     only('diagnostics', 'diagnostics/ runs in the operator, the CLI and the action.', '^src/diagnostics/', [
-      '^src/api/resource\\.ts$',
+      '^src/api/[^/]+$',
     ]),
     only('core-is-pure', 'core/ may see api/ only: gather what it needs in observe.ts and pass it in.', '^src/core/', [
       '^src/api/',
@@ -53,9 +66,15 @@ module.exports = {
       name: 'core-no-node',
       comment: 'core/ has no I/O: no node built-ins and no packages that do I/O.',
       severity: 'error',
-      // A hash is a pure function, although it comes from a built-in.
-      from: { path: '^src/(core|base)/', pathNot: ['\\.test\\.ts$', '^src/base/sha256\\.ts$'] },
+      from: { path: '^src/core/' },
       to: { dependencyTypes: ['core', 'npm'] },
+    },
+    {
+      name: 'base-no-node',
+      comment: 'base/ has no I/O either. A hash is a pure function, although it comes from a built-in.',
+      severity: 'error',
+      from: { path: '^src/base/' },
+      to: { dependencyTypes: ['core', 'npm'], pathNot: '^(node:)?crypto$' },
     },
     only('kube-sees-api', 'kube/ is the only code that talks to a Kubernetes API; it decides nothing.', '^src/kube/', [
       '^src/net/',
@@ -71,15 +90,7 @@ module.exports = {
       'controllers',
       'controllers/ see core, kube and the adapter interfaces, never a concrete adapter.',
       '^src/controllers/',
-      [
-        '^src/api/',
-        '^src/core/',
-        '^src/kube/',
-        '^src/net/',
-        '^src/diagnostics/',
-        '^src/backends/backend\\.ts$',
-        '^src/providers/provider\\.ts$',
-      ],
+      ['^src/api/', '^src/core/', '^src/kube/', '^src/net/', '^src/diagnostics/', '^src/(backends|providers)/[^/]+$'],
     ),
     only(
       'workload-controllers',
@@ -101,7 +112,7 @@ module.exports = {
       'syncer',
       'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
       '^src/vkobe/syncer/',
-      ['^src/api/(?!v1alpha1/|field\\.ts$|kind\\.ts$|parse\\.ts$)', '^src/core/sync/', '^src/kube/', '^src/net/'],
+      ['^src/api/(?!v1alpha1/)', '^src/core/sync/', '^src/kube/', '^src/net/'],
     ),
     only(
       'guest-server',
@@ -111,7 +122,7 @@ module.exports = {
     ),
     only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [
       '^src/(standalone|net)/',
-      '^src/config\\.ts$',
+      TOP,
     ]),
     only('standalone', "standalone/ only adds a member's simulation to the control plane.", '^src/standalone/', [
       '^src/(control-plane|simulation|backends/embedded/programs)/',
@@ -157,30 +168,32 @@ module.exports = {
     ]),
     only('client', 'the client knows only the HTTP API, and the grammar of durations on its wire.', '^src/client/', [
       '^src/net/',
-      '^src/api/duration\\.ts$',
-      '^src/config\\.ts$',
+      '^src/api/[^/]+$',
+      TOP,
     ]),
-    only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', [
-      '^src/client/(operations|event-parser)\\.ts$',
-    ]),
+    only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', ['^src/client/']),
     only(
       'cli',
-      'the CLI knows only the HTTP API, through src/client/; `up` and `operator` go through src/up/ and src/operator/.',
-      '^src/cli/',
-      [
-        '^src/api/duration\\.ts$',
-        '^src/api/v1alpha1/(labels|resources)\\.ts$',
-        '^src/client/',
-        '^src/diagnostics/',
-        '^src/up/',
-        '^src/envtest/(setup|stand-ins)\\.ts$',
-        '^src/vkobe/(syncer|server)/main\\.ts$',
-        '^src/operator/(operator\\.ts$|start/|tls/)',
-        '^src/config\\.ts$',
-        '^src/main\\.ts$',
-        '^src/version\\.ts$',
-      ],
+      'commands know only the HTTP API, through client/; cli/up/ and cli/operator/ start servers.',
+      '^src/cli/(?!up/|operator/)',
+      ['^src/(api|cli|client|diagnostics|envtest|operator/(start|tls)|vkobe)/', TOP],
     ),
+    {
+      name: 'nothing-imports-cli',
+      comment: 'What prints or chooses an exit code belongs in cli/.',
+      severity: 'error',
+      from: { path: '^src/(?!cli/)[^/]+/' },
+      to: { path: '^src/cli/' },
+    },
+    neverReaches('controllers-know-no-adapter', 'operator/ chooses the adapters.', '^src/controllers/', {
+      path: '^src/(backends|providers)/[^/]+/',
+    }),
+    neverReaches('small-programs-load-no-schemas', 'Schemas are slow to load.', '^src/(client|vkobe/syncer)/', {
+      path: SCHEMA_PACKAGES,
+    }),
+    neverReaches('page-runs-in-browsers', 'A browser has no built-ins of Node.js.', '^src/page/', {
+      path: '^(node:)?(crypto|fs|https?|net|os|path|tls)$',
+    }),
   ],
   options: {
     doNotFollow: { path: 'node_modules' },

@@ -44,7 +44,7 @@ export function listenerOptions({ cwd, output }: CommandContext, input: CommandI
   return omitUndefined({ listen, publicUrl, tlsCert, tlsKey, tlsCa, metricsAuth })
 }
 
-/** Call before importing src/up: on an older Node the import itself fails (node:sqlite, undici). */
+/** Call before importing up/: on an older Node the import itself fails (node:sqlite, undici). */
 export function requireServerRuntime(command: string): void {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
   if (major >= 24 || (major === 22 && minor >= 19)) return

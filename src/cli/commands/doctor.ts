@@ -48,7 +48,7 @@ async function examine(context: CommandContext, input: CommandInput): Promise<Re
   const [kubeconfig, namespace] = [stringOption(input, 'kubeconfig'), stringOption(input, 'namespace')]
   if (kubeconfig !== undefined) {
     requireServerRuntime('doctor --kubeconfig')
-    const { examineFromOutside } = await import('../../operator/start/doctor-command.ts')
+    const { examineFromOutside } = await import('../operator/doctor-command.ts')
     const path = resolve(context.cwd, kubeconfig)
     return { findings: await examineFromOutside(path, namespace ?? context.env.namespace, context.signal) }
   }

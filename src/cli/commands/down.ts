@@ -24,7 +24,7 @@ export const downCommand = defineCommand({
   ],
   async run(context, input) {
     requireServerRuntime('down')
-    const { runDown } = await import('../../up/down.ts')
+    const { runDown } = await import('../up/down.ts')
     const [given, purge] = [stringOption(input, 'stateDir'), input.options['purge'] === true]
     const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
     const caFile = join(stateDir, 'tls', 'ca.crt')

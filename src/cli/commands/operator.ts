@@ -40,7 +40,7 @@ export const operatorCommand = defineCommand({
   ],
   async run(context, input) {
     requireServerRuntime('operator')
-    const { runOperatorCommand } = await import('../../operator/start/operator-command.ts')
+    const { runOperatorCommand } = await import('../operator/operator-command.ts')
     const level = stringOption(input, 'logLevel')
     const named = stringOption(input, 'kubeconfig')
     const kubeconfig = named === undefined ? context.env.kubeconfig?.split(delimiter).filter(Boolean) : [named]

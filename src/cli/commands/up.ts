@@ -45,10 +45,10 @@ export const upCommand = defineCommand({
     requireServerRuntime('up')
     const options = upOptions(context, input)
     if (input.options['detach'] === true) {
-      const { runDetached } = await import('../../up/detach.ts')
+      const { runDetached } = await import('../up/detach.ts')
       return await runDetached(options.stateDir, foregroundFlags(input), context)
     }
-    const { runUp } = await import('../../up/up.ts')
+    const { runUp } = await import('../up/up.ts')
     await runUp(options, context)
     return undefined
   },

@@ -134,7 +134,7 @@ function checkLocalFlags({ options }: CommandInput): void {
 
 async function runLocally(context: CommandContext, flags: Flags): Promise<number> {
   requireServerRuntime('with-lease --local')
-  const { withLocalKobe } = await import('../../up/local.ts')
+  const { withLocalKobe } = await import('../up/local.ts')
   return await withLocalKobe(context, ({ endpoint, token, pool, onLeased }) => {
     if (flags.pool !== undefined && flags.pool !== pool) {
       throw usageError(

@@ -3,9 +3,9 @@ import { awsSettingsProblem } from '../../../src/api/v1alpha1/aws-settings.ts'
 import { customResourceDefinitions } from '../../../src/api/v1alpha1/crds.ts'
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
+import { DEMO_SIZE, demoCluster } from '../../../src/cli/up/demo-nodes.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
-import { DEMO_SIZE, demoCluster } from '../../../src/up/demo-nodes.ts'
 import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 
 const VALID = { region: 'us-gov-west-1', groupNames: { workers: 'a' } }

@@ -9,6 +9,14 @@ import { withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts
 import type { ManagedCluster, NodeSettings } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import {
+  DEMO_CLUSTER,
+  DEMO_CONFIG_MAP,
+  DEMO_SIZE,
+  type DemoSize,
+  demoNodes,
+  seedDemo,
+} from '../../../src/cli/up/demo-nodes.ts'
 import { createClusterInsight } from '../../../src/controllers/cluster/insight.ts'
 import type { ClusterInsight } from '../../../src/core/nodes/state/cluster-insight.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -20,14 +28,6 @@ import { type ControllerDepsOptions, createControllerDeps, runControllers } from
 import { startSimulatedCloud } from '../../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { startSimulatedWorld, type Timings } from '../../../src/simulation/world.ts'
-import {
-  DEMO_CLUSTER,
-  DEMO_CONFIG_MAP,
-  DEMO_SIZE,
-  type DemoSize,
-  demoNodes,
-  seedDemo,
-} from '../../../src/up/demo-nodes.ts'
 import { eventually } from '../run.ts'
 import { EMBEDDED_HOST, type HostKind } from './host-under-test.ts'
 

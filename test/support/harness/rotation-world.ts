@@ -2,10 +2,10 @@
 import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
 import { ConditionType, findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
+import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/cli/up/demo-nodes.ts'
 import { applyTrigger } from '../../../src/kube/triggers.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/up/demo-nodes.ts'
 import { type NodesWorldOptions, NAMESPACE as namespace, startNodesWorld } from './nodes-world.ts'
 
 export type RotationWorld = Awaited<ReturnType<typeof startRotationWorld>>

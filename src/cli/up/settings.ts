@@ -1,7 +1,7 @@
 /** Settings that survive a restart, so that issued kubeconfigs stay valid. */
 import { existsSync, readFileSync } from 'node:fs'
-import { writePrivate } from '../client/save-file.ts'
-import { ConfigError } from '../config.ts'
+import { writePrivate } from '../../client/save-file.ts'
+import { ConfigError } from '../../config.ts'
 
 export interface UpSettings {
   hostPort?: number

@@ -1,6 +1,6 @@
 /** A full disk surfaces as unrelated failures in several processes, so `kobe up` checks the free space itself. */
 import { statfsSync } from 'node:fs'
-import { EXIT, UserError } from '../cli/user-error.ts'
+import { EXIT, UserError } from '../user-error.ts'
 
 const MIB = 1024 * 1024
 /** The host API's write-ahead log alone grows to 4 MiB. */

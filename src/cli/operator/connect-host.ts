@@ -1,10 +1,11 @@
 /** Connects a command to the host cluster. */
-import { EXIT, UserError } from '../../cli/user-error.ts'
+
 import { processEnv } from '../../config.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../kube/client/kube-client.ts'
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { KOBE_VERSION } from '../../version.ts'
+import { EXIT, UserError } from '../user-error.ts'
 
 export interface HostOptions {
   readonly kubeconfig?: readonly string[]

@@ -1,8 +1,8 @@
 /** Waits until the pools report that they are warm. */
-import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
-import { ConditionType, findCondition } from '../api/v1alpha1/conditions.ts'
-import { Reason } from '../api/v1alpha1/reasons.ts'
-import type { Informer } from '../kube/cache/informer.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 
 export interface PoolSummary {
   readonly name: string

@@ -1,13 +1,13 @@
 /** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
 
 import { existsSync } from 'node:fs'
-import { isAlive, signalProcess } from '../backends/embedded/processes/process-identity.ts'
-import { plural } from '../base/plural.ts'
-import type { Output } from '../cli/output.ts'
-import { EXIT, UserError } from '../cli/user-error.ts'
-import { systemClock } from '../kube/clock.ts'
-import { refuseForeignEntries, removeStateDir, stateDirAt } from '../operator/start/state-dir.ts'
-import { isKobeState } from '../operator/start/state-owner.ts'
+import { isAlive, signalProcess } from '../../backends/embedded/processes/process-identity.ts'
+import { plural } from '../../base/plural.ts'
+import { systemClock } from '../../kube/clock.ts'
+import { refuseForeignEntries, removeStateDir, stateDirAt } from '../../operator/start/state-dir.ts'
+import { isKobeState } from '../../operator/start/state-owner.ts'
+import type { Output } from '../output.ts'
+import { EXIT, UserError } from '../user-error.ts'
 import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
-import { CONFIG_MAPS } from '../api/builtin/core.ts'
-import { MANAGED_CLUSTERS } from '../api/v1alpha1/resources.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
+import { CONFIG_MAPS } from '../../api/builtin/core.ts'
+import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { DEMO_CLUSTER, DEMO_CONFIG_MAP, seedDemo } from './demo-nodes.ts'
 
 const NAMESPACE = 'kobe-system'

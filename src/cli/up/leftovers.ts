@@ -1,12 +1,12 @@
 /** Stops the host and member processes left by a crashed `kobe up`, and keeps their files. */
 import { basename } from 'node:path'
-import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
-import { createLauncher, memberNodeFlags } from '../backends/embedded/launcher.ts'
-import { stopMember } from '../backends/embedded/lifecycle/stop-all.ts'
-import { UserError } from '../cli/user-error.ts'
-import { systemClock } from '../kube/clock.ts'
-import { silentLog } from '../kube/log.ts'
-import type { StateDir } from '../operator/start/state-dir.ts'
+import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
+import { createLauncher, memberNodeFlags } from '../../backends/embedded/launcher.ts'
+import { stopMember } from '../../backends/embedded/lifecycle/stop-all.ts'
+import { systemClock } from '../../kube/clock.ts'
+import { silentLog } from '../../kube/log.ts'
+import type { StateDir } from '../../operator/start/state-dir.ts'
+import { UserError } from '../user-error.ts'
 
 /** Returns how many processes were running. */
 export async function stopLeftovers(dir: StateDir): Promise<number> {

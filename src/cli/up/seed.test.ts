@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { createMemoryKube } from '../../test/support/fakes/memory-kube.ts'
-import { CLUSTER_VERBS } from '../api/v1alpha1/access-policy.ts'
-import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'
-import { KubeError } from '../kube/errors.ts'
+import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
+import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
+import { ACCESS_POLICIES } from '../../api/v1alpha1/resources.ts'
+import { KubeError } from '../../kube/errors.ts'
 import { ensureLocalAdmin, ensureNamespace } from './seed.ts'
 
 const NAMESPACE = 'kobe-system'

@@ -3,9 +3,9 @@ import { hash } from 'node:crypto'
 import { lstatSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { codeOf } from '../base/error-code.ts'
-import { contentOf, writePrivate } from '../client/save-file.ts'
-import { makeTemporaryFolder } from '../client/temporary-kubeconfig.ts'
+import { codeOf } from '../../base/error-code.ts'
+import { contentOf, writePrivate } from '../../client/save-file.ts'
+import { makeTemporaryFolder } from '../../client/temporary-kubeconfig.ts'
 
 const LEASE_FILE = 'lease.json'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { aPool } from '../../test/support/fixtures/builders.ts'
-import type { PoolStatus } from '../api/v1alpha1/pool-status.ts'
+import { aPool } from '../../../test/support/fixtures/builders.ts'
+import type { PoolStatus } from '../../api/v1alpha1/pool-status.ts'
 import { isSettled, summarize } from './wait-warm.ts'
 
 test('does not wait for a pool that is filled with quarantined members', () => {

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import { delimiter, join, relative, resolve } from 'node:path'
-import { shellQuoted } from '../base/shell-quoted.ts'
-import { piece } from '../cli/live/line.ts'
-import type { Output } from '../cli/output.ts'
-import type { Variables } from '../config.ts'
+import { shellQuoted } from '../../base/shell-quoted.ts'
+import type { Variables } from '../../config.ts'
+import { piece } from '../live/line.ts'
+import type { Output } from '../output.ts'
 import type { Demo } from './up-options.ts'
 import type { PoolSummary } from './wait-warm.ts'
 

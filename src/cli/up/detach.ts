@@ -4,18 +4,18 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { shellQuoted } from '../base/shell-quoted.ts'
-import type { CommandContext } from '../cli/define-command.ts'
-import { EXIT, UserError } from '../cli/user-error.ts'
-import { createApi } from '../client/api.ts'
-import type { ClientFile } from '../client/target.ts'
-import { processEnv } from '../config.ts'
-import { systemClock } from '../kube/clock.ts'
-import { markStateDir, openStateDir, type StateDir } from '../operator/start/state-dir.ts'
+import { shellQuoted } from '../../base/shell-quoted.ts'
+import { createApi } from '../../client/api.ts'
+import type { ClientFile } from '../../client/target.ts'
+import { processEnv } from '../../config.ts'
+import { systemClock } from '../../kube/clock.ts'
+import { markStateDir, openStateDir, type StateDir } from '../../operator/start/state-dir.ts'
+import type { CommandContext } from '../define-command.ts'
+import { EXIT, UserError } from '../user-error.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
 import { NEXT_STEPS, pageLine, shellSetup } from './screen.ts'
 
-const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'kobe.js')
+const LAUNCHER = join(import.meta.dirname, '..', '..', '..', 'bin', 'kobe.js')
 const POLL_MS = 25
 /** Longer than the limits that `kobe up` has for its host, its caches and its pools together. */
 const START_TIMEOUT_MS = 180_000

@@ -1,12 +1,12 @@
 /** Options and shared state of `kobe up`. */
 
-import type { CommandContext } from '../cli/define-command.ts'
-import type { LogLevel } from '../config.ts'
-import type { Log } from '../kube/log.ts'
-import type { StateDir } from '../operator/start/state-dir.ts'
-import type { TlsContext } from '../operator/tls/authority/ensure-authority.ts'
-import type { ListenerOptions } from '../operator/tls/listener-tls.ts'
-import type { TlsSource } from '../operator/tls/tls-refresh.ts'
+import type { LogLevel } from '../../config.ts'
+import type { Log } from '../../kube/log.ts'
+import type { StateDir } from '../../operator/start/state-dir.ts'
+import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'
+import type { ListenerOptions } from '../../operator/tls/listener-tls.ts'
+import type { TlsSource } from '../../operator/tls/tls-refresh.ts'
+import type { CommandContext } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
 
 export interface UpOptions extends ListenerOptions {
@@ -32,7 +32,7 @@ export type Demo = 'nodes'
 export const DEFAULT_HTTPS_PORT = 7443
 export const DEFAULT_HTTP_PORT = 7080
 /** Kubernetes version of the first pool's members and of the host. */
-export { EMBEDDED_VERSION } from '../backends/embedded/git-version.ts'
+export { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
 
 export interface UpContext {
   readonly options: UpOptions

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { identify } from '../backends/embedded/processes/process-identity.ts'
+import { identify } from '../../backends/embedded/processes/process-identity.ts'
 import { acquireRunLock, runningProcess } from './run-lock.ts'
 
 let dir: string

@@ -1,5 +1,5 @@
 /** Turns a listen error into a message that names the flag to change. */
-import { EXIT, UserError } from '../../cli/user-error.ts'
+import { EXIT, UserError } from '../user-error.ts'
 
 export function listenError(error: unknown, ports: { readonly httpsPort: number; readonly httpPort: number }): unknown {
   if (!(error instanceof Error) || !('code' in error)) return error

@@ -1,9 +1,9 @@
 /** Allows one `kobe up` per state directory. The lock records PID and start time, so a dead process never blocks it. */
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
-import { identify, isAlive, type ProcessIdentity } from '../backends/embedded/processes/process-identity.ts'
-import { writePrivate } from '../client/save-file.ts'
-import { ConfigError } from '../config.ts'
-import { systemClock } from '../kube/clock.ts'
+import { identify, isAlive, type ProcessIdentity } from '../../backends/embedded/processes/process-identity.ts'
+import { writePrivate } from '../../client/save-file.ts'
+import { ConfigError } from '../../config.ts'
+import { systemClock } from '../../kube/clock.ts'
 
 export interface RunningKobe extends ProcessIdentity {
   /** It has not printed its summary yet. */

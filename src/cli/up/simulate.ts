@@ -1,9 +1,9 @@
 /** `kobe up --simulate-nodes N` and `--demo nodes`: a simulated world on the host API, in this process. */
-import type { KubeClient } from '../kube/client/client.ts'
-import { systemClock } from '../kube/clock.ts'
-import type { Log } from '../kube/log.ts'
-import type { NodeSpec } from '../simulation/node-spec.ts'
-import type { WorldControllerName } from '../simulation/world.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { systemClock } from '../../kube/clock.ts'
+import type { Log } from '../../kube/log.ts'
+import type { NodeSpec } from '../../simulation/node-spec.ts'
+import type { WorldControllerName } from '../../simulation/world.ts'
 import type { UpOptions } from './up-options.ts'
 
 interface Simulation {
@@ -33,8 +33,8 @@ async function startWorld(
   log: Log,
   extra: readonly WorldControllerName[] = [],
 ): Promise<Simulation> {
-  const { startSimulatedWorld } = await import('../simulation/world.ts')
-  const { missingControllers } = await import('../simulation/missing-controllers.ts')
+  const { startSimulatedWorld } = await import('../../simulation/world.ts')
+  const { missingControllers } = await import('../../simulation/missing-controllers.ts')
   const controllers = [...(await missingControllers(client, systemClock.now())), ...extra]
   return await startSimulatedWorld({ client, nodes, controllers, log: log.child({ part: 'simulated-world' }) })
 }
@@ -47,7 +47,7 @@ async function startNodesDemo(
   extra: readonly WorldControllerName[],
 ): Promise<Simulation> {
   const { DEMO_CONFIG_MAP, currentDemoNodes, seedDemo } = await import('./demo-nodes.ts')
-  const { startSimulatedCloud } = await import('../providers/simulated/cloud.ts')
+  const { startSimulatedCloud } = await import('../../providers/simulated/cloud.ts')
   const world = await startWorld(client, await currentDemoNodes(client, namespace), log, extra)
   await seedDemo(client, namespace)
   const cloud = await startSimulatedCloud({
