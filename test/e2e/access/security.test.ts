@@ -173,6 +173,7 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /v1/clusters/{name}/freeze': {},
   'POST /v1/leases': { profile: POOL },
   'PATCH /v1/leases/{id}': { extend_ttl: '1m' },
+  'POST /v1/leases/{id}/keep': { ttl: '1m' },
   'POST /v1/clusters': standingCluster('prod-2'),
   'PATCH /v1/clusters/{name}/settings': { groups: { workers: { offering: 'large' } } },
   'PATCH /v1/clusters/{name}/connection': { kubeconfig: clusterKubeconfig() },
