@@ -18,22 +18,40 @@ export function joinSockets(client: Duplex, server: Socket, signal: AbortSignal)
     }
     server.setTimeout(0)
     server.setNoDelay(true)
-    server.pipe(client)
-    client.pipe(server)
-    // Closing the other side is all the reporting that a broken socket needs.
-    server.on('error', () => server.destroy())
-    client.on('error', () => client.destroy())
+    relay(server, client)
+    relay(client, server)
     server.once('close', () => {
       if (!client.destroyed) linger(client)
       closed()
     })
     client.once('close', () => {
-      server.destroy()
+      if (!server.destroyed) server.unpipe().resume().setTimeout(LINGER_MS, cut).destroySoon()
       closed()
     })
     signal.addEventListener('abort', cut, { once: true })
     if (signal.aborted) cut()
   })
+}
+
+function relay(from: Duplex, to: Duplex): void {
+  readOnAfterFailedWrites(from)
+  from.pipe(to)
+  // Closing the other side is all the reporting that a broken socket needs.
+  from.on('error', () => {
+    const unread: Buffer | null = from.unpipe(to).read()
+    if (unread !== null && to.writable) to.write(unread)
+    from.destroy()
+  })
+}
+
+/**
+ * A ping to a peer that has sent its last byte and closed fails. Node would then destroy the socket, with all that the kernel has
+ * received and a slow reader has not taken yet. Reading reaches the end of the connection anyway.
+ */
+function readOnAfterFailedWrites(socket: Duplex): void {
+  const { _write: write, _writev: writev } = socket
+  socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, () => done())
+  if (writev) socket._writev = (chunks, done) => writev.call(socket, chunks, () => done())
 }
 
 /**
@@ -44,6 +62,7 @@ function linger(client: Duplex): void {
   client.unpipe().resume()
   client.end(() => {
     const timer = setTimeout(() => client.destroy(), LINGER_MS).unref()
+    client.on('data', () => timer.refresh())
     client.once('close', () => clearTimeout(timer))
   })
 }
