@@ -2,14 +2,13 @@
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hostSelector } from './labels.ts'
 import { type HostPlace, hostMetadata } from './names.ts'
-import { isTwin, NOTHING, type Pair, type Plan, removeFromHost } from './plan.ts'
+import { isTwin, type Pair, type Plan, removeFromHost } from './plan.ts'
 
 export function planBudget({ guest, host }: Pair<DisruptionBudget>, place: HostPlace): Plan {
   if (guest?.spec.selector === undefined || (host !== undefined && !isTwin(host, guest))) {
     return { actions: removeFromHost(DISRUPTION_BUDGETS, host) }
   }
   const minAvailable = minAvailableOf(guest)
-  if (minAvailable === undefined) return NOTHING
   const { selector, unhealthyPodEvictionPolicy } = guest.spec
   const spec = {
     selector: hostSelector([guest.metadata.namespace ?? ''], selector),
@@ -22,8 +21,16 @@ export function planBudget({ guest, host }: Pair<DisruptionBudget>, place: HostP
   return { actions: [{ ...write, kind: 'Create', object }] }
 }
 
-/** A percentage or `maxUnavailable` needs the scale of the pods' owners, which only the guest knows. */
-function minAvailableOf({ metadata, spec, status }: DisruptionBudget): number | undefined {
+/** More pods than a guest can have, so the host allows no eviction. */
+const ALL_PODS = 1_000_000
+
+/**
+ * A percentage or `maxUnavailable` needs the scale of the pods' owners, which only the guest knows. While it does not know it,
+ * the guest allows no eviction, and its `desiredHealthy` means nothing.
+ */
+function minAvailableOf({ metadata, spec, status }: DisruptionBudget): number {
   if (typeof spec.minAvailable === 'number') return spec.minAvailable
-  return (status?.observedGeneration ?? 0) < (metadata.generation ?? 1) ? undefined : status?.desiredHealthy
+  const { observedGeneration = 0, expectedPods = 0, desiredHealthy = 0, conditions } = status ?? {}
+  const hasFailed = conditions?.some(({ reason }) => reason === 'SyncFailed')
+  return observedGeneration < (metadata.generation ?? 1) || expectedPods === 0 || hasFailed ? ALL_PODS : desiredHealthy
 }

@@ -138,14 +138,27 @@ describe('a budget', () => {
   const guest = { metadata: meta('web'), spec: { selector: {}, maxUnavailable: '25%' } }
 
   test('becomes an absolute number, and selects only the pods of its namespace', () => {
-    const status = { observedGeneration: 1, desiredHealthy: 3 }
+    const status = { observedGeneration: 1, desiredHealthy: 3, expectedPods: 4 }
     const { spec } = created(planBudget({ guest: { ...guest, status }, host: undefined }, PLACE))
     expect(spec).toEqual({ minAvailable: 3, selector: expect.anything() })
     expect(['default', 'other'].map((one) => selectorMatches(spec.selector, hostLabels(one)))).toEqual([true, false])
   })
 
-  test('keeps its number until the guest has worked out a new one', () => {
-    const host = { metadata: twinMeta(guest), spec: { minAvailable: 3 } }
-    expect(planBudget({ guest, host }, PLACE).actions).toEqual([])
+  const known = { observedGeneration: 1, expectedPods: 4, desiredHealthy: 3 }
+  const failed = {
+    type: 'DisruptionAllowed',
+    status: 'False',
+    reason: 'SyncFailed',
+    message: '',
+    lastTransitionTime: '',
+  }
+
+  test.each([
+    ['has not worked it out', { ...known, observedGeneration: 0 }],
+    ['expects no pods', { ...known, expectedPods: 0, desiredHealthy: 0 }],
+    ['cannot read the scale of an owner', { ...known, conditions: [failed] }],
+  ])('allows no eviction on the host while the guest %s', (_, status) => {
+    const { spec } = created(planBudget({ guest: { ...guest, status }, host: undefined }, PLACE))
+    expect(spec.minAvailable).toBe(1_000_000)
   })
 })

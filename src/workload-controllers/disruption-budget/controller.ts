@@ -3,16 +3,13 @@
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
-import type { KubeObject, OwnerReference } from '../../api/resource.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange, type Source } from '../engine/planned-controller.ts'
-import { controllerRef } from '../objects/pods.ts'
-import { type ObservedBudget, planDisruptionBudget } from './plan-disruption-budget.ts'
-
-type Scaled = KubeObject & { readonly spec: { readonly replicas?: number } }
+import { needsScale, type ObservedBudget, planDisruptionBudget } from './plan-disruption-budget.ts'
+import { readScales, type Scaled } from './scales.ts'
 
 export function createDisruptionBudgetController(deps: ManagerDeps): ManagedController {
   const { budgets, pods, replicaSets, replicationControllers, deployments, statefulSets } = deps.caches
@@ -23,27 +20,10 @@ export function createDisruptionBudgetController(deps: ManagerDeps): ManagedCont
     StatefulSet: statefulSets,
   }
 
-  function observe(budget: DisruptionBudget): ObservedBudget {
+  async function observe(budget: DisruptionBudget): Promise<ObservedBudget> {
     const { namespace = '' } = budget.metadata
     const matching = pods.byIndex(BY_NAMESPACE, namespace).filter((pod) => covers(budget, pod))
-    return { budget, pods: matching, controllersWant: wantedBy(namespace, matching) }
-  }
-
-  function wantedBy(namespace: string, matching: readonly Pod[]): number {
-    const controllers = new Map<string, number>()
-    for (const pod of matching) {
-      const owner = scaledOwner(namespace, controllerRef(pod))
-      if (owner !== undefined) controllers.set(owner.metadata.uid, owner.spec.replicas ?? 1)
-    }
-    return [...controllers.values()].reduce((sum, replicas) => sum + replicas, 0)
-  }
-
-  /** The size of a rollout is what the Deployment wants, however many ReplicaSets share it at the moment. */
-  function scaledOwner(namespace: string, reference: OwnerReference | undefined): Scaled | undefined {
-    if (reference === undefined) return undefined
-    const owner = scaled[reference.kind]?.get(namespace, reference.name)
-    if (owner === undefined || owner.metadata.uid !== reference.uid) return undefined
-    return scaledOwner(namespace, controllerRef(owner)) ?? owner
+    return { budget, pods: matching, ...(await readScales(deps.client, scaled, needsScale(budget) ? matching : [])) }
   }
 
   function budgetsOf(pod: Readonly<Pod>): string[] {

@@ -49,9 +49,9 @@ describe('a PodDisruptionBudget', () => {
     })
   })
 
-  it('a finished pod does not count at all', () => {
+  it('a finished pod is expected, and not healthy', () => {
     const pods = [...ready(2), pod('p9', { phase: 'Succeeded' })]
-    expect(plan(budget({ minAvailable: 1 }), pods).status).toMatchObject({ currentHealthy: 2, expectedPods: 2 })
+    expect(plan(budget({ minAvailable: 1 }), pods).status).toMatchObject({ currentHealthy: 2, expectedPods: 3 })
   })
 
   it('a granted eviction counts against the budget until the pod is seen to go, two minutes at most', () => {

@@ -14,24 +14,37 @@ import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { resolveIntOrPercent } from '../../api/quantity.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import { earliest } from '../../base/earliest.ts'
 import type { Plan } from '../engine/plan.ts'
 import { withCondition } from '../objects/conditions.ts'
-import { isFinished, isReady } from '../objects/pods.ts'
+import { isActive, isReady } from '../objects/pods.ts'
 
-export interface ObservedBudget {
+export interface Scales {
+  /** Wanted replicas of all controllers of the pods, each counted once. */
+  readonly controllersWant: number
+  /** No event will tell when one of them is scaled. */
+  readonly isUnwatched?: boolean
+  /** Why that number is not known. */
+  readonly failure?: string
+}
+
+export interface ObservedBudget extends Scales {
   readonly budget: DisruptionBudget
   /** Those that its selector matches. */
   readonly pods: readonly Pod[]
-  /** Wanted replicas of all controllers of these pods, each counted once. */
-  readonly controllersWant: number
 }
 
 const DISRUPTION_TIMEOUT_MS = 120_000
+const READ_AGAIN_MS = 10_000
 
-export function planDisruptionBudget({ budget, pods: all, controllersWant }: ObservedBudget, now: number): Plan {
-  const pods = all.filter((pod) => !isFinished(pod))
+export const needsScale = ({ spec }: DisruptionBudget): boolean =>
+  spec.maxUnavailable !== undefined || typeof spec.minAvailable === 'string'
+
+export function planDisruptionBudget(observed: ObservedBudget, now: number): Plan {
+  const { budget, pods, controllersWant, failure, isUnwatched } = observed
+  if (failure !== undefined) return allowNothing(budget, failure, now)
   const { expected, desired } = wanted(budget, pods.length, controllersWant)
-  const { disruptedPods, nextInMs } = openDisruptions(budget, all, now)
+  const { disruptedPods, nextInMs } = openDisruptions(budget, pods, now)
   const healthy = pods.filter((pod) => isHealthy(pod) && disruptedPods[pod.metadata.name] === undefined).length
   const allowed = expected <= 0 ? 0 : Math.max(0, healthy - desired)
   const { generation = 0 } = budget.metadata
@@ -55,7 +68,17 @@ export function planDisruptionBudget({ budget, pods: all, controllersWant }: Obs
       disruptedPods: Object.keys(disruptedPods).length === 0 ? undefined : disruptedPods,
       conditions: withCondition(budget.status?.conditions, condition, now),
     },
-    requeueAfterMs: nextInMs,
+    requeueAfterMs: earliest(nextInMs, isUnwatched ? READ_AGAIN_MS : undefined),
+  }
+}
+
+function allowNothing({ status }: DisruptionBudget, message: string, now: number): Plan {
+  const condition = { type: 'DisruptionAllowed', status: 'False', reason: 'SyncFailed', message }
+  return {
+    actions: [],
+    notes: [{ type: 'Warning', reason: 'CalculateExpectedPodCountFailed', message }],
+    status: { ...status, disruptionsAllowed: 0, conditions: withCondition(status?.conditions, condition, now) },
+    requeueAfterMs: READ_AGAIN_MS,
   }
 }
 
@@ -68,11 +91,13 @@ function wanted({ spec }: DisruptionBudget, matching: number, controllersWant: n
   if (typeof minAvailable === 'string' && minAvailable.endsWith('%')) {
     return { expected: controllersWant, desired: resolveIntOrPercent(minAvailable, controllersWant, 'up') }
   }
-  return { expected: matching, desired: resolveIntOrPercent(minAvailable ?? 0, matching, 'up') }
+  return minAvailable === undefined
+    ? { expected: 0, desired: 0 }
+    : { expected: matching, desired: Number(minAvailable) }
 }
 
 function isHealthy(pod: Pod): boolean {
-  return isReady(pod) && !isDeleting(pod)
+  return isReady(pod) && isActive(pod)
 }
 
 /** Both timestamps are whole seconds, so their order within one second is unknown until a later reconcile. */

@@ -33,7 +33,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
   readonly component: string
   readonly subjects: Informer<T>
   /** Returns the input of the planner, or undefined if there is nothing to do for this object. */
-  readonly observe: (subject: T) => Observed | undefined
+  readonly observe: (subject: T) => Observed | undefined | Promise<Observed>
   readonly plan: (observed: Observed, now: number) => Plan
   /** Kinds that it creates or deletes. */
   readonly dependents?: readonly Informer<KubeObject>[]
@@ -51,7 +51,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
 
 interface Adoption<T> {
   readonly caches: readonly Informer<KubeObject>[]
-  readonly claim: (subject: T) => Pick<Claimant, 'selector' | 'fits'>
+  readonly claim: (subject: T) => Omit<Claimant, 'type' | 'owner'>
 }
 
 export interface ManagedController {
@@ -109,7 +109,7 @@ async function pass<T extends KubeObject, Observed>(
     if (live?.metadata.uid !== subject.metadata.uid || isDeleting(live)) return {}
     await executeActions(execution, adoptions)
   }
-  const observed = options.observe(subject)
+  const observed = await options.observe(subject)
   if (observed === undefined) return {}
   const plan = withinPodLimit(options.plan(observed, deps.clock.now()), deps)
   const statusPatch = (status: object | undefined): Action[] =>
