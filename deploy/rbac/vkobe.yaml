@@ -65,6 +65,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get, list]
+  # A member that was starting on a lost node is replaced.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get]
   # The host's Service range, and the addresses of its API for network policies.
   - apiGroups: [networking.k8s.io]
     resources: [servicecidrs]
@@ -120,8 +124,9 @@ rules:
   - apiGroups: [""]
     resources: [pods/exec, pods/attach, pods/portforward]
     verbs: [get, create]
+  # The status carries the verdict of a pod's readiness gates.
   - apiGroups: [""]
-    resources: [pods/ephemeralcontainers, pods/resize]
+    resources: [pods/ephemeralcontainers, pods/resize, pods/status]
     verbs: [patch]
   - apiGroups: [""]
     resources: [events]

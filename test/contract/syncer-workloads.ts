@@ -92,6 +92,8 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
     const { guest, host } = world()
     const sources = [{ serviceAccountToken: { path: 'token', audience: 'vault', expirationSeconds: 600 } }]
     await run('client', { volumes: [{ name: 'token', projected: { sources } }] })
+    const node = (await world().inGuest(PODS, 'client'))?.spec.nodeName ?? 'no node'
+    await soon(() => tokenOf('client', node)).toBeDefined()
     const token = await tokenOf('client', 'vault')
     const review = {
       apiVersion: 'authentication.k8s.io/v1',
@@ -99,7 +101,13 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
       spec: { token, audiences: ['vault'] },
     }
     expect(await guest.raw('POST', '/apis/authentication.k8s.io/v1/tokenreviews', review)).toMatchObject({
-      status: { authenticated: true, user: { username: 'system:serviceaccount:default:default' } },
+      status: {
+        authenticated: true,
+        user: {
+          username: 'system:serviceaccount:default:default',
+          extra: { 'authentication.kubernetes.io/node-name': [node] },
+        },
+      },
     })
     const due = { metadata: { annotations: { [RENEW_AT]: '2020-01-01T00:00:00Z' } } }
     await host.patch(SECRETS, tokenSecret('client'), merge(due))
@@ -125,6 +133,29 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
       spec: { containers, ephemeralContainers, activeDeadlineSeconds: 900 },
     })
     expect((await twin(PODS, 'changing'))?.metadata.labels).not.toHaveProperty([hostLabelKey('app')])
+  })
+
+  test('the host pod is Ready only while the readiness gates of the guest are open', async () => {
+    const { guest, twin, inGuest } = world()
+    const type = 'example.com/warm'
+    const verdicts = async () =>
+      [await inGuest(PODS, 'gated'), await twin(PODS, 'gated')]
+        .map((pod) => pod?.status?.conditions?.find((condition) => condition.type === 'Ready'))
+        .map((condition) => condition?.reason ?? condition?.status)
+    const set = (status: string) =>
+      guest.patch(
+        PODS,
+        named('gated'),
+        { type: 'strategic', body: { status: { conditions: [{ type, status }] } } },
+        { subresource: 'status' },
+      )
+    const closed = ['ReadinessGatesNotReady', 'ReadinessGatesNotReady']
+    await create('gated', { readinessGates: [{ conditionType: type }] })
+    await soon(verdicts).toEqual(closed)
+    await set('True')
+    await soon(verdicts).toEqual(['True', 'True'])
+    await set('False')
+    await soon(verdicts).toEqual(closed)
   })
 
   test('a refused pod stays Pending and says why, and an ignored field is named', async () => {

@@ -8,7 +8,7 @@ import { fieldAnnotation, fieldAnnotations } from './downward-api.ts'
 import { type ContainerInput, hostContainer, withHostNames } from './host-container.ts'
 import { hostPlacement, judgePlacement, type PlacementInput } from './host-placement.ts'
 import { hostLabels } from './labels.ts'
-import { hostMetadata, hostName, syncerKey } from './names.ts'
+import { HOST_GATE, hostMetadata, hostName, syncerKey } from './names.ts'
 import { POD_FIELDS } from './pod-fields.ts'
 import { claimNameOf, type FileSource } from './pod-model.ts'
 import { clusterDomainOf } from './settings.ts'
@@ -39,6 +39,7 @@ export function hostPod(input: HostPodInput): Findings & { readonly pod: Draft<P
     hostname: kept.hostname || name.replaceAll('.', '-').slice(0, 63).replace(/-+$/, ''),
     automountServiceAccountToken: false,
     enableServiceLinks: false,
+    ...(Boolean(guest.spec.readinessGates?.length) && { readinessGates: [{ conditionType: HOST_GATE }] }),
   }
   const own = hostMetadata(guest, place)
   const metadata = {

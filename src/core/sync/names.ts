@@ -14,6 +14,11 @@ const UID_ANNOTATION = `${PREFIX}/uid`
 
 export const syncerKey = (name: string): string => `${PREFIX}/${name}`
 
+/** The readiness gate of a host pod. */
+export const HOST_GATE = syncerKey('guest-gates')
+/** Annotation of the guest's `kube-system`: why the syncer cannot run pods. The operator reads it. */
+export const HOST_PROBLEM = syncerKey('host-problem')
+
 /** Where host objects go, and what owns them. */
 export interface HostPlace {
   readonly namespace: string

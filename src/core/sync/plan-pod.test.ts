@@ -108,15 +108,21 @@ describe('the life of a pod', () => {
     expect(plan({ ...guest, status: statusOf(first)! }, undefined)).toEqual({ actions: [] })
   })
 
-  test('a token is renewed after 80% of its life or after a day, and not before', () => {
+  test('a token is renewed after 80% of its life or after a day, and once its pod has a node', () => {
     const guest = started(TOKEN)
-    const due = (ms: number) => {
+    const due = (ms: number, node = guest.spec.nodeName ?? '') => {
       const metadata = twinMeta(guest)
-      const tokenSecret = { metadata: { ...metadata, annotations: { ...metadata.annotations, [RENEW_AT]: at(ms) } } }
+      const tokenSecret = {
+        metadata: {
+          ...metadata,
+          annotations: { ...metadata.annotations, [RENEW_AT]: at(ms), 'vkobe.kobe.kunobi.ninja/node': node },
+        },
+      }
       return plan(guest, twinOf(guest), { tokenSecret })
     }
     expect([actionLines(due(60_000)), due(60_000).requeueAfterMs]).toEqual([[STATUS], 60_000])
     expect(actionLines(due(0))).toEqual([STATUS, 'WriteTokens'])
+    expect(actionLines(due(60_000, ''))).toEqual([STATUS, 'WriteTokens'])
     expect([600, 31_536_000].map(renewAfterMs)).toEqual([480_000, 86_400_000])
   })
 })

@@ -34,6 +34,7 @@ import {
 import { planReference } from './plan-reference.ts'
 import { planChanges, planDebugging } from './pod-changes.ts'
 import { conditionOf, guestStatus, lostStatus, pendingStatus, wasScheduled } from './pod-status.ts'
+import { planGate } from './readiness-gate.ts'
 import { planTokens } from './tokens.ts'
 
 export interface Referred extends Omit<HostPodInput, 'guest' | keyof Surroundings> {
@@ -177,6 +178,7 @@ function planRunning(observed: ObservedPod, running: { guest: Pod; host: Pod; st
   return {
     actions: [
       setStatus(guest, debugging.refused.length === 0 ? status : { ...status, ephemeralContainerStatuses }),
+      ...planGate(guest, host, now),
       ...tokens.actions,
       ...debugging.actions,
       ...planChanges(guest, host),

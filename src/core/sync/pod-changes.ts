@@ -27,6 +27,17 @@ export function planChanges(guest: Pod, host: Pod): Action[] {
   return [...(isChanged ? [{ ...patch, metadata: { labels, annotations }, spec }] : []), ...(resources ? resize : [])]
 }
 
+/** Whether every change of the guest's spec has been sent to the host, or was refused. */
+export function hasSpecOf(guest: Pod, host: Pod): boolean {
+  const answered = [...(host.spec.ephemeralContainers ?? []), ...(guest.status?.ephemeralContainerStatuses ?? [])]
+  const isWaiting = guest.spec.ephemeralContainers?.some(({ name }) => !answered.some((one) => one.name === name))
+  const unsent = {
+    ...changed(host.metadata.annotations ?? {}, followedAnnotations(guest)),
+    ...specChanges(guest, host),
+  }
+  return !isWaiting && Object.keys(unsent).length === 0
+}
+
 const changed = (held: Texts, wanted: Texts): Texts =>
   Object.fromEntries(Object.entries(wanted).filter(([key, value]) => held[key] !== value))
 

@@ -1,10 +1,12 @@
 /** The status of a guest pod. It is worked out anew from the host pod each time, and nothing of it is written back. */
 import type { CoreCondition } from '../../api/builtin/common.ts'
-import type { ContainerStatus, Pod, PodStatus } from '../../api/builtin/pod.ts'
+import type { Container, ContainerStatus, Pod, PodStatus } from '../../api/builtin/pod.ts'
+import { gatedReadiness } from '../../api/readiness-gates.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { inGuestWords } from './guest-words.ts'
 import type { HostPlace } from './names.ts'
+import { hasSpecOf } from './pod-changes.ts'
 
 /** The conditions of the scheduler and the kubelet. All others belong to the guest's controllers. */
 const HOST_CONDITIONS = new Set([
@@ -29,14 +31,21 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
   const reworded = <T extends { readonly message?: string | undefined }>(holder: T): T =>
     holder.message ? { ...holder, message: inGuestWords(holder.message, guest, place) } : holder
   // A webhook of the host may have added containers.
-  const own = (statuses: readonly ContainerStatus[] | undefined, known: readonly { name: string }[] = []) =>
+  const own = (statuses: readonly ContainerStatus[] | undefined, known: readonly Requester[] = []) =>
     statuses
-      ?.filter(({ name }) => known.some((container) => container.name === name))
+      ?.flatMap((one) => known.filter(({ name }) => name === one.name).map((own) => withoutDefaults(one, own)))
       .map((one) => (one.state?.waiting ? { ...one, state: { waiting: reworded(one.state.waiting) } } : one))
+  // The two pods count their generations apart. What the host says of its latest holds for the guest's, once that was sent.
+  const latest = hasSpecOf(guest, host) ? host.metadata.generation : undefined
+  const generation = ({ observedGeneration }: Observer, before: Observer | undefined) =>
+    latest !== undefined && observedGeneration === latest ? guest.metadata.generation : before?.observedGeneration
   const fromHost = (seen.conditions ?? [])
     .filter(({ type }) => HOST_CONDITIONS.has(type) || type === DISRUPTION)
-    .map(({ observedGeneration: _ofTheHostPod, ...one }) =>
-      reworded(one.type === 'Ready' ? gated(one, guest, now) : one),
+    .map((one) =>
+      omitUndefined<CoreCondition>({
+        ...reworded(one.type === 'Ready' ? gated(one, guest, now) : one),
+        observedGeneration: generation(one, conditionOf(guest, one.type)),
+      }),
     )
   const fromGuest = (guest.status?.conditions ?? []).filter(
     ({ type }) => !HOST_CONDITIONS.has(type) && !fromHost.some((one) => one.type === type),
@@ -45,6 +54,7 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
   return omitUndefined<FullStatus>({
     ...guest.status,
     ...{ phase, reason, message, hostIP, hostIPs, podIP, podIPs, startTime },
+    observedGeneration: generation(seen, guest.status),
     conditions: nonEmpty([...fromGuest, ...fromHost]),
     containerStatuses: nonEmpty(own(seen.containerStatuses, containers)),
     initContainerStatuses: nonEmpty(own(seen.initContainerStatuses, initContainers)),
@@ -52,17 +62,33 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
   })
 }
 
+type Observer = Pick<PodStatus, 'observedGeneration'>
+type Requester = Pick<Container, 'name' | 'resources'>
+
+/** The host's LimitRange adds requests and limits that the guest's container does not have. */
+function withoutDefaults(status: ContainerStatus, { resources: own = {} }: Requester): ContainerStatus {
+  const only = <T>(seen: Readonly<Record<string, T>> = {}, wanted: object = {}) => {
+    const kept = Object.entries(seen).filter(([name]) => Object.hasOwn(wanted, name))
+    return kept.length === 0 ? undefined : Object.fromEntries(kept)
+  }
+  const { resources, allocatedResources } = status
+  return omitUndefined<ContainerStatus>({
+    ...status,
+    allocatedResources: only(allocatedResources, own.requests),
+    resources:
+      resources &&
+      omitUndefined({ requests: only(resources.requests, own.requests), limits: only(resources.limits, own.limits) }),
+  })
+}
+
 const nonEmpty = <T>(list: readonly T[] | undefined): readonly T[] | undefined => (list?.length ? list : undefined)
 
-/** The host pod has no readiness gates, because their conditions are set in the guest. */
+/** The pod is Ready only once the host sends it traffic, and not Ready as soon as a gate closes. */
 function gated(ready: CoreCondition, guest: Pod, now: number): CoreCondition {
-  const gates = (guest.spec.readinessGates ?? []).map(({ conditionType }) => conditionType)
-  if (gates.length === 0 || ready.status !== 'True') return ready
-  const closed = gates.filter((type) => conditionOf(guest, type)?.status !== 'True')
-  const message = `These readiness gates are not True: ${closed.join(', ')}.`
-  const verdict =
-    closed.length === 0 ? { status: 'True' } : { status: 'False', reason: 'ReadinessGatesNotReady', message }
-  return since(guest, { type: 'Ready', ...verdict }, now)
+  if (!guest.spec.readinessGates?.length) return ready
+  const own = gatedReadiness(guest)
+  const isDecisive = ready.status === 'True' || (ready.reason === own.reason && own.status === 'False')
+  return since(guest, isDecisive ? own : ready, now)
 }
 
 function since(guest: Pod, condition: CoreCondition, now: number): CoreCondition {
@@ -71,7 +97,7 @@ function since(guest: Pod, condition: CoreCondition, now: number): CoreCondition
   return { ...condition, lastTransitionTime: kept ?? formatTimestamp(now) }
 }
 
-function withConditions(guest: Pod, conditions: readonly CoreCondition[], now: number): CoreCondition[] {
+export function withConditions(guest: Pod, conditions: readonly CoreCondition[], now: number): CoreCondition[] {
   const others = (guest.status?.conditions ?? []).filter(({ type }) => !conditions.some((one) => one.type === type))
   return [...others, ...conditions.map((condition) => since(guest, condition, now))]
 }

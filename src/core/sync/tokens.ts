@@ -10,6 +10,8 @@ import { NOTHING, type Plan, type TokenRequest } from './plan.ts'
 import { fileSourcesOf } from './pod-model.ts'
 
 export const RENEW_AT = syncerKey('renew-at')
+/** A token names the node of its pod. The first is written before there is one, so that the kubelet need not wait for it. */
+const ISSUED_ON = syncerKey('node')
 
 /** No Secret of the guest gets this name, because a namespace has no colon in its name. */
 export const tokenSecretName = (namespace: string, pod: string): string =>
@@ -26,12 +28,17 @@ export function planTokens(pod: Pod, secret: Secret | undefined, place: HostPlac
   const sources = fileSourcesOf(pod.spec).flatMap(({ serviceAccountToken }) => serviceAccountToken ?? [])
   if (sources.length === 0) return NOTHING
   const renewAt = parseTimestamp(secret?.metadata.annotations?.[RENEW_AT]) ?? now
-  if (now < renewAt) return { actions: [], requeueAfterMs: renewAt - now }
+  const { nodeName = '' } = pod.spec
+  if (now < renewAt && (secret?.metadata.annotations?.[ISSUED_ON] ?? '') === nodeName)
+    return { actions: [], requeueAfterMs: renewAt - now }
   const requests = [...new Map(sources.map((source) => [tokenKey(source), source]))].map(
     ([key, { audience, expirationSeconds }]) =>
       omitUndefined<TokenRequest>({ key, audience: audience || undefined, expirationSeconds }),
   )
   const { namespace = '', name } = pod.metadata
-  const metadata = { ...hostMetadata(pod, place), name: tokenSecretName(namespace, name) }
-  return { actions: [{ kind: 'WriteTokens', pod, requests, secret: secret ?? { metadata } }] }
+  const metadata = secret?.metadata ?? { ...hostMetadata(pod, place), name: tokenSecretName(namespace, name) }
+  const annotations = { ...metadata.annotations, [ISSUED_ON]: nodeName }
+  return {
+    actions: [{ kind: 'WriteTokens', pod, requests, secret: { ...secret, metadata: { ...metadata, annotations } } }],
+  }
 }

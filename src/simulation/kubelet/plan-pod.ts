@@ -12,6 +12,7 @@
  */
 
 import { type ContainerState, PODS, type Pod } from '../../api/builtin/pod.ts'
+import { closedGates } from '../../api/readiness-gates.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { backoffMs } from '../../base/backoff.ts'
@@ -128,11 +129,16 @@ function keepRunning(situation: Situation, stage: Running): Plan {
   const shouldBeReady = readyInMs !== undefined && readyInMs <= 0
   const requeueAfterMs = earliest(...[endsInMs, readyInMs].filter((wait) => wait !== undefined && wait > 0))
   // Also when somebody else, such as the node controller, has said otherwise in the meantime.
-  const differs = (shouldBeReady || script.neverReady) && isReady(pod) !== shouldBeReady
+  const differs = (shouldBeReady || script.neverReady) && !showsReadiness(pod, shouldBeReady)
   const state = pod.status?.containerStatuses?.[0]?.state ?? {}
   const actions =
     differs || hasNewDebugContainer(pod) ? [write(situation, { phase: 'Running', state, ready: shouldBeReady })] : []
   return { actions, notes: [], requeueAfterMs }
+}
+
+function showsReadiness(pod: Pod, containersReady: boolean): boolean {
+  if (closedGates(pod).length === 0) return isReady(pod) === containersReady
+  return !isReady(pod) && pod.status?.containerStatuses?.[0]?.ready === containersReady
 }
 
 function hasNewDebugContainer({ spec, status }: Pod): boolean {

@@ -2,6 +2,7 @@
 
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../api/builtin/pod.ts'
+import { gatedReadiness } from '../../api/readiness-gates.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { withCondition } from '../../workload-controllers/objects/conditions.ts'
@@ -111,9 +112,8 @@ function podConditions(pod: Pod, { phase, ready, initialized }: Facts, now: numb
     initialized
       ? { type: 'Initialized', status: 'True' }
       : { type: 'Initialized', status: 'False', reason: 'ContainersNotInitialized' },
-    ...['Ready', 'ContainersReady'].map((type) =>
-      ready ? { type, status: 'True' } : { type, status: 'False', ...why },
-    ),
+    ready ? gatedReadiness(pod) : { type: 'Ready', status: 'False', ...why },
+    { type: 'ContainersReady', ...(ready ? { status: 'True' } : { status: 'False', ...why }) },
     { type: 'PodScheduled', status: 'True' },
     { type: 'Simulated', status: 'True', reason: 'SimulatedNode', message: 'no image is pulled and no container runs' },
   ]

@@ -138,6 +138,12 @@ rules:
       - get
       - list
   - apiGroups:
+      - ""
+    resources:
+      - nodes
+    verbs:
+      - get
+  - apiGroups:
       - networking.k8s.io
     resources:
       - servicecidrs
@@ -236,6 +242,7 @@ rules:
     resources:
       - pods/ephemeralcontainers
       - pods/resize
+      - pods/status
     verbs:
       - patch
   - apiGroups:

@@ -88,6 +88,7 @@ export const GRANTS = {
     {"role":"ClusterRole kobe-vkobe","namespaced":false,"apiGroups":["rbac.authorization.k8s.io"],"resources":["clusterrolebindings"],"verbs":["get","create","delete"]},
     {"role":"ClusterRole kobe-vkobe","namespaced":false,"apiGroups":["rbac.authorization.k8s.io"],"resources":["clusterroles"],"resourceNames":["kobe-vkobe-guest","kobe-vkobe-syncer","kobe-vkobe-reader"],"verbs":["bind"]},
     {"role":"ClusterRole kobe-vkobe","namespaced":false,"apiGroups":[""],"resources":["persistentvolumes"],"verbs":["get","list"]},
+    {"role":"ClusterRole kobe-vkobe","namespaced":false,"apiGroups":[""],"resources":["nodes"],"verbs":["get"]},
     {"role":"ClusterRole kobe-vkobe","namespaced":false,"apiGroups":["networking.k8s.io"],"resources":["servicecidrs"],"resourceNames":["kubernetes"],"verbs":["get"]},
     {"role":"ClusterRole kobe-vkobe","namespaced":false,"apiGroups":["discovery.k8s.io"],"resources":["endpointslices"],"resourceNames":["kubernetes"],"verbs":["get"]},
   ],
