@@ -74,9 +74,8 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
       name: name("Name of the KobeStore, in the pool's namespace."),
     }),
   ),
-  version: defaulted(
-    name('Kubernetes version. Any value but the default overrides `cluster.version`.'),
-    VKOBE_DEFAULTS.version,
+  version: optional(
+    name('Kubernetes version. Any value but `1.32` overrides `cluster.version`; for that one, write `v1.32`.'),
   ),
   syncers: defaulted(
     notImplemented(

@@ -73,5 +73,13 @@ export function ignoredSettings(template: Template): string[] {
     )
   if (isEmbedded(template) && serviceCidr !== undefined)
     ignored.push('spec.backend.vkobe.serviceCidr has no effect: the embedded control plane accepts any cluster IP')
-  return [...ignored, ...ignoredForPods(template)]
+  return [...ignored, ...ignoredVersion(template), ...ignoredForPods(template)]
+}
+
+function ignoredVersion({ backend, cluster }: Template): string[] {
+  const { version } = VKOBE_DEFAULTS
+  if (backend.vkobe?.version !== version || releaseOf(cluster.version)?.kubernetes.startsWith(`v${version}.`)) return []
+  return [
+    `spec.backend.vkobe.version "${version}" has no effect: members run ${cluster.version}. Remove it, or write "v${version}"`,
+  ]
 }

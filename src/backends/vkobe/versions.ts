@@ -20,9 +20,9 @@ export const RELEASES: Readonly<Record<string, Release>> = {
 
 const OLDEST_MINOR = 31
 
-/** The API server stores the default of `vkobe.version` in every pool that has the block, so that value counts as unset. */
+/** Stored pools may hold a `vkobe.version` that an earlier CRD set as its default, so that value counts as unset. */
 export function versionOf({ vkobe }: Backend, cluster: ClusterTemplate): { path: string; version: string } {
-  return vkobe === undefined || vkobe.version === VKOBE_DEFAULTS.version
+  return vkobe?.version === undefined || vkobe.version === VKOBE_DEFAULTS.version
     ? { path: 'spec.cluster.version', version: cluster.version }
     : { path: 'spec.backend.vkobe.version', version: vkobe.version }
 }

@@ -54,6 +54,8 @@ describe('the version of a member', () => {
     [undefined, '1.33', 'v1.33.4'],
     [{}, 'v1.34.1+k3s1', 'v1.34.1'],
     [{ version: '1.33' }, '1.34', 'v1.33.4'],
+    [{ version: '1.32' }, '1.34', 'v1.34.3'],
+    [{ version: 'v1.32' }, '1.34', 'v1.32.10'],
     [{}, 'v1.99.0-rc.1', 'v1.99.0-rc.1'],
   ])('with the block %j and cluster.version %s is %s', (vkobe, version, tag) => {
     expect(podOf(template(vkobe, { version })).all.map(({ image }) => image)).toContain(
@@ -114,6 +116,21 @@ describe('settings', () => {
   it('without effect are named, and the defaults are not', () => {
     expect(backend.ignoredSettings?.(template({}, { agents: 0 }))).toEqual([])
     expect(backend.ignoredSettings?.(template({ syncers: ['pods'] }, { agents: 2 }))).toHaveLength(2)
+  })
+
+  it('name a version that counts as unset, and removing it rolls no pool', () => {
+    const [stored, bare] = [template({ version: '1.32' }), template({})]
+    expect(backend.ignoredSettings?.(stored)).toEqual([expect.stringContaining('members run 1.34')])
+    const hashed = (spec: PoolSpec) =>
+      specHashText(
+        specHashInputs({
+          pool: { spec } as ClusterPool,
+          operator: {},
+          bootstraps: [],
+          fingerprint: backend.fingerprint(spec.backend, spec.cluster),
+        }),
+      )
+    expect(hashed(bare)).toBe(hashed(stored))
   })
 
   it('give the same fingerprint with defaults spelled out, and with any image of the syncer', () => {

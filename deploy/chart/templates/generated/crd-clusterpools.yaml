@@ -345,10 +345,9 @@ spec:
                           required:
                             - name
                         version:
-                          description: Kubernetes version. Any value but the default overrides `cluster.version`.
+                          description: Kubernetes version. Any value but `1.32` overrides `cluster.version`; for that one, write `v1.32`.
                           minLength: 1
                           type: string
-                          default: "1.32"
                         syncers:
                           description: "Not implemented: pods, what they refer to, Services and disruption budgets are always copied, and nothing else is. Kinds that are copied to the host cluster."
                           x-kubernetes-list-type: atomic
