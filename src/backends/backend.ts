@@ -82,6 +82,8 @@ export type MemberState =
       readonly creationManifest?: readonly ManifestEntry[]
       /** The kubeconfig differs from the one in `MemberTarget.provisioned`, and has to be published again. */
       readonly kubeconfigChanged?: boolean
+      /** Call again after this long, because `subscribe` does not tell of every problem. */
+      readonly validForMs?: number
     }
 
 export interface UnsupportedSetting {
@@ -95,6 +97,8 @@ export interface DestroyState {
   readonly gone: boolean
   /** Describes what still exists. */
   readonly remaining: readonly string[]
+  /** The host node that does not confirm the end of the member's pods. */
+  readonly lostNode?: string
 }
 
 export type ProbeResult = { readonly healthy: true } | { readonly healthy: false; readonly message: string }

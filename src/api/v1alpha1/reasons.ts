@@ -149,6 +149,8 @@ export const Reason = {
   Recycling: 'Recycling',
   /** Some of the cluster's resources still exist. */
   DestroyPending: 'DestroyPending',
+  /** A member that was never leased cannot be deleted, because its host node does not answer. Another takes its place. */
+  Stranded: 'Stranded',
   /** The backend could not destroy the cluster; it is tried again. */
   DestroyFailed: 'DestroyFailed',
   /** All of the cluster's resources are gone. */

@@ -54,6 +54,16 @@ function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
   return retrying(Reason.MemberUnreachable, `host node ${spec?.nodeName} of pod ${metadata.name} is not ready. ${fix}`)
 }
 
+/** A kubelet ends a pod within its grace period. */
+const OVERDUE_MS = 60_000
+
+/** Whether a deleted pod stays because its node does not answer. */
+export function isOnLostNode(pod: Pod, now: number): boolean {
+  const { deletionTimestamp, finalizers = [] } = pod.metadata
+  if (deletionTimestamp === undefined || finalizers.length > 0) return false
+  return nodeCause(pod) !== undefined || now - Date.parse(deletionTimestamp) > OVERDUE_MS
+}
+
 /**
  * Why the host removed a pod; undefined if somebody just deleted it, or no trace is left. `pod`: as long as it exists.
  * `events`: newest first.

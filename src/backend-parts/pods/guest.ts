@@ -1,6 +1,6 @@
 /** How the operator reaches the API server of a member. */
 import { isIPv6 } from 'node:net'
-import { NAMESPACES, SECRETS, SERVICES, type Service } from '../../api/builtin/core.ts'
+import { NAMESPACES, type Namespace, SECRETS, SERVICES, type Service } from '../../api/builtin/core.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { BackendError } from '../../backends/backend.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
@@ -49,14 +49,14 @@ function urlOf(host: string | undefined, port: number | undefined): string | und
 }
 
 /**
- * The UID of the guest's `kube-system`, which changes exactly when its data is lost.
+ * The guest's `kube-system`. Its UID changes exactly when the guest's data is lost.
  * @throws KubeError unless the API server is ready
  */
-export async function guestIdentity(kubeconfig: string): Promise<string> {
+export async function systemNamespace(kubeconfig: string): Promise<Namespace> {
   const client = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
   try {
     await client.raw('GET', '/readyz')
-    return (await client.get(NAMESPACES, { name: 'kube-system' })).metadata.uid
+    return await client.get(NAMESPACES, { name: 'kube-system' })
   } finally {
     client.close()
   }

@@ -25,6 +25,8 @@ export interface HostDriver
   provision(member: HostMember): Promise<void>
   /** Checks the parts that lie outside the namespace of the member's pods. */
   checkOutside?(member: HostMember): Promise<MemberProblem | undefined>
+  /** What the member reports about itself on its `kube-system`. No event of the host tells of it. */
+  reportedProblem?(system: KubeObject): MemberProblem | undefined
   /** Finds those parts, without a cache. */
   findOutside(member: HostMember): Promise<ManifestEntry[]>
   /** Removes them once the pods are gone, and describes what remains. `objects` are those in the namespace. */

@@ -10,7 +10,7 @@ import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { SERVER_ROLE } from '../render/manifest.ts'
 import { failed, isReady, removalCause, retrying } from './causes.ts'
 import { diagnosePods } from './diagnose.ts'
-import { guestAccess, guestIdentity } from './guest.ts'
+import { guestAccess, systemNamespace } from './guest.ts'
 import { typeOf } from './kinds.ts'
 import { GUEST_KIND, type HostMember, recorded } from './member.ts'
 
@@ -67,8 +67,12 @@ export async function observe(member: HostMember): Promise<MemberState> {
   }
   if (problem !== undefined) return problem
   const creationManifest = target.creationManifest ?? [guest, ...(await inventory(member))]
-  return { state: 'Running', message: `the API server answers at ${guest.name}`, creationManifest }
+  return { state: 'Running', message: `the API server answers at ${guest.name}`, creationManifest, ...validity(member) }
 }
+
+/** An idle member is probed anyway. */
+const validity = ({ driver, target }: HostMember) =>
+  driver.reportedProblem && target.leased ? { validForMs: 30_000 } : {}
 
 /** The one container of a vkobe member with the embedded control plane. */
 export const CONTROL_PLANE_CONTAINER = 'control-plane'
@@ -87,7 +91,10 @@ async function reachGuest(member: HostMember): Promise<ManifestEntry | MemberPro
   })
   if ('state' in access) return access
   try {
-    return { kind: GUEST_KIND, name: access.server, uid: await guestIdentity(access.kubeconfig) }
+    const system = await systemNamespace(access.kubeconfig)
+    return (
+      member.driver.reportedProblem?.(system) ?? { kind: GUEST_KIND, name: access.server, uid: system.metadata.uid }
+    )
   } catch (error) {
     if (!isKubeError(error)) throw error
     return notAnswering(member, access.server, error)

@@ -8,9 +8,11 @@ import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, type PersistentVolume } from '../../api/builtin/storage.ts'
 import { isDeleting, type KubeObject } from '../../api/resource.ts'
 import type { DestroyState } from '../../backends/backend.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
+import { isOnLostNode } from './causes.ts'
 import { typeOf } from './kinds.ts'
 import { type HostMember, recorded } from './member.ts'
 
@@ -18,13 +20,13 @@ export async function teardown(member: HostMember): Promise<DestroyState> {
   const { host, target, driver } = member
   const cached = driver.kinds.flatMap((type) => host.cached(type, target.uid))
   // The cache is good enough to go on waiting, but not to delete from or to call the member gone.
-  if (cached.length > 0 && nextStage(cached).every(isDeleting)) return remains(cached)
+  if (cached.length > 0 && nextStage(cached).every(isDeleting)) return remains(member, cached)
   const objects = await host.listAll(target.uid)
   const outside = objects.some(isWorkload) ? [] : await driver.removeOutside(member, objects)
   if (outside.length > 0) return { gone: false, remaining: outside }
   const due = nextStage(objects).filter((object) => !isDeleting(object))
   await Promise.all(due.map((object) => deleteExact(host.client, typeOf(object), refOf(object), object.metadata.uid)))
-  if (objects.length > 0) return remains(objects)
+  if (objects.length > 0) return remains(member, objects)
   const remaining = await remainingVolumes(member)
   return { gone: remaining.length === 0, remaining }
 }
@@ -50,10 +52,12 @@ async function remainingVolumes(member: HostMember): Promise<string[]> {
 export const describeVolume = ({ metadata, status }: PersistentVolume): string =>
   `${PERSISTENT_VOLUMES.kind} ${metadata.name} (${status?.message ?? 'its provisioner has not deleted it yet'})`
 
-const remains = (objects: readonly KubeObject[]): DestroyState => ({
-  gone: false,
-  remaining: nextStage(objects).map(describe),
-})
+function remains({ clock }: HostMember, objects: readonly KubeObject[]): DestroyState {
+  const stage = nextStage(objects)
+  const isLost = stage.every((object) => object.kind === PODS.kind && isOnLostNode(object as Pod, clock.now()))
+  const lostNode = isLost ? (stage[0] as Pod).spec.nodeName : undefined
+  return omitUndefined<DestroyState>({ gone: false, remaining: stage.map(describe), lostNode })
+}
 
 function describe(object: KubeObject): string {
   const { name, finalizers = [] } = object.metadata

@@ -8,6 +8,7 @@ import { FINGERPRINT_TARGET } from '../../backend-parts/render/manifest.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
 import type { Backend, UnsupportedSetting } from '../backend.ts'
 import { findGuestObjects, guestNamespaceLoss, removeGuestNamespace } from './guest-namespace.ts'
+import { lostWhileStarting, reportedProblem } from './problems.ts'
 import { provision } from './provision.ts'
 import { isEphemeral, PLACEHOLDER_FACTS, usesStore } from './render/input.ts'
 import { allManifests } from './render/manifests.ts'
@@ -44,8 +45,9 @@ const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
   isEphemeral,
   async checkOutside(member) {
     if (usesStore(member.target) && member.target.creationManifest !== undefined) await reportStoreHealth(member)
-    return await guestNamespaceLoss(member)
+    return (await lostWhileStarting(member)) ?? (await guestNamespaceLoss(member))
   },
+  reportedProblem,
   findOutside: async (member) => (await findGuestObjects(member)).map(entryOf),
   removeOutside: async (member) => [
     ...(await removeGuestNamespace(member)),

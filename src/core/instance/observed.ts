@@ -16,6 +16,8 @@ import type { BackendSet } from './unmanaged.ts'
 
 /** What `Backend.ensure` returned. */
 export interface MemberEvidence {
+  /** How long `Running` holds. Default: until the backend tells of a change. */
+  readonly validForMs?: number
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
   /** Absent during normal progress. */
   readonly reason?: Reason
@@ -54,6 +56,7 @@ export interface GateEvidence {
 export interface DestroyEvidence {
   readonly gone: boolean
   readonly remaining: readonly string[]
+  readonly lostNode?: string
   /** The readable error message, if the call failed. */
   readonly error?: string
   /** Epoch milliseconds. */

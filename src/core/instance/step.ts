@@ -68,10 +68,10 @@ export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<S
   const { member, kubeconfigPublished } = evidence
   if (member?.state === 'Failed') return {}
   // Publish the kubeconfig again if its Secret was deleted, because the cluster cannot be accessed without it.
-  if (member?.state === 'Running')
-    return kubeconfigPublished === false ? { actions: [{ kind: 'PublishKubeconfig' }] } : {}
-  const due = member === undefined ? now : member.at + ENSURE_POLL_MS
-  return poll({ kind: 'EnsureMember' }, due, ENSURE_POLL_MS, now)
+  if (member?.state === 'Running' && kubeconfigPublished === false) return { actions: [{ kind: 'PublishKubeconfig' }] }
+  const intervalMs = member?.state === 'Running' ? member.validForMs : ENSURE_POLL_MS
+  if (intervalMs === undefined) return {}
+  return poll({ kind: 'EnsureMember' }, member === undefined ? now : member.at + intervalMs, intervalMs, now)
 }
 
 /** Runs the action once it is due, and wakes up when it is due next. */

@@ -38,11 +38,21 @@ function retryDestroy({ instance }: InstanceObserved, destroy: DestroyEvidence, 
   const due = destroy.at + (failed ? DESTROY_RETRY_MS : DESTROY_POLL_MS)
   const cause = failed
     ? { reason: Reason.DestroyFailed, message: `destroy failed and will be retried: ${destroy.error}` }
-    : { reason: Reason.DestroyPending, message: `waiting for the deletion of ${destroy.remaining.join(', ')}` }
+    : pendingCause(instance, destroy)
   const isSlow = now - (parseTimestamp(instance.status?.stateSince) ?? now) > SLOW_DESTROY_MS
   return {
-    status: withNotice(instance, failed || isSlow ? cause : undefined, now),
+    status: withNotice(instance, cause.reason !== Reason.DestroyPending || isSlow ? cause : undefined, now),
     ...poll({ kind: 'DestroyMember' }, due, DESTROY_POLL_MS, now),
     notes: [note(cause, failed ? 'Warning' : 'Debug')],
+  }
+}
+
+/** What a tenant has started may still run behind a node that is cut off, so a used member keeps its place. */
+function pendingCause({ status }: InstanceObserved['instance'], { remaining, lostNode }: DestroyEvidence) {
+  const message = `waiting for the deletion of ${remaining.join(', ')}`
+  if (lostNode === undefined) return { reason: Reason.DestroyPending, message }
+  return {
+    reason: status?.binding || status?.leaseRef ? Reason.DestroyPending : Reason.Stranded,
+    message: `${message}. Bring host node ${lostNode} back, or delete the Node if its machine is gone`,
   }
 }

@@ -31,6 +31,14 @@ describe('estimateWait', () => {
     expect(estimate(1, { creations, instances: [creating(-5)] })?.seconds).toBe(10)
   })
 
+  it('promises nothing for a member that waits for a person', () => {
+    const recycling = (...conditions: object[]) =>
+      ({ ...creating(-5), status: { phase: 'Recycling', conditions } }) as ClusterInstance
+    expect(estimate(1, { creations, instances: [recycling()] })?.seconds).toBe(15)
+    const notice = { type: 'Notice', status: 'True', reason: 'DestroyPending' }
+    expect(estimate(1, { creations, instances: [recycling(notice)] })).toBeUndefined()
+  })
+
   it('gives each place in the queue the cluster that comes next', () => {
     const instances = [creating(-5), creating(-12)]
     expect([1, 2].map((place) => estimate(place, { creations, instances })?.seconds)).toEqual([3, 10])

@@ -6,6 +6,8 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { bucketOf, isGolden } from '../pool/member.ts'
 import { phaseOf } from './lease-state.ts'
@@ -54,7 +56,7 @@ interface Measure {
 }
 
 export function outlookOf({ instances: all, leases, times, now }: OutlookInput): Outlook {
-  const instances = all.filter((instance) => !isGolden(instance))
+  const instances = all.filter((instance) => !isGolden(instance) && !isHeldUp(instance))
   const createMs = mean(times.creations)
   const bound = leases.filter((lease) => phaseOf(lease) === 'Bound')
   const creating = instances.filter(({ status }) => (status?.phase ?? 'Creating') === 'Creating')
@@ -99,6 +101,17 @@ function measure(values: readonly number[]): Measure {
   const ms = mean(values)
   return omitUndefined({ samples: values.length, seconds: ms === undefined ? undefined : Math.round(ms / 1000) })
 }
+
+const HELD_UP: ReadonlySet<string> = new Set([
+  Reason.Stranded,
+  Reason.DestroyPending,
+  Reason.DestroyFailed,
+  Reason.MemberUnreachable,
+])
+
+/** Nobody can tell when a person will act. */
+const isHeldUp = ({ status }: ClusterInstance): boolean =>
+  HELD_UP.has(findCondition(status?.conditions, ConditionType.Notice)?.reason ?? '')
 
 /** A member that takes longer than this to go away is probably stuck, and promises no replacement. */
 const LONGEST_RECYCLING_MS = 300_000

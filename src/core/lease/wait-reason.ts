@@ -6,7 +6,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { memoize } from '../../base/memoize.ts'
 import { plural } from '../../base/plural.ts'
-import type { Bucket, Member } from '../pool/member.ts'
+import { type Bucket, type Member, placesOf } from '../pool/member.ts'
 import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
 import { acceptsStale } from './candidates.ts'
 import type { LeaseCause } from './lease-status.ts'
@@ -118,7 +118,7 @@ function stalled({ pool }: WaitContext): LeaseCause | undefined {
 
 function atCeiling(context: WaitContext): LeaseCause | undefined {
   const { members, options, pool } = context
-  if (members.length < options.ceiling) return undefined
+  if (placesOf(members, options.ceiling) < options.ceiling) return undefined
   const limit = `the pool is at its limit of ${options.ceiling}`
   const leased = inBucket(context, 'leased').length
   if (leased >= options.ceiling)

@@ -5,6 +5,7 @@ import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { wasUsed } from '../instance/holder.ts'
 import { sameStatus } from '../status-equality.ts'
@@ -50,6 +51,16 @@ export interface Member {
 
 /** A golden member is in no bucket of its pool, and never counts towards the target. */
 export const isGolden = ({ status }: ClusterInstance): boolean => status?.golden !== undefined
+
+/** Stranded members give up their places, but no more than the pool has: a node that never ends pods must not fill the host. */
+export function placesOf(members: readonly Member[], ceiling: number): number {
+  return members.length - Math.min(ceiling, strandedOf(members).length)
+}
+
+/** Cached, because every lease in a queue asks. */
+const strandedOf = memoize((members: readonly Member[]) =>
+  members.filter(({ notice }) => notice?.reason === Reason.Stranded),
+)
 
 /** Large pools are planned many times a second with few changes, so results are cached for frozen objects. */
 const kept = new WeakMap<ClusterInstance, { readonly member: Member; readonly specHash: SpecHashState }>()

@@ -6,6 +6,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { poolConditions } from './conditions.ts'
 import { type Draft, highestIndex, type PoolFacts } from './facts.ts'
+import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
 import { snapshotStatus } from './snapshots/report.ts'
 import { type Target, targetOf } from './target.ts'
@@ -48,7 +49,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
 /** The part of the surge that fits under the ceiling: the extra members that exist, and the free places. */
 function effectiveSurge({ members, options }: PoolFacts, { surge, warm, have }: Target): number {
   const onBoard = Math.max(0, have - warm)
-  return Math.min(surge, onBoard + Math.max(0, options.ceiling - members.length))
+  return Math.min(surge, onBoard + Math.max(0, options.ceiling - placesOf(members, options.ceiling)))
 }
 
 type Indexes = Pick<PoolStatus, 'highestIndex' | 'maxAttemptedIndex' | 'lastReadyMaxIndex'>

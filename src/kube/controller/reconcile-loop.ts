@@ -37,6 +37,8 @@ export interface LoopOptions {
   readonly reconcile: Reconcile
   /** Concurrent reconciles, each of a different key. Default 4. */
   readonly concurrency?: number
+  /** The longest wait after failures. Default: a minute. */
+  readonly maxDelayMs?: number
   readonly clock: Clock
   readonly random?: Random
   readonly log: Log
@@ -79,6 +81,7 @@ export class ReconcileLoop implements Controller {
     this.#queue = createWorkQueue({
       clock: options.clock,
       random: options.random ?? Math.random,
+      ...(options.maxDelayMs && { maxDelayMs: options.maxDelayMs }),
       onDepth: (ready) => options.metrics?.queueDepth(ready),
     })
   }

@@ -36,6 +36,7 @@ export function createPairController<T extends KubeObject>(frame: Frame, spec: P
   const [guests, hosts] = [frame.guest.cache(type), frame.host.cache(type)]
   return new ReconcileLoop({
     name: type.plural,
+    maxDelayMs: REJECTED_RETRY_MS,
     clock: frame.clock,
     log: frame.log,
     ...(frame.controllerMetrics && { metrics: frame.controllerMetrics(type.plural) }),

@@ -127,6 +127,18 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
     await expectEnded(lease, 'was evicted (host node node1 is not ready)')
   })
 
+  test('gets a new member when the only place is held by an idle one on a lost node', async () => {
+    const scaling = { minReady: 1, maxClusters: 1 }
+    await makePool('stranded', { ...K3S, scaling }, { expose: { exposeType: 'NodePort' } })
+    await (await played.schedule('pool-stranded-1')).setPod({ ready: false })
+    await host('delete', 'clusterinstance', 'pool-stranded-1', '--wait=false')
+    const next = await played.schedule('pool-stranded-2')
+    await next.answer(true)
+    await next.setPod({ ready: true })
+    expect(await kobe.json<Lease>('lease', 'stranded')).toMatchObject({ cluster_name: 'pool-stranded-2' })
+    await expect.poll(() => kobe.cliOk('explain', 'pool', 'stranded'), POLL).toContain('Bring host node node1 back')
+  })
+
   test('keeps drains from its agents, and ends naming the limit that its server exceeded', async () => {
     const { member, lease } = await startK3s('disk', { agents: 1 })
     const budget = () => host('get', 'pdb', `${lease.cluster_name}-agent`, '-o', 'jsonpath={.spec}').then(JSON.parse)

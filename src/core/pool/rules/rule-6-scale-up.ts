@@ -1,7 +1,7 @@
 /**
  * Rule 6. Creates members until Ready + clean Creating reaches the target, in the same pass that ships a delete.
  * Bounds, first match named in the note: a template that is not known or not supported; a full host; the ceiling over members
- * in *every* state (dying and quarantined ones hold their place until they are gone); a first snapshot that is being made;
+ * in *every* state (dying and quarantined ones hold their place unless they are stranded); a first snapshot that is being made;
  * `maxConcurrentCreates` (twenty clusters booting at once on one host are all late).
  */
 

@@ -1,13 +1,16 @@
 /** How golden members and the others share the places under a pool's limit. The others always come first. */
 import { type Draft, type PoolFacts, remaining } from '../facts.ts'
+import { placesOf } from '../member.ts'
 import { targetOf } from '../target.ts'
 
 const createsGolden = ({ actions }: Draft): boolean =>
   actions.some((action) => action.kind === 'CreateInstance' && action.origin?.golden !== undefined)
 
-/** Members in every state, and the golden members that have a cluster. */
-export const placesTaken = ({ members, snapshots }: PoolFacts, draft: Draft): number =>
-  members.length + snapshots.goldens.filter(({ takesPlace }) => takesPlace).length + Number(createsGolden(draft))
+/** Members that hold a place, and the golden members that have a cluster. */
+export const placesTaken = ({ members, snapshots, options }: PoolFacts, draft: Draft): number =>
+  placesOf(members, options.ceiling) +
+  snapshots.goldens.filter(({ takesPlace }) => takesPlace).length +
+  Number(createsGolden(draft))
 
 export function missingMembers(facts: PoolFacts, draft: Draft): number {
   const { total, have } = targetOf(facts, draft)

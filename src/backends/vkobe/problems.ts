@@ -1,0 +1,34 @@
+/** Problems of a vkobe member that the status of its pod does not show. */
+import { NODES } from '../../api/builtin/node.ts'
+import { PODS } from '../../api/builtin/pod.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import { findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { failed, retrying } from '../../backend-parts/pods/causes.ts'
+import type { HostMember } from '../../backend-parts/pods/member.ts'
+import { HOST_PROBLEM } from '../../core/sync/names.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { MemberProblem } from '../backend.ts'
+
+/** The guest's administrator can write the annotation too. */
+const LONGEST_REPORT = 300
+
+export function reportedProblem({ metadata }: KubeObject): MemberProblem | undefined {
+  const why = metadata.annotations?.[HOST_PROBLEM]?.slice(0, LONGEST_REPORT)
+  return why === undefined
+    ? undefined
+    : retrying(Reason.HostRefused, `the member reports that it cannot run pods: ${why}`)
+}
+
+/** A pod that was never Ready keeps its status when its node fails. Its member has no data yet, so it is given up. */
+export async function lostWhileStarting({ host, target }: HostMember): Promise<MemberProblem | undefined> {
+  const name = host.cached(PODS, target.uid)[0]?.spec.nodeName
+  if (name === undefined || target.creationManifest !== undefined) return undefined
+  const node = await getIfPresent(host.client, NODES, { name }).catch((error: unknown) => {
+    // With the roles of an earlier release, the member fails at the pool's `creatingTimeout` instead.
+    if (!isKubeError(error, 'Forbidden')) throw error
+  })
+  if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return undefined
+  return failed(Reason.MemberUnreachable, `host node ${name} stopped answering while the member was starting`)
+}
