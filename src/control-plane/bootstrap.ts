@@ -11,6 +11,7 @@ import { storageName } from './registry/kind-traits.ts'
 import { AUTHORITIES, ROOT_CA } from './registry/names.ts'
 import type { ResourceDefinition, StoredObject } from './registry/resource-definition.ts'
 import { PRIORITY_CLASSES, serviceAddresses } from './registry/store-lookups.ts'
+import { equalJson } from './schema/json.ts'
 import { keyOf } from './store/entry.ts'
 import { atOnce } from './turns.ts'
 
@@ -82,13 +83,13 @@ export class NamespaceFurniture {
     this.#rootCa = rootCa
   }
 
-  /** Populates existing and new namespaces, and recreates these objects if they are deleted from an active namespace. */
+  /** Populates existing and new namespaces, and restores these objects in an active namespace. */
   start(): void {
     const { store } = this.#core
     for (const entry of [...store.collection('namespaces').entries()]) this.#furnish(entry.key)
     store.onEvent(({ type, resource, entry }) => {
       if (resource === 'namespaces' && type === 'ADDED') this.#furnish(entry.key)
-      else if (type === 'DELETED' && isFurniture(resource, entry.key)) this.#furnish(entry.key.split('/')[0] ?? '')
+      else if (type !== 'ADDED' && isFurniture(resource, entry.key)) this.#furnish(entry.key.split('/')[0] ?? '')
     })
   }
 
@@ -96,12 +97,10 @@ export class NamespaceFurniture {
     const { store } = this.#core
     const owner = store.get('namespaces', namespace)
     if (owner === undefined || owner.object.metadata.deletionTimestamp !== undefined) return
-    if (store.get('configmaps', keyOf(namespace, ROOT_CA)) === undefined) {
-      const object = {
-        ...newObject(this.#core, 'ConfigMap', { name: ROOT_CA, namespace }),
-        data: { 'ca.crt': this.#rootCa },
-      }
-      store.put('configmaps', keyOf(namespace, ROOT_CA), object, undefined)
+    const [found, data] = [store.get('configmaps', keyOf(namespace, ROOT_CA)), { 'ca.crt': this.#rootCa }]
+    if (!equalJson(found?.object['data'], data)) {
+      const object = found?.object ?? newObject(this.#core, 'ConfigMap', { name: ROOT_CA, namespace })
+      store.put('configmaps', keyOf(namespace, ROOT_CA), { ...object, metadata: { ...object.metadata }, data }, found)
     }
     if (store.get('serviceaccounts', keyOf(namespace, 'default')) === undefined) {
       const object = newObject(this.#core, 'ServiceAccount', { name: 'default', namespace })

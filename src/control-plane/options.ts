@@ -74,7 +74,7 @@ export const ADMISSION_PLUGINS = [
 
 /**
  * All are on by default, except three that need controllers: TaintNodesByCondition and, without `containers`, ServiceAccount and
- * StorageObjectInUseProtection. With `containers`, RuntimeClass is off.
+ * StorageObjectInUseProtection.
  * Unless ServiceAccount is set to false, a pod without an account still gets the name `default`.
  */
 export type AdmissionSwitches = { readonly [Name in (typeof ADMISSION_PLUGINS)[number]]?: boolean }

@@ -138,8 +138,6 @@ function createCore(
     admissionPlugins: {
       TaintNodesByCondition: false,
       ServiceAccount: podsRun,
-      // The RuntimeClass of a pod that really runs is one of its host.
-      RuntimeClass: !podsRun,
       StorageObjectInUseProtection: podsRun,
       ...admissionPlugins,
     },

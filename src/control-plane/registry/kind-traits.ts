@@ -131,9 +131,10 @@ export function dependsOnSiblings(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'services'
 }
 
-export type NameRule = 'subdomain' | 'label' | 'path'
+export type NameRule = 'subdomain' | 'label' | 'path' | 'address'
 
 export function nameRuleOf(definition: ResourceDefinition): NameRule {
+  if (definition.kind === 'IPAddress' && definition.origin === 'builtin') return 'address'
   if (definition.group === 'rbac.authorization.k8s.io' || definition.group === 'policy') return 'path'
   const name = storageName(definition)
   // The APIService of the core group is named `v1.`.

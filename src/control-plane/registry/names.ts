@@ -1,5 +1,6 @@
 /** Rules for names, label keys and label values, worded as the real server words them `[k8s apimachinery validation]`. */
 import { randomInt } from 'node:crypto'
+import { isIPv6 } from 'node:net'
 import {
   DNS_LABEL,
   formatProblems,
@@ -28,6 +29,8 @@ export function checkName(rule: NameRule, name: string): string[] {
   switch (rule) {
     case 'path':
       return checkPathSegment(name)
+    case 'address':
+      return isIPv6(name) ? checkPathSegment(name) : checkName('subdomain', name)
     case 'label':
       return name.includes('.') ? ['must not contain dots'] : checkPattern(name, DNS_LABEL)
     case 'subdomain':

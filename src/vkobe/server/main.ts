@@ -68,7 +68,7 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
     storageLimitBytes: store.limitBytes,
     tls: pair('apiserver'),
     serviceAccountKey: read('sa.key'),
-    initialObjects: () => [],
+    initialObjects: () => runtimeClasses(syncer),
     // As with upstream's API server, the member's NetworkPolicy decides where calls may lead. The syncer's webhook is on loopback.
     webhooks: { allow: ['0.0.0.0/0', '127.0.0.1/32'], unserved: 'fail', reachService },
     containers: {
@@ -76,6 +76,13 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
       frontProxy: { user: FRONT_PROXY_USER, ca: read('front-proxy-ca.crt'), ...pair('front-proxy-client') },
     },
   }
+}
+
+/** A pod may name the pool's class without creating it. The handler is the host's affair. */
+function runtimeClasses({ policy: { runtimeClassName: name } }: SyncerSettings) {
+  if (name === undefined) return []
+  const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler: 'host' }
+  return [{ resource: 'runtimeclasses.node.k8s.io', object }]
 }
 
 /** A Service has the cluster IP of its twin, which the host routes to its pods. */

@@ -55,6 +55,7 @@ beforeAll(async () => {
   hostServer = await EMBEDDED_HOST.start()
   host = hostServer.client()
   await host.create(NAMESPACES, { metadata: { name: HOST_NAMESPACE } })
+  await host.raw('POST', '/apis/node.k8s.io/v1/runtimeclasses', { metadata: { name: 'sandbox' }, handler: 'runsc' })
   const controllers = ['scheduler', 'machine', 'kubelet'] as const
   nodes = await startSimulatedWorld({ client: host, nodes: 1, timings: { ...FAST, leaseRenewMs: 10_000 }, controllers })
   const [[kubelet, webhook], [dns, health], [api]] = [await freePorts(), await freePorts(), await freePorts()]
@@ -66,6 +67,7 @@ beforeAll(async () => {
     ...SETTINGS,
     ...{ guestKubeconfig: at('syncer.conf'), hostKubeconfig: at('host.conf'), syncerHost: '127.0.0.1' },
     ...{ hostNamespace: HOST_NAMESPACE, owner: 'owner', ports: { kubelet, webhook, dns, health } },
+    policy: { runtimeClassName: 'sandbox' },
     tls: { certFile: at('syncer.crt'), keyFile: at('syncer.key'), caFile: at('server-ca.crt') },
   }
   const store = { path: at('store.db'), limitBytes: 1 << 24, durable: true }
@@ -107,6 +109,50 @@ test('a Deployment runs on the host, and its pod gets a token of the guest', asy
   await expect.poll(async () => (await guest.get(DEPLOYMENTS, ref)).status?.availableReplicas, SOON).toBe(1)
   const authorization = await tokenOf(await webPod())
   expect(await call('/api/v1/secrets', { authorization })).toMatch(/^403 .*system:serviceaccount:default:default/)
+})
+
+const tryOut = (path: string, name: string, spec: object) =>
+  guest.raw('POST', `${path}?dryRun=All`, { metadata: { name, labels: { hash: 'h' } }, spec })
+const tryPod = (spec: object) =>
+  tryOut('/api/v1/namespaces/default/pods', 'trial', { containers: [{ name: 'main', image: 'web' }], ...spec })
+
+test("a pod may name the pool's RuntimeClass, but none that does not exist", async () => {
+  await tryPod({ runtimeClassName: 'sandbox' })
+  await expect(tryPod({ runtimeClassName: 'none-such' })).rejects.toMatchObject({ code: 'Forbidden' })
+})
+
+test('the label keys of an affinity become part of its selector, which the syncer relies on', async () => {
+  const having = (term: object) => ({
+    affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } },
+  })
+  expect(await tryPod(having({ topologyKey: 'zone', labelSelector: {}, matchLabelKeys: ['hash'] }))).toMatchObject({
+    spec: having({ labelSelector: { matchExpressions: [{ key: 'hash', operator: 'In', values: ['h'] }] } }),
+  })
+})
+
+test.each([
+  ['storage.k8s.io/v1/csinodes', 'without-drivers', {}],
+  ['networking.k8s.io/v1/ipaddresses', '2001:db8::1', { parentRef: { resource: 'services', name: 'web' } }],
+])('%s accepts %s', async (path, name, spec) => {
+  expect(await tryOut(`/apis/${path}`, name, spec)).toMatchObject({ metadata: { name } })
+})
+
+test('the root CA that pods mount is restored after a change', async () => {
+  const ref = { namespace, name: 'kube-root-ca.crt' }
+  const { data } = await guest.get(CONFIG_MAPS, ref)
+  await guest.patch(CONFIG_MAPS, ref, { type: 'merge', body: { data: { 'ca.crt': 'x' } } })
+  await expect.poll(async () => (await guest.get(CONFIG_MAPS, ref)).data, SOON).toEqual(data)
+})
+
+test('a Service that changes its type loses its balancer and its node ports', async () => {
+  const ref = { namespace, name: 'changing' }
+  const change = (spec: object) => guest.patch(SERVICES, ref, { type: 'merge', body: { spec } })
+  await guest.create(SERVICES, { metadata: ref, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } })
+  await expect.poll(() => guest.get(SERVICES, ref), SOON).toHaveProperty('status.loadBalancer.ingress')
+  expect((await change({ type: 'NodePort' })).status).toEqual({ loadBalancer: {} })
+  const { spec } = await change({ type: 'ExternalName', externalName: 'db.example.com' })
+  expect(spec?.ports).toEqual([{ port: 80, protocol: 'TCP', targetPort: 80 }])
+  await guest.delete(SERVICES, ref)
 })
 
 test("logs come from the host's pod, and a wrong container is refused", async () => {
