@@ -6,8 +6,15 @@ export const REVISION = 'deployment.kubernetes.io/revision'
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas'
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas'
 
-export function revisionOf({ metadata }: ReplicaSet): number {
-  return Number(metadata.annotations?.[REVISION] ?? 0) || 0
+/** Revisions have 64 bits. */
+export function revisionOf({ metadata }: ReplicaSet): bigint {
+  return BigInt(/^\d+$/.exec(metadata.annotations?.[REVISION] ?? '')?.[0] ?? 0)
+}
+
+/** They record the size that a ReplicaSet was last scaled for. */
+export function scaleAnnotations(deployment: Deployment): Record<string, string> {
+  const desired = desiredOf(deployment)
+  return { [DESIRED_REPLICAS]: `${desired}`, [MAX_REPLICAS]: `${desired + limitsOf(deployment).maxSurge}` }
 }
 
 export function desiredOf({ spec }: Deployment): number {

@@ -67,7 +67,7 @@ interface Progress extends Input {
 
 /** The first matching rule wins. Returns undefined if the condition stays as it is. */
 function progressCondition(progress: Progress, now: number): CoreCondition | undefined {
-  const { deployment, current, counts, isComplete } = progress
+  const { deployment, current, isComplete } = progress
   const old = conditionOf(deployment.status?.conditions, 'Progressing')
   const name = current?.metadata.name
   if (deployment.spec.paused) return pausedCondition(old)
@@ -75,8 +75,19 @@ function progressCondition(progress: Progress, now: number): CoreCondition | und
   if (isComplete) {
     return progressingCondition('True', 'NewReplicaSetAvailable', `ReplicaSet "${name}" has successfully progressed.`)
   }
+  return underWay(progress, old, now)
+}
+
+function underWay(
+  { deployment, current, counts }: Progress,
+  old: CoreCondition | undefined,
+  now: number,
+): CoreCondition | undefined {
+  const name = current?.metadata.name
+  // Scaling, or losing a pod, is no rollout.
+  if (old?.reason === 'NewReplicaSetAvailable' && counts.replicas === counts.updatedReplicas) return undefined
   const resumed = old === undefined || old.reason === 'DeploymentPaused'
-  if (resumed || hasMoved(deployment.status ?? {}, counts) || startedAgain(deployment, old)) {
+  if (resumed || hasMoved(deployment.status ?? {}, counts)) {
     return progressingCondition('True', 'ReplicaSetUpdated', `ReplicaSet "${name}" is progressing.`)
   }
   if (isTooSlow(deployment, old, now)) {
@@ -92,11 +103,6 @@ function pausedCondition(old: CoreCondition | undefined): CoreCondition | undefi
 
 function progressingCondition(status: string, reason: string, message: string): CoreCondition {
   return { type: 'Progressing', status, reason, message }
-}
-
-/** A new template after a completed rollout resets the clock. */
-function startedAgain({ status, metadata }: Deployment, old: CoreCondition): boolean {
-  return old.reason === 'NewReplicaSetAvailable' && status?.observedGeneration !== metadata.generation
 }
 
 function hasMoved(before: DeploymentStatus, after: DeploymentStatus): boolean {

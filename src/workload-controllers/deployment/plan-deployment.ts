@@ -8,24 +8,16 @@
  *   5. status, with the conditions that end `kubectl rollout status`
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { DEPLOYMENTS, type Deployment, REPLICA_SETS, type ReplicaSet } from '../../api/builtin/apps.ts'
 import { type Draft, isDeleting } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 import { sameTemplate, TEMPLATE_HASH_LABEL, templateHash } from '../objects/template-hash.ts'
-import {
-  DESIRED_REPLICAS,
-  desiredOf,
-  limitsOf,
-  MAX_REPLICAS,
-  REVISION,
-  revisionOf,
-  specReplicas,
-  sumOf,
-} from './deployment-facts.ts'
+import { desiredOf, limitsOf, REVISION, revisionOf, scaleAnnotations, specReplicas, sumOf } from './deployment-facts.ts'
 import { planDeploymentStatus } from './deployment-status.ts'
-import { planScales } from './plan-scales.ts'
+import { isResized, planScales } from './plan-scales.ts'
 
 export interface ObservedDeployment {
   readonly deployment: Deployment
@@ -41,18 +33,25 @@ export function planDeployment(observed: ObservedDeployment, now: number): Plan 
   const replicaSets = observed.replicaSets.filter((one) => !isDeleting(one)).toSorted(byAge)
   const current = replicaSets.find(({ spec }) => sameTemplate(spec.template, deployment.spec.template))
   const old = replicaSets.filter((one) => one !== current)
-  const revision = String(Math.max(0, ...old.map(revisionOf)) + 1)
-  const wanted = current === undefined ? revision : String(Math.max(Number(revision), revisionOf(current)))
+  const floors = replicaSets.map((one) => revisionOf(one) + (one === current ? 0n : 1n))
+  const wanted = String([1n, ...floors].sort((a, b) => Number(a - b)).at(-1))
   const status = planDeploymentStatus({ deployment, current, replicaSets }, now)
-  const made = current === undefined ? createCurrent(observed, old, wanted) : NONE
-  const scaled = planScales({ deployment, current, old, oldPodsLeft: observed.oldPodsLeft(current) })
+  // A resize comes first, because the room for a new ReplicaSet depends on it.
+  const made =
+    current === undefined && !old.some((one) => isResized(deployment, one))
+      ? createCurrent(observed, old, wanted)
+      : NONE
+  const marks = current === undefined ? [] : markCurrent(deployment, current, wanted)
+  // Both would write the annotations and the spec of one ReplicaSet. The marks bring another pass.
+  const scaled =
+    marks.length > 0 ? NONE : planScales({ deployment, current, old, oldPodsLeft: observed.oldPodsLeft(current) })
   return {
     actions: [
       ...made.actions,
-      ...(current === undefined ? [] : markCurrent(deployment, current, wanted)),
+      ...marks,
       ...scaled.actions,
       ...cleanUp(deployment, old, status.isComplete),
-      ...markDeployment(deployment, deployment.spec.paused && current === undefined ? undefined : wanted),
+      ...markDeployment(deployment, made === NONE && current === undefined ? undefined : wanted),
     ],
     notes: [...made.notes, ...scaled.notes],
     status: status.status,
@@ -64,8 +63,10 @@ const NONE: { actions: Action[]; notes: Note[] } = { actions: [], notes: [] }
 
 function byAge(a: ReplicaSet, b: ReplicaSet): number {
   const order = (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
-  return order === 0 ? a.metadata.name.localeCompare(b.metadata.name) : order
+  return order || byRevision(a, b) || a.metadata.name.localeCompare(b.metadata.name)
 }
+
+const byRevision = (a: ReplicaSet, b: ReplicaSet): number => Number(revisionOf(a) - revisionOf(b))
 
 function createCurrent(
   { deployment, oldPodsLeft }: ObservedDeployment,
@@ -73,10 +74,11 @@ function createCurrent(
   revision: string,
 ): { actions: Action[]; notes: Note[] } {
   const { spec, metadata } = deployment
-  if (spec.paused) return NONE
+  const mustWait = spec.strategy?.type === 'Recreate' && sumOf(old, specReplicas) + oldPodsLeft(undefined) > 0
+  if (spec.paused || mustWait) return NONE
   const hash = templateHash(spec.template)
   const name = `${(metadata.name).slice(0, 240)}-${hash}`
-  const replicas = firstReplicas(deployment, old, oldPodsLeft(undefined))
+  const replicas = firstReplicas(deployment, old)
   const labels = { ...spec.template.metadata?.labels, [TEMPLATE_HASH_LABEL]: hash }
   const object: Draft<ReplicaSet> = {
     metadata: omitUndefined({
@@ -98,12 +100,11 @@ function createCurrent(
   return { actions: [{ kind: 'Create', type: REPLICA_SETS, object }], notes }
 }
 
-/** Returns as many replicas as the surge allows. With Recreate, it returns none while old pods exist. */
-function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[], oldPods: number): number {
+/** Returns as many replicas as the surge allows. */
+function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[]): number {
   const desired = desiredOf(deployment)
-  const { type, maxSurge } = limitsOf(deployment)
+  const { maxSurge } = limitsOf(deployment)
   const existing = sumOf(old, specReplicas)
-  if (type === 'Recreate') return existing + oldPods > 0 ? 0 : desired
   return Math.max(0, Math.min(desired, desired + maxSurge - existing))
 }
 
@@ -114,11 +115,6 @@ function ownAnnotations({ metadata }: Deployment): Record<string, string> {
 }
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
-
-function scaleAnnotations(deployment: Deployment): Record<string, string> {
-  const desired = desiredOf(deployment)
-  return { [DESIRED_REPLICAS]: `${desired}`, [MAX_REPLICAS]: `${desired + limitsOf(deployment).maxSurge}` }
-}
 
 /** The revision history of a ReplicaSet that becomes the present one again. */
 const HISTORY = 'deployment.kubernetes.io/revision-history'
@@ -131,11 +127,20 @@ function markCurrent(deployment: Deployment, current: ReplicaSet, revision: stri
   const annotations = {
     ...before,
     ...ownAnnotations(deployment),
-    ...scaleAnnotations(deployment),
     ...history,
     [REVISION]: revision,
   }
-  return [{ kind: 'Patch', type: REPLICA_SETS, object: current, metadata: { annotations } }]
+  const { minReadySeconds = 0 } = deployment.spec
+  if (isDeepStrictEqual(before, annotations) && minReadySeconds === (current.spec.minReadySeconds ?? 0)) return []
+  return [
+    {
+      kind: 'Patch',
+      type: REPLICA_SETS,
+      object: current,
+      metadata: { annotations },
+      spec: { ...current.spec, minReadySeconds },
+    },
+  ]
 }
 
 function markDeployment(deployment: Deployment, revision: string | undefined): Action[] {
@@ -145,10 +150,8 @@ function markDeployment(deployment: Deployment, revision: string | undefined): A
 }
 
 function cleanUp({ spec }: Deployment, old: readonly ReplicaSet[], isComplete: boolean): Action[] {
-  if (!isComplete) return []
-  const idle = old.filter((one) => specReplicas(one) === 0 && (one.status?.replicas ?? 0) === 0)
-  const surplus = idle.length - (spec.revisionHistoryLimit ?? 10)
-  if (surplus <= 0) return []
-  const oldest = idle.toSorted((a, b) => revisionOf(a) - revisionOf(b)).slice(0, surplus)
+  if (!isComplete && !spec.paused) return []
+  const surplus = old.toSorted(byRevision).slice(0, Math.max(0, old.length - (spec.revisionHistoryLimit ?? 10)))
+  const oldest = surplus.filter((one) => specReplicas(one) === 0 && (one.status?.replicas ?? 0) === 0)
   return oldest.map((object) => ({ kind: 'Delete', type: REPLICA_SETS, object }))
 }

@@ -1,13 +1,12 @@
 /** The EndpointSlices for Endpoints that somebody writes for a Service without a selector [k8s endpointslicemirroring]. */
 
 import { isIPv6 } from 'node:net'
-import { isDeepStrictEqual } from 'node:util'
 import { ENDPOINTS, type Endpoints, type Service } from '../../api/builtin/core.ts'
-import { ENDPOINT_SLICES, type Endpoint, type EndpointSlice, SERVICE_NAME_LABEL } from '../../api/builtin/networking.ts'
+import type { Endpoint, EndpointSlice } from '../../api/builtin/networking.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Action, Plan } from '../engine/plan.ts'
-import { ownerReferenceTo } from '../objects/pods.ts'
+import { type Content, writeSlices } from '../endpoint-slice/write-slices.ts'
+import type { Plan } from '../engine/plan.ts'
 
 export interface ObservedMirror {
   readonly endpoints: Endpoints
@@ -17,37 +16,17 @@ export interface ObservedMirror {
   readonly slices: readonly EndpointSlice[]
 }
 
-type Content = Pick<EndpointSlice, 'addressType' | 'endpoints' | 'ports'>
+const MANAGER = 'endpointslicemirroring-controller.k8s.io'
 
-const MANAGED_BY = { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' }
-
-/** Slices are changed in place where possible, so that traffic is not interrupted. */
 export function planMirror({ endpoints, service, slices }: ObservedMirror): Plan {
-  const { name, namespace = '', labels: own } = endpoints.metadata
-  const isSkipped = own?.['endpointslice.kubernetes.io/skip-mirror'] === 'true' || isDeleting(endpoints)
+  const { labels } = endpoints.metadata
+  const isSkipped = labels?.['endpointslice.kubernetes.io/skip-mirror'] === 'true' || isDeleting(endpoints)
   const wanted = isSkipped || service === undefined || service.spec?.selector !== undefined ? [] : contentsOf(endpoints)
-  const labels = { ...own, [SERVICE_NAME_LABEL]: name, ...MANAGED_BY }
-  const unused = slices.toSorted((left, right) => (left.metadata.name < right.metadata.name ? -1 : 1))
-  const take = (fits: (slice: EndpointSlice) => boolean): EndpointSlice | undefined => {
-    const at = unused.findIndex(fits)
-    return at < 0 ? undefined : unused.splice(at, 1)[0]
+  return {
+    actions: writeSlices({ type: ENDPOINTS, object: endpoints, manager: MANAGER, labels }, slices, wanted),
+    notes: [],
   }
-  const missing = wanted.filter((content) => !take((slice) => holds(slice, content, labels)))
-  const writes = missing.map((content): Action => {
-    const slice = take(({ addressType }) => addressType === content.addressType)
-    const type = ENDPOINT_SLICES
-    if (slice)
-      return { kind: 'Replace', type, object: { ...slice, ...content, metadata: { ...slice.metadata, labels } } }
-    const ownerReferences = [ownerReferenceTo(ENDPOINTS, endpoints)]
-    const metadata = { generateName: `${name}-`, namespace, labels, ownerReferences }
-    return { kind: 'Create', type, object: { metadata, ...content } }
-  })
-  const removals = unused.map((object): Action => ({ kind: 'Delete', type: ENDPOINT_SLICES, object }))
-  return { actions: [...writes, ...removals], notes: [] }
 }
-
-const holds = ({ addressType, endpoints, ports, metadata }: EndpointSlice, content: Content, labels: object): boolean =>
-  isDeepStrictEqual([{ addressType, endpoints, ports: ports ?? [] }, metadata.labels], [content, labels])
 
 /** One for each subset and address family. */
 function contentsOf({ subsets }: Endpoints): Content[] {

@@ -9,7 +9,7 @@ import { type ObservedService, planEndpointSlices } from './plan-endpoint-slices
 import { podsOf, servicesOf } from './selection.ts'
 
 export function createEndpointSliceController(deps: ManagerDeps): ManagedController {
-  const { services, slices, pods } = deps.caches
+  const { services, slices, pods, nodes } = deps.caches
 
   return createPlannedController<Service, ObservedService>(
     deps,
@@ -21,11 +21,12 @@ export function createEndpointSliceController(deps: ManagerDeps): ManagedControl
         service,
         pods: podsOf(deps.caches, service),
         slices: slices.byIndex(BY_CONTROLLER, service.metadata.uid),
+        zoneOf: (node) => nodes.get(undefined, node)?.metadata.labels?.['topology.kubernetes.io/zone'],
       }),
       plan: planEndpointSlices,
       dependents: [slices],
       sources: [onChange(pods, (pod) => servicesOf(deps.caches, pod)), onChange(slices, ownerKeys('Service'))],
     },
-    [pods],
+    [pods, nodes],
   )
 }

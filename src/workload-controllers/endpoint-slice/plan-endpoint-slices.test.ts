@@ -15,7 +15,15 @@ const plan = (subject: Service, pods: Pod[], slices: EndpointSlice[] = []) =>
 function sliceOf(subject: Service, pods: Pod[]): EndpointSlice {
   const [action] = plan(subject, pods).actions
   if (action?.kind !== 'Create') throw new Error('no slice was made')
-  return { ...(action.object as EndpointSlice), metadata: meta('web-1') }
+  return {
+    ...(action.object as EndpointSlice),
+    metadata: meta('web-1', {
+      labels: {
+        'kubernetes.io/service-name': 'web',
+        'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
+      },
+    }),
+  }
 }
 
 describe('the EndpointSlice of a Service', () => {

@@ -1,12 +1,11 @@
-/** One EndpointSlice for each Service with a selector: where its pods are and which take traffic [k8s endpointslice]. */
-import { isDeepStrictEqual } from 'node:util'
 import { SERVICES, type Service, type ServicePort } from '../../api/builtin/core.ts'
-import { ENDPOINT_SLICES, type Endpoint, type EndpointPort, type EndpointSlice } from '../../api/builtin/networking.ts'
+import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/builtin/networking.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
-import { type Draft, isDeleting } from '../../api/resource.ts'
+import { isDeleting } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Action, Plan } from '../engine/plan.ts'
-import { isFinished, isReady, ownerReferenceTo } from '../objects/pods.ts'
+import type { Plan } from '../engine/plan.ts'
+import { isFinished, isReady } from '../objects/pods.ts'
+import { type Content, writeSlices } from './write-slices.ts'
 
 export interface ObservedService {
   readonly service: Service
@@ -14,45 +13,61 @@ export interface ObservedService {
   readonly pods: readonly Pod[]
   /** The slices that it controls. */
   readonly slices: readonly EndpointSlice[]
+  readonly zoneOf?: (node: string) => string | undefined
 }
 
-const SERVICE_LABEL = 'kubernetes.io/service-name'
-const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
+const HEADLESS = 'service.kubernetes.io/headless'
 const MANAGER = 'endpointslice-controller.k8s.io'
 /** The most endpoints that one EndpointSlice may hold. */
 const LARGEST = 1000
 
-export function planEndpointSlices({ service, pods, slices }: ObservedService): Plan {
-  if (isDeleting(service) || service.spec?.selector === undefined) return { actions: [], notes: [] }
-  const wanted = contentOf(service, pods)
-  const [slice, ...surplus] = slices.filter((one) => !isDeleting(one))
-  const removals = surplus.map((object): Action => ({ kind: 'Delete', type: ENDPOINT_SLICES, object }))
-  if (slice === undefined) return { actions: [createSlice(service, wanted)], notes: [] }
-  const isSame = isDeepStrictEqual(plain(slice), plain(wanted))
-  const update: Action = { kind: 'Replace', type: ENDPOINT_SLICES, object: { ...slice, ...wanted } }
-  return { actions: [...removals, ...(isSame ? [] : [update])], notes: [] }
-}
+export const selectsPods = (service: Service): boolean =>
+  !isDeleting(service) && service.spec?.selector !== undefined && service.spec.type !== 'ExternalName'
 
-interface Content {
-  readonly endpoints: readonly Endpoint[]
-  readonly ports: readonly EndpointPort[]
-}
-
-export function contentOf(service: Service, pods: readonly Pod[]): Content {
-  const placed = pods.filter(({ status }) => status?.podIP !== undefined && status.podIP !== '')
-  const endpoints = placed
-    .filter((pod) => !isFinished(pod))
-    .toSorted(byName)
-    .slice(0, LARGEST)
+export function planEndpointSlices({ service, pods, slices, zoneOf }: ObservedService): Plan {
+  if (!selectsPods(service)) return { actions: [], notes: [] }
+  const byPorts = Map.groupBy(backendsOf(service, pods), ({ ports }) => JSON.stringify(ports))
+  const groups = [...byPorts.values()].flatMap((group) => [
+    ...Map.groupBy(group, (_, at) => Math.floor(at / LARGEST)).values(),
+  ])
+  // An empty slice tells readers that the Service was seen.
+  const wanted = (groups.length === 0 ? [[]] : groups).map(
+    (group): Content => ({
+      addressType: 'IPv4',
+      endpoints: group.map(({ endpoint }) => withTopology(service, endpoint, zoneOf?.(endpoint.nodeName ?? ''))),
+      ports: group[0]?.ports ?? [],
+    }),
+  )
+  const owner = { type: SERVICES, object: service, manager: MANAGER, labels: inheritedLabels(service) }
   return {
-    endpoints: endpoints.map((pod) => endpointOf(service, pod)),
-    ports: portsOf(service, endpoints[0]),
+    actions: writeSlices(
+      owner,
+      slices.filter((one) => !isDeleting(one)),
+      wanted,
+    ),
+    notes: [],
   }
 }
 
-/** An empty list may come back from the server as null. */
-function plain({ endpoints, ports }: Partial<EndpointSlice>): object {
-  return JSON.parse(JSON.stringify({ endpoints: endpoints ?? [], ports: ports ?? [] }))
+export function inheritedLabels({ metadata, spec }: Service): Record<string, string> {
+  const { [HEADLESS]: _, ...labels } = metadata.labels ?? {}
+  return spec?.clusterIP === 'None' ? { ...labels, [HEADLESS]: '' } : labels
+}
+
+export const backendsOf = (service: Service, pods: readonly Pod[]): { endpoint: Endpoint; ports: EndpointPort[] }[] =>
+  pods
+    .filter((pod) => pod.status?.podIP && !isFinished(pod))
+    .sort(byName)
+    .map((pod) => ({ endpoint: endpointOf(service, pod), ports: portsOf(service, pod) }))
+
+function withTopology({ spec }: Service, endpoint: Endpoint, zone: string | undefined): Endpoint {
+  const { nodeName, conditions } = endpoint
+  const preference = conditions?.ready ? spec?.trafficDistribution : undefined
+  const hints = {
+    ...(preference && zone && { forZones: [{ name: zone }] }),
+    ...(preference === 'PreferSameNode' && nodeName && { forNodes: [{ name: nodeName }] }),
+  }
+  return { ...endpoint, ...(zone && { zone }), ...(Object.keys(hints).length > 0 && { hints }) }
 }
 
 function byName(a: Pod, b: Pod): number {
@@ -73,8 +88,7 @@ function endpointOf({ metadata, spec }: Service, pod: Pod): Endpoint {
   })
 }
 
-/** A named target port is looked up in the first pod: pods of one Service rarely differ in it. */
-function portsOf({ spec }: Service, pod: Pod | undefined): EndpointPort[] {
+function portsOf({ spec }: Service, pod: Pod): EndpointPort[] {
   return (spec?.ports ?? []).flatMap((port) => {
     const number = targetPort(port, pod)
     if (number === undefined) return []
@@ -83,24 +97,10 @@ function portsOf({ spec }: Service, pod: Pod | undefined): EndpointPort[] {
   })
 }
 
-function targetPort({ port, targetPort: target }: ServicePort, pod: Pod | undefined): number | undefined {
+function targetPort({ port, targetPort: target, protocol = 'TCP' }: ServicePort, { spec }: Pod): number | undefined {
   if (typeof target === 'number') return target === 0 ? port : target
   if (target === undefined || target === '') return port
-  const ports = (pod?.spec.containers ?? []).flatMap((container) => container.ports ?? [])
-  return ports.find(({ name }) => name === target)?.containerPort
-}
-
-function createSlice(service: Service, content: Content): Action {
-  const { name, namespace, labels } = service.metadata
-  const object: Draft<EndpointSlice> = {
-    metadata: omitUndefined({
-      generateName: `${name}-`,
-      namespace,
-      labels: { ...labels, [SERVICE_LABEL]: name, [MANAGED_BY]: MANAGER },
-      ownerReferences: [ownerReferenceTo(SERVICES, service)],
-    }),
-    addressType: 'IPv4',
-    ...content,
-  }
-  return { kind: 'Create', type: ENDPOINT_SLICES, object }
+  const sidecars = spec.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always') ?? []
+  const ports = [...spec.containers, ...sidecars].flatMap((container) => container.ports ?? [])
+  return ports.find((one) => one.name === target && (one.protocol ?? 'TCP') === protocol)?.containerPort
 }

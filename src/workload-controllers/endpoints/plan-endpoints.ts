@@ -3,11 +3,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../api/builtin/core.ts'
 import type { EndpointAddress } from '../../api/builtin/generated/types.ts'
-import type { Endpoint } from '../../api/builtin/networking.ts'
+import type { Endpoint, EndpointPort } from '../../api/builtin/networking.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
-import { isDeleting } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { contentOf } from '../endpoint-slice/plan-endpoint-slices.ts'
+import { backendsOf, inheritedLabels, selectsPods } from '../endpoint-slice/plan-endpoint-slices.ts'
 import { NOTHING, type Plan } from '../engine/plan.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 
@@ -19,10 +18,10 @@ export interface ObservedEndpoints {
 }
 
 export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): Plan {
-  const { metadata, spec } = service
-  if (isDeleting(service) || spec?.selector === undefined || spec.type === 'ExternalName') return NOTHING
+  const { metadata } = service
+  if (!selectsPods(service)) return NOTHING
   const subsets = subsetsOf(service, pods)
-  const labels = { ...metadata.labels, 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }
+  const labels = { ...inheritedLabels(service), 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }
   if (endpoints === undefined) {
     // The owner reference has the garbage collector delete them with the Service.
     const ownerReferences = [ownerReferenceTo(SERVICES, service)]
@@ -35,19 +34,39 @@ export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): 
   return { actions: [{ kind: 'Replace', type: ENDPOINTS, object }], notes: [] }
 }
 
+/** Ports that lead to the same pods share a subset. */
 function subsetsOf(service: Service, pods: readonly Pod[]): NonNullable<Endpoints['subsets']> {
-  const { endpoints, ports } = contentOf(service, pods)
-  const ready = endpoints.filter(({ conditions }) => conditions?.ready)
-  const notReady = endpoints.filter(({ conditions }) => !conditions?.ready && !conditions?.terminating)
-  if (ready.length + notReady.length === 0) return []
-  return [
-    omitUndefined({
-      addresses: unlessEmpty(ready.map(addressOf)),
-      notReadyAddresses: unlessEmpty(notReady.map(addressOf)),
-      ports: unlessEmpty(ports.map(({ name, port = 0, ...rest }) => ({ ...(name && { name }), port, ...rest }))),
-    }),
-  ]
+  const backends = backendsOf(service, pods).filter(
+    ({ endpoint: { conditions } }) => conditions?.ready || !conditions?.terminating,
+  )
+  if (!service.spec?.ports?.length)
+    return backends.length === 0
+      ? []
+      : [
+          subsetOf(
+            backends.map(({ endpoint }) => endpoint),
+            [],
+          ),
+        ]
+  const distinct = new Map(backends.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]))
+  const behind = (port: EndpointPort | undefined): Endpoint[] =>
+    backends.filter(({ ports }) => ports.some((one) => isDeepStrictEqual(one, port))).map(({ endpoint }) => endpoint)
+  const groups = Map.groupBy(distinct.values(), (port) =>
+    behind(port)
+      .map(({ targetRef }) => targetRef?.name)
+      .join(),
+  )
+  return [...groups.values()].map((ports) => subsetOf(behind(ports[0]), ports))
 }
+
+type Subset = NonNullable<Endpoints['subsets']>[number]
+
+const subsetOf = (endpoints: readonly Endpoint[], ports: readonly EndpointPort[]): Subset =>
+  omitUndefined<Subset>({
+    addresses: unlessEmpty(endpoints.filter(({ conditions }) => conditions?.ready).map(addressOf)),
+    notReadyAddresses: unlessEmpty(endpoints.filter(({ conditions }) => !conditions?.ready).map(addressOf)),
+    ports: unlessEmpty(ports.map(({ name, port = 0, ...rest }) => ({ ...(name && { name }), port, ...rest }))),
+  })
 
 function addressOf({ addresses, hostname, nodeName, targetRef }: Endpoint): EndpointAddress {
   return omitUndefined({ ip: addresses[0] ?? '', hostname, nodeName, targetRef })

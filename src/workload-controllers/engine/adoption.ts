@@ -13,6 +13,10 @@ export interface Claimant {
   readonly selector: LabelSelector | undefined
   /** A further condition for an object to belong to the owner. */
   readonly fits?: ((object: KubeObject) => boolean) | undefined
+  /** Is added to what it adopts. */
+  readonly finalizer?: string
+  /** It neither adopts nor releases. */
+  readonly isPassive?: boolean
 }
 
 export const belongsTo = ({ selector, fits }: Pick<Claimant, 'selector' | 'fits'>, object: KubeObject): boolean =>
@@ -20,13 +24,14 @@ export const belongsTo = ({ selector, fits }: Pick<Claimant, 'selector' | 'fits'
 
 /** `objects` are the owner's own, and those of its namespace that have no controller. */
 export function planAdoption(claimant: Claimant, type: ResourceType, objects: readonly KubeObject[]): Action[] {
-  const { owner } = claimant
-  if (isDeleting(owner)) return []
+  const { owner, finalizer, isPassive } = claimant
+  if (isDeleting(owner) || isPassive) return []
   return objects.flatMap((object): Action[] => {
     const isOwned = controllerRef(object) !== undefined
     if (isDeleting(object) || isOwned === belongsTo(claimant, object)) return []
     const others = (object.metadata.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata.uid)
     const ownerReferences = isOwned ? others : [...others, ownerReferenceTo(claimant.type, owner)]
-    return [{ kind: 'Patch', type, object, metadata: { ownerReferences } }]
+    const held = finalizer && !isOwned && { finalizers: [...new Set(object.metadata.finalizers).add(finalizer)] }
+    return [{ kind: 'Patch', type, object, metadata: { ownerReferences, ...held } }]
   })
 }

@@ -7,8 +7,8 @@ import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
 import { controllerRef } from '../objects/pods.ts'
-import { type ObservedJob, planJob, planReleasedPod } from './plan-job.ts'
-import { isTracked } from './tracking.ts'
+import { isRunning, type ObservedJob, planJob, planReleasedPod } from './plan-job.ts'
+import { isTracked, TRACKING_FINALIZER } from './tracking.ts'
 
 export function createJobController(deps: ManagerDeps): ManagedController {
   const { jobs, pods } = deps.caches
@@ -19,6 +19,10 @@ export function createJobController(deps: ManagerDeps): ManagedController {
     observe: (job) => ({ job, pods: pods.byIndex(BY_CONTROLLER, job.metadata.uid) }),
     plan: planJob,
     dependents: [pods],
+    adopts: {
+      caches: [pods],
+      claim: (job) => ({ selector: job.spec.selector, finalizer: TRACKING_FINALIZER, isPassive: !isRunning(job) }),
+    },
     sources: [onChange(pods, ownerKeys('Job'))],
   })
 }

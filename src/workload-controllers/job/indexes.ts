@@ -1,66 +1,52 @@
-/** Completion indexes of an Indexed Job. */
+/** Completion indexes of an Indexed Job. They are kept as ranges, because a Job may have billions. */
 import type { Job } from '../../api/builtin/batch.ts'
-import type { Container, Pod } from '../../api/builtin/pod.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 
 /** Both a label and an annotation of its pods. */
 export const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index'
 
 type Range = [first: number, last: number]
+/** Ascending, with gaps between them. */
+export type Ranges = readonly Range[]
 
-const indexOf = ({ metadata }: Pod): number => Number(metadata.annotations?.[COMPLETION_INDEX])
+export const isIndexed = ({ spec }: Job): boolean => spec.completionMode === 'Indexed'
+export const indexOf = ({ metadata }: Pod): number =>
+  Number.parseInt(metadata.annotations?.[COMPLETION_INDEX] ?? '', 10)
 
-/** What the status records, merged with the pods that have succeeded; ascending. */
-export function completedRanges({ status }: Job, pods: readonly Pod[]): Range[] {
-  const recorded = [...(status?.completedIndexes ?? '').matchAll(/(\d+)(?:-(\d+))?/g)].map(
+/** False for a pod without an index, or with one that the Job has lost by shrinking. */
+export const isInRange = (job: Job, pod: Pod): boolean =>
+  !isIndexed(job) || (indexOf(pod) >= 0 && indexOf(pod) < (job.spec.completions ?? 0))
+
+/** The Job's indexes that a text such as `1,3-5` names, and those of the pods. */
+export function rangesOf(job: Job, text: string | undefined, pods: readonly Pod[] = []): Ranges {
+  const highest = (job.spec.completions ?? 0) - 1
+  const named = [...(text ?? '').matchAll(/(\d+)(?:-(\d+))?/g)].map(
     ([, first, last]): Range => [Number(first), Number(last ?? first)],
   )
-  const succeeded = pods
-    .filter((pod) => pod.status?.phase === 'Succeeded')
-    .map(indexOf)
-    .filter(Number.isInteger)
+  const all = [...named, ...pods.map((pod): Range => [indexOf(pod), indexOf(pod)])]
   const merged: Range[] = []
-  for (const range of [...recorded, ...succeeded.map((index): Range => [index, index])].sort(([a], [b]) => a - b)) {
-    const previous = merged.at(-1)
-    if (previous !== undefined && range[0] <= previous[1] + 1) previous[1] = Math.max(previous[1], range[1])
-    else merged.push(range)
+  for (const [first, end] of all.filter(([at]) => at >= 0 && at <= highest).sort(([a], [b]) => a - b)) {
+    const [previous, last] = [merged.at(-1), Math.min(end, highest)]
+    if (previous !== undefined && first <= previous[1] + 1) previous[1] = Math.max(previous[1], last)
+    else merged.push([first, last])
   }
   return merged
 }
 
-export const countIndexes = (ranges: readonly Range[]): number =>
-  ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0)
+export const countIndexes = (ranges: Ranges): number => ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0)
 
-export const formatRanges = (ranges: readonly Range[]): string =>
-  ranges.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(',')
+export const hasIndex = (ranges: Ranges, index: number): boolean =>
+  ranges.some(([first, last]) => first <= index && index <= last)
 
-/** The lowest `count` indexes that are neither completed nor running. */
-export function openIndexes(completed: readonly Range[], active: readonly Pod[], count: number): number[] {
-  const running = new Set(active.map(indexOf))
-  const rangeEnds = new Map(completed)
+export const formatRanges = (ranges: Ranges): string =>
+  ranges.map(([first, last]) => (first === last ? first : `${first}${last === first + 1 ? ',' : '-'}${last}`)).join(',')
+
+/** The lowest indexes outside `taken`, at most `count`. */
+export function openIndexes({ spec: { completions = 0 } }: Job, taken: Ranges, count: number): number[] {
+  const ends = new Map(taken)
   const open: number[] = []
-  for (let index = 0; open.length < count; index = (rangeEnds.get(index) ?? index) + 1) {
-    if (!rangeEnds.has(index) && !running.has(index)) open.push(index)
+  for (let index = 0; open.length < count && index < completions; index = (ends.get(index) ?? index) + 1) {
+    if (!ends.has(index)) open.push(index)
   }
   return open
-}
-
-const INDEX_VARIABLE = {
-  name: 'JOB_COMPLETION_INDEX',
-  valueFrom: { fieldRef: { fieldPath: `metadata.labels['${COMPLETION_INDEX}']` } },
-}
-
-/** The fields from which the containers of an Indexed Job learn their index. */
-export function indexedSpec({ metadata, spec }: Job, index: number): Partial<Pod['spec']> {
-  const { containers, initContainers } = spec.template.spec
-  const told = (container: Container): Container => {
-    const env = container.env ?? []
-    return env.some(({ name }) => name === INDEX_VARIABLE.name)
-      ? container
-      : { ...container, env: [...env, INDEX_VARIABLE] }
-  }
-  return {
-    hostname: `${metadata.name}-${index}`,
-    containers: containers.map(told),
-    ...(initContainers && { initContainers: initContainers.map(told) }),
-  }
 }

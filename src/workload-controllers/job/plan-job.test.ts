@@ -41,7 +41,12 @@ describe('a Job', () => {
     ['after a failure it tries again', {}, [failed('a')], ['create Pod work-*']],
     ['but not at once', {}, [failed('a', at(-4_000))], []],
     ['a suspended one stops', { suspend: true }, [pod('a')], ['delete Pod a']],
-    ['a smaller parallelism ends pods', { parallelism: 1, completions: 5 }, [pod('a'), pod('b')], ['delete Pod b']],
+    [
+      'a smaller parallelism ends pods',
+      { parallelism: 1, completions: 5 },
+      [pod('a'), pod('b', { ready: false })],
+      ['delete Pod b'],
+    ],
     [
       'a queue of work starts all its workers',
       { parallelism: 2, completions: undefined },
@@ -71,17 +76,19 @@ describe('a Job', () => {
     expect(conditionIn(status, 'Complete')?.status).toBe('True')
   })
 
-  it('fails after more failures than its limit, and ends what runs', () => {
-    const seen = plan(job({ backoffLimit: 0 }), [failed('a'), pod('b')])
-    expect(summary(seen)).toEqual(['delete Pod b'])
-    expect(conditionIn(seen.status, 'Failed')).toMatchObject({ status: 'True', reason: 'BackoffLimitExceeded' })
+  it('fails after more failures than its limit: it stores that, ends what runs, and then is Failed', () => {
+    const first = plan(job({ backoffLimit: 0 }), [failed('a'), pod('b')])
+    expect([summary(first), conditionIn(first.status, 'Failed')]).toEqual([[], undefined])
+    const doomed = job({}, first.status)
+    expect(summary(plan(doomed, [pod('b')]))).toEqual(['delete Pod b'])
+    expect(conditionIn(plan(doomed).status, 'Failed')).toMatchObject({ status: 'True', reason: 'BackoffLimitExceeded' })
   })
 
   it('fails at its deadline, and requeues for it', () => {
     const started = { startTime: at(-30_000) }
     expect(plan(job({ activeDeadlineSeconds: 60 }, started), [pod('a')]).requeueAfterMs).toBe(30_000)
     const { status } = plan(job({ activeDeadlineSeconds: 20 }, started), [pod('a')])
-    expect(conditionIn(status, 'Failed')?.reason).toBe('DeadlineExceeded')
+    expect(conditionIn(status, 'FailureTarget')?.reason).toBe('DeadlineExceeded')
   })
 
   it('is left alone when it has finished, and deleted after its TTL', () => {
@@ -105,6 +112,15 @@ describe('an Indexed Job', () => {
     expect(planned.status).toMatchObject({ completedIndexes: '0-2,4', succeeded: 4 })
   })
 
+  it('with a limit for each index lets only the index that failed wait', () => {
+    const subject = job({ completionMode: 'Indexed', completions: 2, parallelism: 2, backoffLimitPerIndex: 1 })
+    const lost = withIndex(failed('a', at(-4_000)), 0)
+    const planned = plan(subject, [
+      { ...lost, metadata: { ...lost.metadata, finalizers: ['batch.kubernetes.io/job-tracking'] } },
+    ])
+    expect([summary(planned), planned.requeueAfterMs]).toEqual([['create Pod work-1-*'], 6_000])
+  })
+
   it('tells each pod its index', () => {
     const [action] = plan(job({ completionMode: 'Indexed', completions: 2 }, { completedIndexes: '0' }), []).actions
     const containers = [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }]
@@ -116,8 +132,8 @@ it('a Job with restartPolicy OnFailure fails when its restarts reach the backoff
   const subject = job({ backoffLimit: 2, template: { spec: { ...template().spec, restartPolicy: 'OnFailure' } } })
   const restarted = (restartCount: number) =>
     pod('a', { status: { containerStatuses: [{ name: 'main', ready: false, restartCount, image: '', imageID: '' }] } })
-  expect(plan(subject, [restarted(1)]).notes).toEqual([])
-  expect(plan(subject, [restarted(2)]).notes).toMatchObject([{ reason: 'BackoffLimitExceeded' }])
+  const reasons = [1, 2].map((count) => conditionIn(plan(subject, [restarted(count)]).status, 'FailureTarget')?.reason)
+  expect(reasons).toEqual([undefined, 'BackoffLimitExceeded'])
 })
 
 it('a Job of any size creates a bounded number of pods in one pass', () => {

@@ -6,13 +6,14 @@ import type { Job } from '../../api/builtin/batch.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import type { Action } from '../engine/plan.ts'
+import { hasFailed, hasSucceeded, isIgnored } from './failures.ts'
+import { isInRange } from './indexes.ts'
 
 export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking'
 
 type Outcome = 'succeeded' | 'failed'
-const PHASES = { succeeded: 'Succeeded', failed: 'Failed' }
 
-export interface Tally {
+interface Tally {
   /** Includes the uncounted pods. */
   readonly total: number
   readonly uncounted: readonly string[]
@@ -25,14 +26,17 @@ export function untrack(pod: Pod): Action[] {
   return finalizers && isTracked(pod) ? [{ kind: 'Patch', type: PODS, object: pod, metadata: { finalizers } }] : []
 }
 
-/** With `podReplacementPolicy: Failed`, a deleted pod keeps its place until its containers have stopped. */
-export const holdsItsPlace = ({ spec }: Job, pod: Pod): boolean =>
-  spec.podReplacementPolicy === 'Failed' && isDeleting(pod) && pod.metadata.deletionGracePeriodSeconds !== 0
-
-function outcomeOf(job: Job, pod: Pod): Outcome | undefined {
-  if (pod.status?.phase === PHASES.succeeded) return 'succeeded'
-  return pod.status?.phase === PHASES.failed || (isDeleting(pod) && !holdsItsPlace(job, pod)) ? 'failed' : undefined
+/** Once the Job is bound to fail, so has each pod that it stops. */
+function outcomeOf(job: Job, pod: Pod): Outcome | 'ignored' | undefined {
+  const isStopped = isDeleting(pod) && trueCondition(job, 'FailureTarget') !== undefined
+  if (!hasSucceeded(pod) && !hasFailed(job, pod) && !isStopped) return undefined
+  if (!isInRange(job, pod)) return 'ignored'
+  if (hasSucceeded(pod)) return 'succeeded'
+  return isIgnored(job, pod) ? 'ignored' : 'failed'
 }
+
+export const trueCondition = ({ status }: Job, ...types: string[]) =>
+  status?.conditions?.find((condition) => types.includes(condition.type) && condition.status === 'True')
 
 const listed = ({ status }: Job): Set<string> => new Set(Object.values(status?.uncountedTerminatedPods ?? {}).flat())
 
@@ -42,15 +46,15 @@ export function tally(job: Job, pods: readonly Pod[], outcome: Outcome): Tally {
   const pending = tracked.filter(({ metadata }) => own.has(metadata.uid))
   const fresh = tracked.filter((pod) => !known.has(pod.metadata.uid) && outcomeOf(job, pod) === outcome)
   // Pods of an earlier release have no finalizer, and count for as long as they exist.
-  const present = pods.filter((pod) => !isDeleting(pod) && pod.status?.phase === PHASES[outcome]).length
+  const present = pods.filter((pod) => !isDeleting(pod) && outcomeOf(job, pod) === outcome).length
   return {
     total: Math.max((job.status?.[outcome] ?? 0) + own.size + fresh.length, present),
     uncounted: [...pending, ...fresh].map(({ metadata }) => metadata.uid),
   }
 }
 
-/** Lets go of the pods that the stored status already lists. */
+/** Lets go of the pods that the stored status already lists, and of those that it never will. */
 export function untrackListed(job: Job, pods: readonly Pod[]): Action[] {
   const known = listed(job)
-  return pods.filter(({ metadata }) => known.has(metadata.uid)).flatMap(untrack)
+  return pods.filter((pod) => known.has(pod.metadata.uid) || outcomeOf(job, pod) === 'ignored').flatMap(untrack)
 }

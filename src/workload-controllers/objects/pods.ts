@@ -82,6 +82,7 @@ export function podFromTemplate(input: PodFromTemplate): Draft<Pod> {
       generateName,
       labels: { ...template.metadata?.labels, ...input.labels },
       annotations: { ...template.metadata?.annotations, ...input.annotations },
+      finalizers: template.metadata?.finalizers?.slice(),
       ownerReferences: [owner],
     }),
     spec: { ...template.spec, ...input.spec },

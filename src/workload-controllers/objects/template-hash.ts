@@ -35,5 +35,10 @@ export function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
 
 function comparable({ metadata, spec }: PodTemplate): object {
   const { [TEMPLATE_HASH_LABEL]: _, ...labels } = metadata?.labels ?? {}
-  return { labels, annotations: { ...metadata?.annotations }, spec: JSON.parse(JSON.stringify(spec)) }
+  return {
+    labels,
+    annotations: { ...metadata?.annotations },
+    finalizers: metadata?.finalizers ?? [],
+    spec: JSON.parse(JSON.stringify(spec)),
+  }
 }

@@ -55,8 +55,8 @@ function isRevisionOf(revision: ControllerRevision, template: PodTemplate): bool
 }
 
 function plain({ metadata, spec }: PodTemplate): object {
-  const { labels = {}, annotations = {} } = metadata ?? {}
-  return JSON.parse(JSON.stringify({ labels, annotations, spec }))
+  const { labels = {}, annotations = {}, finalizers = [] } = metadata ?? {}
+  return JSON.parse(JSON.stringify({ labels, annotations, finalizers, spec }))
 }
 
 interface Rendered {
@@ -69,7 +69,7 @@ interface Rendered {
 
 function renderRevision({ type, object, name, hash, revision }: Rendered): Draft<ControllerRevision> {
   const { template } = object.spec
-  const { namespace } = object.metadata
+  const { namespace, annotations } = object.metadata
   // The template is stored as a strategic merge patch, because `kubectl rollout undo` sends it as one.
   const patch = { ...template, $patch: 'replace' }
   return {
@@ -77,6 +77,8 @@ function renderRevision({ type, object, name, hash, revision }: Rendered): Draft
       name,
       namespace,
       labels: { ...template.metadata?.labels, [REVISION_HASH_LABEL]: hash },
+      // `kubectl rollout history` reads the cause of a change here.
+      annotations,
       ownerReferences: [ownerReferenceTo(type, object)],
     }),
     data: { spec: { template: patch } },

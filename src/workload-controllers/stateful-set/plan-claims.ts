@@ -20,6 +20,13 @@ export function createMissingClaims({ statefulSet, claims }: ObservedClaims, ord
     .map((object) => ({ kind: 'Create', type: VOLUME_CLAIMS, object }))
 }
 
+/** Whether a claim is about to go with an earlier pod of this ordinal. A new pod would lose its data. */
+export function hasDoomedClaim({ statefulSet, claims }: ObservedClaims, ordinal: number): boolean {
+  if (statefulSet.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false
+  const names = renderClaims(statefulSet, ordinal).map(({ metadata }) => metadata.name)
+  return claims.some((claim) => names.includes(claim.metadata.name) && controllerRef(claim)?.kind === PODS.kind)
+}
+
 /** A pod that waits gets a deleted claim again. The retention policy works through owner references. */
 export function planClaimsOf(observed: ObservedClaims, pod: Pod): Action[] {
   const { statefulSet, claims } = observed

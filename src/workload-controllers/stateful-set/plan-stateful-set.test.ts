@@ -138,3 +138,18 @@ describe('the claims of a StatefulSet', () => {
     expect(said).toEqual([...owned, 'Delete'])
   })
 })
+
+it('a StatefulSet warns that maxUnavailable has no effect', () => {
+  const { notes } = plan(statefulSet({ replicas: 0, updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } }), [])
+  expect(notes).toMatchObject([{ type: 'Warning', reason: 'FieldsIgnored' }])
+})
+
+it('a StatefulSet starts no pod on a claim that is about to go with its predecessor', () => {
+  const subject = statefulSet({
+    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
+  })
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'db-0', uid: 'gone', controller: true }]
+  const claims = [{ metadata: meta('data-db-0', { ownerReferences }), spec: {} }]
+  expect(planStatefulSet({ statefulSet: subject, pods: [], revisions: REVISIONS, claims }, NOW).actions).toEqual([])
+})

@@ -2,9 +2,9 @@
  * What a StatefulSet needs next [k8s stateful set controller]. In order, and with OrderedReady only one step a pass:
  *
  *   1. finished pods go, to be made again under their names
- *   2. missing pods are made from the lowest ordinal up, each when the ones before are Ready
+ *   2. missing pods are made from the lowest ordinal up, each when the ones before are available
  *   3. pods beyond the wanted number go, highest first
- *   4. pods of another template go from the highest ordinal down to the partition, one at a time, while all others are Ready
+ *   4. pods of another template go from the highest ordinal down to the partition, one at a time, while all others are available
  */
 
 import { type ControllerRevision, STATEFUL_SETS, type StatefulSet } from '../../api/builtin/apps.ts'
@@ -13,9 +13,9 @@ import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'
-import { isFinished, isReady, readinessOf } from '../objects/pods.ts'
+import { availableInMs, isFinished, readinessOf } from '../objects/pods.ts'
 import { planRevision, REVISION_HASH_LABEL, surplusRevisions, templateOf } from '../revisions/plan-revision.ts'
-import { createMissingClaims, planClaimsOf } from './plan-claims.ts'
+import { createMissingClaims, hasDoomedClaim, planClaimsOf } from './plan-claims.ts'
 import { ordinalOf, renderPod } from './render-pod.ts'
 
 export interface ObservedStatefulSet {
@@ -32,12 +32,14 @@ interface Situation extends ObservedStatefulSet {
   readonly byOrdinal: ReadonlyMap<number, Pod>
   readonly updateRevision: string
   readonly currentRevision: string
+  readonly isHealthy: (pod: Pod | undefined) => boolean
 }
 
 export function planStatefulSet(observed: ObservedStatefulSet, now: number): Plan {
   const { statefulSet, pods, revisions } = observed
   if (isDeleting(statefulSet)) return { actions: [], notes: [] }
   const revision = planRevision({ type: STATEFUL_SETS, object: statefulSet, revisions })
+  const { minReadySeconds = 0 } = statefulSet.spec
   const situation: Situation = {
     ...observed,
     replicas: statefulSet.spec.replicas ?? 1,
@@ -45,16 +47,17 @@ export function planStatefulSet(observed: ObservedStatefulSet, now: number): Pla
     byOrdinal: new Map(pods.map((pod) => [ordinalOf(pod), pod])),
     updateRevision: revision.name,
     currentRevision: knownRevision(observed) ?? revision.name,
+    isHealthy: (pod) => pod !== undefined && !isDeleting(pod) && availableInMs(pod, minReadySeconds, now) === 0,
   }
   // A claim learns that it goes with its pod before that pod is deleted.
   const steps = [...pods.flatMap((pod) => planClaimsOf(observed, pod)), ...podSteps(situation)]
   const inUse = new Set([situation.updateRevision, situation.currentRevision, ...pods.map(revisionOf)])
   const history = surplusRevisions(revisions, inUse, statefulSet.spec.revisionHistoryLimit ?? 10)
-  const readiness = readinessOf(liveOf(pods), statefulSet.spec.minReadySeconds ?? 0, now)
+  const readiness = readinessOf(pods, minReadySeconds, now)
   const status = statusOf(situation, readiness)
   return {
     actions: [...revision.actions, ...steps, ...history],
-    notes: steps.flatMap((action) => noteOf(statefulSet, action)),
+    notes: [...ignoredFields(statefulSet), ...steps.flatMap((action) => noteOf(statefulSet, action))],
     status,
     statusIfRefused: () => status,
     requeueAfterMs: readiness.nextInMs,
@@ -72,10 +75,6 @@ function revisionOf({ metadata }: Pod): string {
 }
 
 const liveOf = (pods: readonly Pod[]): Pod[] => pods.filter((pod) => !isDeleting(pod))
-
-function isHealthy(pod: Pod): boolean {
-  return isReady(pod) && !isDeleting(pod)
-}
 
 /** OrderedReady: the first step only. Parallel: all of them, updates still one by one. */
 function podSteps(situation: Situation): Action[] {
@@ -99,14 +98,14 @@ function wantedSteps(situation: Situation, parallel: boolean): Steps {
   for (let ordinal = situation.first; ordinal < situation.first + situation.replicas; ordinal++) {
     const pod = situation.byOrdinal.get(ordinal)
     actions.push(...stepFor(situation, ordinal, pod))
-    if (pod === undefined || !isHealthy(pod)) blocked = true
+    if (!situation.isHealthy(pod)) blocked = true
     if ((blocked && !parallel) || actions.length >= CREATE_BURST) break
   }
   return { actions, blocked }
 }
 
 function stepFor(situation: Situation, ordinal: number, pod: Pod | undefined): Action[] {
-  if (pod === undefined) return createSteps(situation, ordinal)
+  if (pod === undefined) return hasDoomedClaim(situation, ordinal) ? [] : createSteps(situation, ordinal)
   return isFinished(pod) && !isDeleting(pod) ? [{ kind: 'Delete', type: PODS, object: pod }] : []
 }
 
@@ -119,45 +118,46 @@ function createSteps(situation: Situation, ordinal: number): Action[] {
   return [...createMissingClaims(situation, ordinal), { kind: 'Create', type: PODS, object }]
 }
 
-/** Below the partition, or not reached yet by the update, a pod that is made again keeps the former template. The update
- * goes down one by one, so the one below the lowest updated pod is the next. */
-function isKeptBack({ statefulSet, first, byOrdinal, updateRevision }: Situation, ordinal: number): boolean {
+/** Below the partition, a pod that is made again keeps the former template. Without one, so do those that the update has not reached. */
+function isKeptBack({ statefulSet, first, pods, currentRevision }: Situation, ordinal: number): boolean {
   const { type = 'RollingUpdate', rollingUpdate } = statefulSet.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return false
-  if (ordinal < first + (rollingUpdate?.partition ?? 0)) return true
-  const updated = [...byOrdinal].filter(([, pod]) => revisionOf(pod) === updateRevision).map(([at]) => at)
-  return updated.length > 0 ? ordinal < Math.min(...updated) && ordinal + 1 !== Math.min(...updated) : false
+  return (
+    ordinal <
+    first + (rollingUpdate?.partition ?? liveOf(pods).filter((pod) => revisionOf(pod) === currentRevision).length)
+  )
 }
 
-function condemnedSteps({ byOrdinal, first, replicas }: Situation, parallel: boolean): Steps {
+function condemnedSteps({ byOrdinal, first, replicas, isHealthy }: Situation, parallel: boolean): Steps {
   const beyond = [...byOrdinal].filter(([ordinal]) => ordinal < first || ordinal >= first + replicas)
   const [highest, ...others] = beyond.toSorted(([a], [b]) => b - a).map(([, pod]) => pod)
   if (highest === undefined) return { actions: [], blocked: false }
+  // In order, a pod that is down goes only if it is the only one that is down.
+  if (!parallel && !isHealthy(highest) && !others.every(isHealthy)) return { actions: [], blocked: true }
   const going = liveOf(parallel ? [highest, ...others] : [highest])
   return { actions: going.map((object) => ({ kind: 'Delete', type: PODS, object })), blocked: true }
 }
 
 /** The highest pod that is old, or not healthy yet, decides: one of the update, at a time. */
-function updateSteps({ statefulSet, byOrdinal, first, replicas, updateRevision }: Situation): Action[] {
+function updateSteps({ statefulSet, byOrdinal, first, replicas, updateRevision, isHealthy }: Situation): Action[] {
   const { type = 'RollingUpdate', rollingUpdate } = statefulSet.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return []
-  const lowest = first + (rollingUpdate?.partition ?? 0)
-  const ordinals = Array.from({ length: Math.max(0, first + replicas - lowest) }, (_, index) => lowest + index)
-  const next = ordinals.toReversed().find((ordinal) => !isUpdated(byOrdinal.get(ordinal), updateRevision))
-  const pod = next === undefined ? undefined : byOrdinal.get(next)
-  if (pod === undefined || isDeleting(pod) || revisionOf(pod) === updateRevision) return []
-  return [{ kind: 'Delete', type: PODS, object: pod }]
-}
-
-function isUpdated(pod: Pod | undefined, revision: string): boolean {
-  return pod !== undefined && revisionOf(pod) === revision && isHealthy(pod)
+  for (let ordinal = first + replicas - 1; ordinal >= first + (rollingUpdate?.partition ?? 0); ordinal--) {
+    const pod = byOrdinal.get(ordinal)
+    if (pod && !isDeleting(pod) && revisionOf(pod) !== updateRevision)
+      return [{ kind: 'Delete', type: PODS, object: pod }]
+    if (!isHealthy(pod)) break
+  }
+  return []
 }
 
 function statusOf(situation: Situation, readiness: { ready: number; available: number }): object {
   const { statefulSet, pods, replicas, updateRevision, currentRevision } = situation
   const live = liveOf(pods)
   const updated = live.filter((pod) => revisionOf(pod) === updateRevision).length
-  const allUpdated = updated === replicas && live.length === replicas && readiness.ready === replicas
+  const allUpdated =
+    statefulSet.spec.updateStrategy?.type !== 'OnDelete' &&
+    [updated, pods.length, readiness.ready].every((count) => count === replicas)
   const current = live.filter((pod) => revisionOf(pod) === currentRevision).length
   return {
     ...statefulSet.status,
@@ -171,6 +171,14 @@ function statusOf(situation: Situation, readiness: { ready: number; available: n
     currentRevision: allUpdated ? updateRevision : currentRevision,
     collisionCount: statefulSet.status?.collisionCount ?? 0,
   }
+}
+
+function ignoredFields({ metadata, spec, status }: StatefulSet): Note[] {
+  const { maxUnavailable = 1 } = spec.updateStrategy?.rollingUpdate ?? {}
+  if (maxUnavailable === 1 || status?.observedGeneration === metadata.generation) return []
+  const message =
+    'spec.updateStrategy.rollingUpdate.maxUnavailable has no effect, as in Kubernetes without its feature gate. Pods are updated one at a time.'
+  return [{ type: 'Warning', reason: 'FieldsIgnored', message }]
 }
 
 function noteOf({ metadata }: StatefulSet, action: Action): Note[] {

@@ -33,7 +33,7 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
     persistentVolumeClaim: { claimName: metadata.name ?? '' },
   }))
   const others = (template.spec.volumes ?? []).filter((volume) => !claimed.some((one) => one.name === volume.name))
-  const volumes = [...others, ...claimed]
+  const volumes = [...claimed, ...others]
   const { serviceName } = statefulSet.spec
   return podFromTemplate({
     template,
@@ -53,11 +53,13 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
 export function renderClaims(statefulSet: StatefulSet, ordinal: number): Draft<PersistentVolumeClaim>[] {
   const { name, namespace } = statefulSet.metadata
   return (statefulSet.spec.volumeClaimTemplates ?? []).map(({ metadata, spec = {} }) => ({
-    metadata: {
+    metadata: omitUndefined({
       name: `${metadata?.name}-${name}-${ordinal}`,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: { ...statefulSet.spec.selector.matchLabels, ...metadata?.labels },
-    },
+      namespace,
+      labels: { ...metadata?.labels, ...statefulSet.spec.selector.matchLabels },
+      annotations: metadata?.annotations,
+      finalizers: metadata?.finalizers?.slice(),
+    }),
     spec,
   }))
 }
