@@ -5,6 +5,7 @@
  * `manifests` names the survey of mutated manifests; it and the scenarios `fromInstalledRelease` need only `npm run assets`.
  * `npm run conformance -- upstream [--focus REGEXP] [--verbose]` runs the upstream e2e suite instead, and `envtest` the tests of
  * controller-runtime. `updates` names the survey of changed fields.
+ * `npm run conformance -- controllers [--record] [scenario...]` compares the workload controllers with kube-controller-manager.
  */
 
 import { parseArgs } from 'node:util'
@@ -15,6 +16,7 @@ import {
   surprises,
   type Verdict,
 } from '../test/conformance/compare.ts'
+import { compareControllers } from '../test/conformance/controllers/compare.ts'
 import { runEnvtest } from '../test/conformance/envtest/run-envtest.ts'
 import { compareLeased, LEASED, recordLeased } from '../test/conformance/leased/compare-leased.ts'
 import { compareSurvey, recordSurvey } from '../test/conformance/manifests/survey.ts'
@@ -109,10 +111,14 @@ function upstream(args: string[]): Promise<number> {
 
 async function main(args: string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args, options: { record: { type: 'boolean' } }, allowPositionals: true })
+  if (positionals[0] === 'controllers')
+    return await compareControllers(positionals.slice(1), values.record === true, say)
   const known = [...chosen([]).map(({ name }) => name), LEASED, ...Object.keys(SURVEYS)]
   const unknown = positionals.find((name) => !known.includes(name))
   if (unknown !== undefined) {
-    console.error(`There is no scenario "${unknown}". Use ${known.join(', ')}, or upstream or envtest on its own.`)
+    console.error(
+      `There is no scenario "${unknown}". Use ${known.join(', ')}, or controllers, upstream or envtest on its own.`,
+    )
     return 2
   }
   const isChosen = (name: string) => positionals.length === 0 || positionals.includes(name)

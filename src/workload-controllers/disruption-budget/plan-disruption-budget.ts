@@ -73,7 +73,13 @@ export function planDisruptionBudget(observed: ObservedBudget, now: number): Pla
 }
 
 function allowNothing({ status }: DisruptionBudget, message: string, now: number): Plan {
-  const condition = { type: 'DisruptionAllowed', status: 'False', reason: 'SyncFailed', message }
+  const condition = {
+    type: 'DisruptionAllowed',
+    status: 'False',
+    reason: 'SyncFailed',
+    message,
+    observedGeneration: status?.observedGeneration ?? 0,
+  }
   return {
     actions: [],
     notes: [{ type: 'Warning', reason: 'CalculateExpectedPodCountFailed', message }],
