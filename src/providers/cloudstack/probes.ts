@@ -3,7 +3,7 @@
 import { Type } from '@sinclair/typebox'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
-import { type ListedMember } from '../../net/etcd.ts'
+import type { ListedMember } from '../../net/etcd.ts'
 import { directProbes, etcdFailure, PROBE_TIMEOUT_SECONDS, type Probes } from '../etcd/direct-probes.ts'
 import { ProviderError } from '../provider.ts'
 import { responseParser } from '../response-parser.ts'

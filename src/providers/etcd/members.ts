@@ -3,7 +3,7 @@ import { parseJson } from '../../base/parse-json.ts'
 import { findLeader, moveLeader, removeMember } from '../../net/etcd.ts'
 import { type EtcdHealth, type EtcdMember, isProviderError, type Machine, ProviderError } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
-import { type DirectEtcd, type EtcdProbe } from './direct-probes.ts'
+import type { DirectEtcd, EtcdProbe } from './direct-probes.ts'
 
 export interface EtcdHost<Etcd = EtcdProbe> {
   readonly machine: Pick<Machine, 'id' | 'name' | 'state'>
