@@ -1,6 +1,7 @@
 /**
  * Measures embedded members from their creation to Ready (empty, with addons, and restored from a snapshot with the same addons), and
  * forks from `POST /v1/leases` to the kubeconfig. Members are created one at a time, and the kinds take turns.
+ * Then it times `kobe with-lease --local` with one call of kubectl, empty and with the same clusters from files.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +18,7 @@ import { systemClock } from '../src/kube/clock.ts'
 import { silentLog } from '../src/kube/log.ts'
 import { connect, manyAddons } from '../test/support/fixtures/snapshots.ts'
 import { createTestKobe } from '../test/support/harness/kobe.ts'
-import { eventually } from '../test/support/run.ts'
+import { eventually, KUBECTL } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
 
 const RUNS = Number(process.argv[2] ?? 5)
@@ -79,17 +80,27 @@ try {
       await resize(pool, 0, 1)
     }
   }
+  end.abort()
+  await kobe.cliOk('down')
+  // The first round warms the caches.
+  for (let run = 0; run <= RUNS; run += 1)
+    for (const pool of ['empty', 'restored', 'large']) {
+      const ms = await timeLocal(pool === 'empty' ? [] : ['--from-file', pool])
+      if (run > 0) record(`${pool}Local`, ms)
+    }
   const figures = Object.fromEntries([...times].map(([what, ms]) => [what, summarize(ms)]))
   const median = (what: string) => figures[what]!.p50
+  const opening = (pool: string) => median(`${pool}Local`) - median('emptyLocal')
   const goals = {
     restoredAfterEmptyMs: { measured: Math.round(median('restoredToReady') - median('emptyToReady')), atMost: 500 },
     forkMs: { measured: median('restoredFork'), atMost: 1000 },
     tenfoldForkRatio: { measured: Number((median('largeFork') / median('restoredFork')).toFixed(2)), atMost: 10 },
+    fileAddsShare: { measured: Number((opening('restored') / median('emptyLocal')).toFixed(2)), atMost: 0.33 },
+    tenfoldFileRatio: { measured: Number((opening('large') / opening('restored')).toFixed(2)), atMost: 10 },
   }
   console.log(
     JSON.stringify({ bench: 'snapshot', unit: 'ms', objects: 260, largeObjects: 2600, ...figures, goals }, null, 2),
   )
-  end.abort()
 
   /** A member that is still starting its simulated workloads answers slowly, and its pods would be missing from the copy. */
   async function workloadsAreUp(member: string): Promise<void> {
@@ -106,6 +117,7 @@ try {
     await eventually('the member is leased', 60_000, async () => inPhase('Leased').length === 1)
     await resize(pool, 1, 3)
     for (const { metadata } of inPhase('Ready', 'Leased')) await workloadsAreUp(metadata.name)
+    await kobe.cliOk('save', source.id, pool, '--force')
     const before = performance.now()
     await using _fork = await leaseWith(api, { from: source.id })
     return performance.now() - before
@@ -113,4 +125,10 @@ try {
 } finally {
   end.abort()
   await kobe.dispose()
+}
+
+async function timeLocal(flags: readonly string[]): Promise<number> {
+  const before = performance.now()
+  await kobe.cliOk('with-lease', '--local', ...flags, '--', KUBECTL, 'get', 'namespace', 'kube-system', '--cache-dir=')
+  return performance.now() - before
 }

@@ -324,7 +324,7 @@ var init_open_request = __esmMin((() => {
 // src/client/transport.ts
 async function transfer(target, request, read) {
 	const { method, path } = request;
-	const body = request.body === void 0 ? void 0 : Buffer.from(JSON.stringify(request.body));
+	const body = request.body === void 0 || Buffer.isBuffer(request.body) ? request.body : Buffer.from(JSON.stringify(request.body));
 	const credentials = target.token === void 0 ? target.credentials : void 0;
 	if (credentials === void 0) return await send(target, request, body, read);
 	const sendWith = (authorization) => send(target, {

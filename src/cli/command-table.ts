@@ -63,6 +63,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/load.ts')).loadCommand,
   },
   {
+    name: 'save',
+    summary: 'Write a leased cluster to a file',
+    load: async () => (await import('./commands/save.ts')).saveCommand,
+  },
+  {
     name: 'extend',
     summary: 'Extend a lease',
     load: async () => (await import('./commands/extend.ts')).extendCommand,

@@ -100,3 +100,18 @@ function matching(leases: readonly LeaseSummary[], target: string): readonly Lea
   const matches = (['id', 'alias', 'profile'] as const).map((key) => leases.filter((lease) => lease[key] === target))
   return matches.find((candidates) => candidates.length > 0) ?? []
 }
+
+/** `purpose` ends the error for a lease without a cluster. */
+export async function boundLease(context: CommandContext, id: string, purpose: string) {
+  const lease = await context.call('getLease', { params: { id } })
+  const { kubeconfig, cluster_name: member, phase, message } = lease
+  if (kubeconfig === undefined || member === undefined) {
+    const fix = phase === 'Pending' ? `run \`kobe wait ${id}\` first` : 'lease another cluster'
+    throw new UserError(`${id} is ${phase} and has no cluster to ${purpose}`, {
+      why: message,
+      fix,
+      exitCode: EXIT.unavailable,
+    })
+  }
+  return { id, kubeconfig, member }
+}

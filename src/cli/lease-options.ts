@@ -1,7 +1,15 @@
 /** Request options shared by `kobe lease` and `kobe with-lease`. */
 
+import { resolve } from 'node:path'
 import type { LeaseClusterOptions } from '../client/lease-cluster.ts'
-import { type CommandInput, durationText, type OptionDefinition, pairsOption, stringOption } from './define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  durationText,
+  type OptionDefinition,
+  pairsOption,
+  stringOption,
+} from './define-command.ts'
 import { EXIT, UserError, usageError } from './user-error.ts'
 
 export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
@@ -11,6 +19,11 @@ export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
     flags: '--from <lease>',
     description: 'start with a copy of the cluster of one of your leases (ID or alias); backend embedded only',
     complete: 'lease',
+  },
+  {
+    flags: '--from-file <file>',
+    description: 'start with the objects in a file of `kobe save`; backend embedded only',
+    complete: 'file',
   },
   { flags: '--fresh', description: "accept only clusters built from the pool's current template" },
   {
@@ -44,6 +57,21 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
     diagnostics: input.options['diagnostics'] === true ? true : undefined,
     ...(metadata === undefined ? {} : { metadata }),
   }
+}
+
+export type OpenFile = (lease: { readonly id: string; readonly kubeconfig: string }) => Promise<void>
+
+/** Reads and checks the file of `--from-file`. The result loads it into a new lease. */
+export async function fileOption({ cwd, signal }: CommandContext, input: CommandInput): Promise<OpenFile | undefined> {
+  const path = stringOption(input, 'fromFile')
+  if (path === undefined) return undefined
+  // With the last two, the command could hand out a cluster that it has not loaded.
+  const { from, ensure, wait } = input.options
+  const [other] = Object.entries({ from, ensure, 'no-wait': wait === false }).find(([, value]) => value) ?? []
+  if (other !== undefined) throw usageError(`--from-file cannot be combined with --${other}`, 'remove one of them')
+  const { openClusterFile, readClusterFile } = await import('../client/cluster-file.ts')
+  const file = await readClusterFile(resolve(cwd, path))
+  return (lease) => openClusterFile(file, lease, signal)
 }
 
 const LONGEST_ALIAS = 63

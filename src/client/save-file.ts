@@ -52,7 +52,7 @@ export function saveFile(path: string, content: Buffer | string): void {
 }
 
 /** Writes atomically and ignores what is at the path, so it is for Kobe's own files. Throws `KobeError` `file`. */
-export function writePrivate(path: string, content: string): void {
+export function writePrivate(path: string, content: Buffer | string): void {
   writing(path, () => replaceFile(path, Buffer.from(content)))
 }
 

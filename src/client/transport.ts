@@ -40,7 +40,7 @@ export interface ApiRequest {
   readonly method: string
   /** Path and query, beginning with `/`. */
   readonly path: string
-  /** Sent as JSON. */
+  /** Sent as JSON, unless it is a Buffer. */
   readonly body?: unknown
   /** Added to the default headers, overriding them. */
   readonly headers?: Readonly<Record<string, string>>
@@ -81,7 +81,10 @@ type Reader = (incoming: IncomingMessage) => Promise<ApiResponse>
 
 async function transfer(target: ApiTarget, request: ApiRequest, read: Reader): Promise<ApiResponse> {
   const { method, path } = request
-  const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
+  const body =
+    request.body === undefined || Buffer.isBuffer(request.body)
+      ? request.body
+      : Buffer.from(JSON.stringify(request.body))
   const credentials = target.token === undefined ? target.credentials : undefined
   if (credentials === undefined) return await send(target, request, body, read)
   const sendWith = (authorization: string) =>

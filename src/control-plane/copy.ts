@@ -6,8 +6,7 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isRecord } from '../base/is-record.ts'
 import { parseJson } from '../base/parse-json.ts'
-import { MASTERS_GROUP, type UserInfo } from './auth/user.ts'
-import { badRequest, internalError, methodNotAllowed, NoSuchPage } from './errors.ts'
+import { badRequest, internalError, methodNotAllowed } from './errors.ts'
 import type { Answer } from './handlers/api-request.ts'
 import { readBody } from './handlers/read-body.ts'
 import { AUTHORITIES, ROOT_CA } from './registry/names.ts'
@@ -20,22 +19,20 @@ import { SIGNING_KEYS } from './tokens/signing-key.ts'
 import { isTokenSecret } from './tokens/token-secret.ts'
 
 /** Answers `POST /copy`. With `{"secrets": ["namespace/name"]}`, all other Secrets are left out. */
-export async function answerCopy(store: Store, http: IncomingMessage, user: UserInfo): Promise<Answer> {
-  // A rule for all non-resource URLs must not give access to every object.
-  if (!user.groups.includes(MASTERS_GROUP)) throw new NoSuchPage()
+export async function answerCopy(store: Store, http: IncomingMessage): Promise<Answer> {
   if (http.method !== 'POST') throw methodNotAllowed()
   const body = parseJson((await readBody(http)).toString())
   const secrets = isRecord(body) ? body['secrets'] : null
   if (secrets !== undefined && !Array.isArray(secrets))
     throw badRequest('the body must be an object, and its optional field secrets a list')
-  const [damaged] = store.damaged.list()
-  if (damaged !== undefined)
-    throw internalError(`${damaged.resource} ${damaged.key} is damaged and cannot be copied; recreate or delete it`)
   return { status: 200, contentType: 'text/plain', body: formatCopy(contentOf(store, secrets && new Set(secrets))) }
 }
 
 /** It is synchronous, so the copy has exactly the writes up to one revision. */
-function contentOf(store: Store, secrets: ReadonlySet<unknown> | undefined): StoreContent {
+export function contentOf(store: Store, secrets?: ReadonlySet<unknown>): StoreContent {
+  const [damaged] = store.damaged.list()
+  if (damaged !== undefined)
+    throw internalError(`${damaged.resource} ${damaged.key} is damaged and cannot be copied; recreate or delete it`)
   const isLeftOut = (resource: string, key: string): boolean =>
     resource === SIGNING_KEYS ||
     (resource === 'configmaps' &&
@@ -64,12 +61,11 @@ function without(entry: Entry, field: string, keys: readonly string[]): string {
   return objectText(object)
 }
 
-/**
- * Tools take the UID of `kube-system` for the cluster's ID, so it is new, also in references to it. All other UIDs stay.
- * @throws StoreError `Corrupt`
- */
-export function loadCopy(copy: Buffer): StoreContent {
-  const { rows, revision } = parseCopy(copy)
+/** @throws StoreError `Corrupt` */
+export const loadCopy = (copy: Buffer): StoreContent => withNewId(parseCopy(copy))
+
+/** Tools take the UID of `kube-system` for the cluster's ID, so it is new, also in references to it. All other UIDs stay. */
+export function withNewId({ rows, revision }: StoreContent): StoreContent {
   const system = rows.find(({ resource, key }) => resource === 'namespaces' && key === 'kube-system')
   if (system === undefined) return { rows, revision }
   const [before, after] = [`"uid":"${JSON.parse(system.text).metadata.uid}"`, `"uid":"${randomUUID()}"`]

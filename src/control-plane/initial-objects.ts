@@ -7,7 +7,7 @@ import { type Entry, keyOf } from './store/entry.ts'
 import type { Store } from './store/store.ts'
 
 /** Stored after the last initial object. No API serves this resource. */
-const MARKER: InitialObject = {
+export const MARKER: InitialObject = {
   resource: 'initialobjects.internal',
   object: { apiVersion: 'internal/v1', kind: 'InitialObjects', metadata: { name: 'stored' } },
 }

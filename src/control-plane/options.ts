@@ -44,6 +44,11 @@ export interface ControlPlaneOptions {
    * server may have open.
    */
   readonly copy?: Buffer
+  /**
+   * Lets `system:masters` save and replace all objects at `/content`. It must call `replace`, and stop the caller's controllers meanwhile,
+   * because they would act on a mix of old and new objects.
+   */
+  readonly onReplace?: (replace: () => Promise<void>) => Promise<void>
   /** Set it if pods really run. The server then mounts their tokens, and passes requests on to their kubelet and their Services. */
   readonly containers?: ContainerOptions
   /** Where admission and conversion webhooks may be called. Default: nowhere. */
@@ -136,6 +141,8 @@ export interface ControlPlane {
    * `default/kubernetes` do not count.
    */
   onFirstObject(resources: readonly string[], listener: () => void): void
+  /** Resolves when any object is next created, changed or deleted. */
+  nextWrite(): Promise<void>
   /** Ends watches, closes connections and the store. */
   close(): Promise<void>
 }

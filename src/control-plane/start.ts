@@ -1,164 +1,81 @@
-/** Puts a control plane together. */
-
-import { AdmissionChain } from './admission/chain.ts'
-import { PolicyStatus } from './admission/policy/status.ts'
-import { quotaStatusOnDemand } from './admission/quota/status-on-demand.ts'
-import { createAuthenticator } from './auth/authenticate.ts'
-import { bootstrap, NamespaceFurniture } from './bootstrap.ts'
-import { builtinResources, withPriorityClasses, withServiceAddresses } from './builtin/index.ts'
-import { parseServiceRange } from './builtin/service-addresses.ts'
-import { EventExpiry } from './gc/event-expiry.ts'
-import { GarbageCollector } from './gc/garbage-collector.ts'
-import { NamespaceCleaner } from './gc/namespace-cleaner.ts'
-import { hasInitialObjects, onFirstObject, storeInitialObjects } from './initial-objects.ts'
+/** Starts a control plane: a listener, and behind it a store that can be replaced. */
+import { assemble } from './assemble.ts'
+import type { Replaceable } from './content/answer-content.ts'
+import { hasInitialObjects, onFirstObject } from './initial-objects.ts'
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
-import { Rbac } from './rbac/rbac.ts'
-import type { Core } from './registry/core.ts'
-import { CRD_RESOURCE } from './registry/crd-conditions.ts'
-import { CrdLifecycle } from './registry/crd-lifecycle.ts'
-import { withCrdStrategy } from './registry/crd-strategy.ts'
-import { storageName } from './registry/kind-traits.ts'
-import { Registry } from './registry/registry.ts'
-import type { ResourceDefinition } from './registry/resource-definition.ts'
-import { priorityClasses, serviceAddresses } from './registry/store-lookups.ts'
-import { WatchHub } from './registry/watch-hub.ts'
-import { createDispatch } from './server/dispatch.ts'
+import type { Dispatch } from './server/dispatch.ts'
 import { listenHttps } from './server/https-server.ts'
-import { createMemoryPersistence, type Persistence } from './store/persistence.ts'
-import { Store } from './store/store.ts'
-import { TokenService } from './tokens/token-service.ts'
-
-const DEFAULT_WATCH_HISTORY = 1024
-/** The release that the built-in schemas were taken from. */
-const DEFAULT_VERSION = 'v1.36.3'
+import { failureAnswer, sendAnswer, toApiError } from './server/respond.ts'
+import type { StoreContent } from './store/persistence.ts'
 
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
-  const onError = options.onError ?? (() => undefined)
-  const persistence = await openPersistence(options)
-  try {
-    return await run(options, persistence, onError)
-  } catch (error) {
-    persistence.close()
+  const { host = '127.0.0.1', port = 0, tls, clientCa, onError = () => undefined } = options
+  const served = await serve(options)
+  const address = { host, port, cert: tls.cert, key: tls.key, clientCa, onError }
+  const server = await listenHttps(address, served.dispatch).catch((error: unknown) => {
+    served.store().close()
     throw error
-  }
-}
-
-async function openPersistence({ storage, copy }: ControlPlaneOptions): Promise<Persistence> {
-  const content = copy && (await import('./copy.ts')).loadCopy(copy)
-  if (storage.type === 'memory') return createMemoryPersistence(content)
-  const { openSqlitePersistence } = await import('./store/sqlite-persistence.ts')
-  return openSqlitePersistence({ ...storage, content })
-}
-
-async function run(
-  options: ControlPlaneOptions,
-  persistence: Persistence,
-  onError: (error: unknown, context: string) => void,
-): Promise<ControlPlane> {
-  const host = options.host ?? '127.0.0.1'
-  const crds = new CrdLifecycle()
-  const closed = new AbortController()
-  const webhooks = { options: options.webhooks ?? {}, closed: closed.signal }
-  const core = { ...createCore(options, persistence, crds, onError), webhooks }
-  storeInitialObjects(core, options)
-  await crds.start(core)
-  bootstrap(core)
-  if (options.furnishNamespaces !== false) new NamespaceFurniture(core, options.clientCa).start()
-  const tokens = new TokenService(core, { key: options.serviceAccountKey, rootCa: options.clientCa })
-  const rbac = new Rbac(core)
-  const admission = new AdmissionChain({ core, rbac })
-  const forwarder = await startForwarder(core, options)
-  const dispatch = createDispatch({
-    forwarder,
-    core,
-    admission,
-    crds,
-    authenticator: createAuthenticator(options.tokens ?? [], tokens),
-    rbac,
-    tokens,
-    clientCa: options.clientCa,
-    version: options.version ?? DEFAULT_VERSION,
   })
-  const { cert, key } = options.tls
-  const address = { host, port: options.port ?? 0, cert, key, clientCa: options.clientCa, onError }
-  const server = await listenHttps(address, dispatch)
-  const stopBackground = startBackground(core, admission, options)
-  if (options.controllers !== false) tokens.start()
+  served.start()
   return {
     host,
     port: server.port,
     url: `https://${host.includes(':') ? `[${host}]` : host}:${server.port}`,
-    damaged: core.store.damaged.list(),
-    hasInitialObjects: hasInitialObjects(core.store),
-    onFirstObject: (resources, listener) => onFirstObject(core.store, resources, listener),
+    damaged: served.store().damaged.list(),
+    get hasInitialObjects() {
+      return hasInitialObjects(served.store())
+    },
+    onFirstObject: (resources, listener) => onFirstObject(served.store(), resources, listener),
+    nextWrite: () =>
+      new Promise((resolve) => {
+        const stop = served.store().onEvent(() => {
+          stop()
+          resolve()
+        })
+      }),
     close: async () => {
-      closed.abort()
-      stopBackground()
-      forwarder?.stop()
-      crds.stop()
-      tokens.stop()
-      core.watches.close()
+      await served.stop()
       await server.close()
-      core.store.close()
+      served.store().close()
     },
   }
 }
 
-async function startForwarder(core: Core, { containers, clientCa }: ControlPlaneOptions) {
-  return containers && (await import('./containers/forwarder.ts')).startForwarder(core, containers, clientCa)
-}
-
-function createCore(
-  options: ControlPlaneOptions,
-  persistence: Persistence,
-  crds: CrdLifecycle,
-  onError: (error: unknown, context: string) => void,
-): Core {
-  const { watchHistory = DEFAULT_WATCH_HISTORY, storageLimitBytes, admissionPlugins } = options
-  const serviceRange = options.serviceRange === undefined ? undefined : parseServiceRange(options.serviceRange)
-  const podsRun = options.containers !== undefined
-  const store = new Store({ persistence, watchHistory, limitBytes: storageLimitBytes, onError })
-  const informed: Readonly<Record<string, (definition: ResourceDefinition) => ResourceDefinition>> = {
-    [CRD_RESOURCE]: (definition) => withCrdStrategy(definition, () => crds.modules()),
-    pods: (definition) =>
-      withPriorityClasses(definition, priorityClasses(store), admissionPlugins?.ServiceAccount !== false),
-    services: (definition) => withServiceAddresses(definition, serviceAddresses(store, serviceRange)),
+async function serve(options: ControlPlaneOptions) {
+  const { copy, onReplace, storageLimitBytes: limitBytes } = options
+  let isClosed = false
+  /** Requests wait for it. If it fails, the old objects are gone, so every request gets its error, also the health check. */
+  let replacing: Promise<void> | undefined
+  const swap = async (content: () => StoreContent) => {
+    if (isClosed) throw new Error('the server is shutting down')
+    parts.stop()
+    parts.store.close()
+    parts = await assemble(options, content(), replaceable)
+    parts.start()
+    replacing = undefined
   }
-  const definitions = builtinResources().map(
-    (definition) => informed[storageName(definition)]?.(definition) ?? definition,
-  )
+  const replaceable: Replaceable | undefined = onReplace && {
+    limitBytes,
+    replace: (content) =>
+      onReplace(() => {
+        replacing = swap(content)
+        return replacing
+      }),
+  }
+  let parts = await assemble(options, copy && (await import('./copy.ts')).loadCopy(copy), replaceable)
+  const dispatch: Dispatch = (http, response) =>
+    replacing?.then(
+      () => parts.dispatch(http, response),
+      (error: unknown) => sendAnswer(http, response, failureAnswer(toApiError(error).error)),
+    ) ?? parts.dispatch(http, response)
   return {
-    store,
-    registry: new Registry(definitions),
-    watches: new WatchHub(),
-    containers: options.containers,
-    controllers: options.controllers,
-    issuer: options.serviceAccountIssuer,
-    serviceRange,
-    admissionPlugins: {
-      TaintNodesByCondition: false,
-      ServiceAccount: podsRun,
-      StorageObjectInUseProtection: podsRun,
-      ...admissionPlugins,
+    dispatch,
+    store: () => parts.store,
+    start: () => parts.start(),
+    async stop() {
+      isClosed = true
+      if (replacing !== undefined) await Promise.allSettled([replacing])
+      parts.stop()
     },
-    now: () => Date.now(),
-    onError,
-  }
-}
-
-/** Returns a function that stops it. */
-function startBackground(
-  core: Core,
-  admission: AdmissionChain,
-  { garbageCollection = true, controllers = true }: ControlPlaneOptions,
-): () => void {
-  const parts = [
-    ...(garbageCollection ? [new GarbageCollector(core, admission), new NamespaceCleaner(core, admission)] : []),
-    new EventExpiry(core),
-    ...(controllers ? [new PolicyStatus(core), quotaStatusOnDemand(core)] : []),
-  ]
-  for (const part of parts) part.start()
-  return () => {
-    for (const part of parts) part.stop()
   }
 }

@@ -19,7 +19,7 @@ export {
   type TokenRecord,
 } from '../control-plane/index.ts'
 
-export interface ControlPlaneOptions extends ServerOptions {
+export interface ControlPlaneOptions extends Omit<ServerOptions, 'onReplace'> {
   /** Simulate three nodes, their pods and the workload controllers. Nothing is executed. Default false. */
   readonly workloads?: boolean
 }

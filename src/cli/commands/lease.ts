@@ -17,7 +17,13 @@ import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../dotenv.ts'
 import { extendIfAsked, findByAlias } from '../ensure-lease.ts'
 import { findLease } from '../find-lease.ts'
 import { checkLeaseFile, cleanUp, filesOf, writeLeaseFile } from '../lease-files.ts'
-import { type LeaseRequestOptions, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
+import {
+  fileOption,
+  type LeaseRequestOptions,
+  type OpenFile,
+  REQUEST_OPTIONS,
+  requestOptions,
+} from '../lease-options.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
 import { EXIT, usageError } from '../user-error.ts'
 
@@ -28,7 +34,8 @@ export const leaseCommand = defineCommand({
     '',
     'If the kubeconfig exists, the lease is added to it as the current context. `kobe release` takes back only that.',
     '',
-    'Ctrl-C cancels the request, and so does a stalled pool (exit code 8). After --wait-timeout the request stays queued.',
+    'Ctrl-C cancels the request, and so does a stalled pool (exit code 8). After --wait-timeout the request stays queued,',
+    'except with --from-file.',
     '',
     'For --idle-timeout, every request through the kubeconfig counts as use, as does an open watch, exec, logs -f or port-forward.',
   ].join('\n'),
@@ -81,6 +88,7 @@ export const leaseCommand = defineCommand({
   ],
   async run(context, input) {
     const flags = parseFlags(input)
+    const openFile = await fileOption(context, input)
     const api = await context.api()
     await checkLeaseFile(context, flags.kubeconfig)
     const leftMs = countDown(flags.waitTimeoutMs, api.clock)
@@ -89,7 +97,7 @@ export const leaseCommand = defineCommand({
       await showLease(context, held.lease)
       return EXIT.ok
     }
-    const usable = await waitOrCancel(context, api, { held, timeoutMs: leftMs() })
+    const usable = await waitOrCancel(context, api, { held, timeoutMs: leftMs() }, openFile)
     if (flags.print) context.output.file(usable.kubeconfig)
     else await writeLeaseFiles(context, api, { held, usable, flags })
     if (!flags.keepalive) return EXIT.ok
@@ -185,17 +193,30 @@ async function waitOrCancel(
   context: CommandContext,
   api: KobeApi,
   { held, timeoutMs }: { readonly held: HeldLease; readonly timeoutMs: number | undefined },
+  openFile: OpenFile | undefined,
 ): Promise<UsableLease> {
   const { signal } = context
   try {
-    return await waitForLease(api, held.lease.id, { signal, timeoutMs, onWaiting: reportWaiting(context, timeoutMs) })
+    const usable = await waitForLease(api, held.lease.id, {
+      signal,
+      timeoutMs,
+      onWaiting: reportWaiting(context, timeoutMs),
+    })
+    await openFile?.(usable)
+    return usable
   } catch (error) {
     const stalled = error instanceof KobeError && error.code === 'stalled'
-    if ((signal.aborted || stalled) && held.isNew) await cancelLease(context, api, held.lease.id)
-    throw error
+    if ((signal.aborted || stalled || openFile) && held.isNew) await cancelLease(context, api, held.lease.id)
+    throw openFile ? asCancelled(error) : error
   } finally {
     context.output.progressDone()
   }
+}
+
+/** The advice after a timeout is to go on waiting, which would lead to a cluster without the file. */
+function asCancelled(error: unknown): unknown {
+  if (!(error instanceof KobeError) || error.code !== 'timeout') return error
+  return new KobeError('timeout', error.message, { why: error.why, fix: 'allow a longer wait, or enlarge the pool' })
 }
 
 async function cancelLease({ output }: CommandContext, api: KobeApi, id: string): Promise<void> {

@@ -4,7 +4,7 @@ import { accessOf } from '../../client/keep-alive.ts'
 import { type GuestNode, k3sNodesOf, loadImages } from '../../client/load-images.ts'
 import { targetOf } from '../../client/probe-cluster.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
-import { findLease } from '../find-lease.ts'
+import { boundLease, findLease } from '../find-lease.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 
 export const loadCommand = defineCommand({
@@ -43,16 +43,7 @@ export const loadCommand = defineCommand({
 })
 
 async function nodesOf(context: CommandContext, id: string) {
-  const lease = await context.call('getLease', { params: { id } })
-  const { kubeconfig, cluster_name: member, phase, message } = lease
-  if (kubeconfig === undefined || member === undefined) {
-    const fix = phase === 'Pending' ? `run \`kobe wait ${id}\` first` : 'lease another cluster'
-    throw new UserError(`${id} is ${phase} and has no cluster to load into`, {
-      why: message,
-      fix,
-      exitCode: EXIT.unavailable,
-    })
-  }
+  const { kubeconfig, member } = await boundLease(context, id, 'load into')
   const cluster = targetOf(accessOf({ kubeconfig }))
   const nodes = await k3sNodesOf(cluster, member, context.signal)
   if (nodes.length === 0) {

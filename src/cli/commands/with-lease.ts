@@ -19,7 +19,7 @@ import { leaseVariables } from '../dotenv.ts'
 import { findLease } from '../find-lease.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
-import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
+import { fileOption, type OpenFile, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
 import { requireServerRuntime } from '../listener-options.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
@@ -88,7 +88,8 @@ export const withLeaseCommand = defineCommand({
     const isLocal = input.options['local'] === true
     if (isLocal) checkLocalFlags(input)
     try {
-      return await (isLocal ? runLocally(context, flags) : runOnEndpoint(context, flags))
+      const openFile = await fileOption(context, input)
+      return await (isLocal ? runLocally : runOnEndpoint)(context, { ...flags, openFile })
     } catch (error) {
       const known = asUserError(error)
       if (known === undefined) throw error
@@ -120,7 +121,7 @@ function parseFlags(input: CommandInput) {
   }
 }
 
-type Flags = ReturnType<typeof parseFlags>
+type Flags = ReturnType<typeof parseFlags> & { readonly openFile: OpenFile | undefined }
 
 function checkLocalFlags({ options }: CommandInput): void {
   const refuse = (names: readonly string[], why: string) => {
@@ -174,6 +175,7 @@ async function runWithLease(
     receiptFile,
     onFailure,
     onLeased,
+    openFile,
     ...options
   }: Flags & { onLeased?: (cluster: LeasedCluster) => void },
   extraVariables: Readonly<Record<string, string>> = {},
@@ -193,6 +195,7 @@ async function runWithLease(
   let loss: unknown
   let isKept = false
   try {
+    await openFile?.(cluster)
     exitCode = signal.aborted
       ? interruptCode(signal)
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })

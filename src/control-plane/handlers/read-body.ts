@@ -12,9 +12,9 @@ import { scanJson } from './scan-json.ts'
 import { notAnObject, unrecognised } from './unrecognised.ts'
 
 /** The limit of kube-apiserver `[k8s MaxRequestBodyBytes]`. */
-const BODY_LIMIT_BYTES = 3 * 1024 * 1024
-/** An oversized body is drained up to this size, because a client that is still sending would miss the response. */
-const DRAIN_LIMIT_BYTES = 4 * BODY_LIMIT_BYTES
+export const BODY_LIMIT_BYTES = 3 * 1024 * 1024
+/** An oversized body is drained up to this multiple of the limit, because a client that is still sending would miss the response. */
+const DRAIN_FACTOR = 4
 
 const OBJECT_TYPES = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
@@ -22,23 +22,23 @@ const OBJECT_TYPES = ['application/json', 'application/yaml', 'application/vnd.k
 const bodies = new WeakMap<IncomingMessage, Promise<Buffer>>()
 
 /** @throws ApiError 413, 400 (the client went away) */
-export function readBody(http: IncomingMessage): Promise<Buffer> {
-  const body = bodies.get(http) ?? receive(http)
+export function readBody(http: IncomingMessage, limit = BODY_LIMIT_BYTES): Promise<Buffer> {
+  const body = bodies.get(http) ?? receive(http, limit)
   bodies.set(http, body)
   return body
 }
 
-function receive(http: IncomingMessage): Promise<Buffer> {
+function receive(http: IncomingMessage, limit: number): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
   return new Promise((resolve, reject) => {
     http.on('data', (chunk: Buffer) => {
       size += chunk.length
-      if (size <= BODY_LIMIT_BYTES) chunks.push(chunk)
-      else if (size > DRAIN_LIMIT_BYTES) reject(tooLarge(BODY_LIMIT_BYTES))
+      if (size <= limit) chunks.push(chunk)
+      else if (size > DRAIN_FACTOR * limit) reject(tooLarge(limit))
     })
     http.on('end', () => {
-      if (size > BODY_LIMIT_BYTES) reject(tooLarge(BODY_LIMIT_BYTES))
+      if (size > limit) reject(tooLarge(limit))
       else resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks))
     })
     // `close` fires for every request. Create the error only for an incomplete body, because its stack trace is expensive.
@@ -98,7 +98,7 @@ export function parseJson(text: string, findings?: FieldFindings): Promise<unkno
   return inTurns(jsonSteps(text, findings))
 }
 
-function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
+export function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
   const { duplicates, truncated } = yield* scanJson(text)
   for (const path of duplicates) findings?.duplicate(path)
   try {

@@ -1,12 +1,14 @@
 /** Handles an HTTP request: authentication, parsing, authorization, and then the handler. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { CONTENT_PATH } from '../../base/cluster-file.ts'
 import type { AdmissionChain } from '../admission/chain.ts'
 import type { Authenticator } from '../auth/authenticate.ts'
 import { type Attributes, requireAllowed } from '../auth/authorize.ts'
 import { MASTERS_GROUP } from '../auth/user.ts'
 import { ensureSystemObjects } from '../bootstrap.ts'
 import type { Forwarder } from '../containers/forwarder.ts'
+import type { Replaceable } from '../content/answer-content.ts'
 import { methodNotAllowed, NoSuchPage, noSuchPath, unauthorized } from '../errors.ts'
 import type { Answer, ApiRequest, Handler } from '../handlers/api-request.ts'
 import { warn } from '../handlers/caller.ts'
@@ -37,6 +39,7 @@ interface DispatchDeps {
   readonly tokens: TokenService
   /** Set if pods really run. */
   readonly forwarder?: Forwarder | undefined
+  readonly replaceable?: Replaceable | undefined
   readonly clientCa: string
   /** Reported by `/version`. */
   readonly version: string
@@ -90,11 +93,25 @@ async function answerTo(
   const address = parseResourcePath(path)
   const sent = attributesOf({ user, method: http.method ?? 'GET', path, query, address })
   const attributes = await admit(deps, http, sent, address)
-  if (path === '/copy') return await (await import('../copy.ts')).answerCopy(deps.core.store, http, attributes.user)
+  if (WHOLE_STORE.has(path)) return await answerWholeStore(deps, http, attributes)
   if (deps.forwarder && (await deps.forwarder.aggregate({ http, response, path, user: attributes.user })))
     return undefined
   if (address === undefined) return await answerOther(deps, http, path, query)
   return await answerResource(deps, { http, response, address, query, attributes })
+}
+
+const WHOLE_STORE: ReadonlySet<string> = new Set(['/copy', CONTENT_PATH])
+
+async function answerWholeStore(
+  { core, replaceable }: DispatchDeps,
+  http: IncomingMessage,
+  { user, path }: Attributes,
+): Promise<Answer> {
+  // A rule for all non-resource URLs must not give access to every object.
+  if (!user.groups.includes(MASTERS_GROUP)) throw new NoSuchPage()
+  if (path !== CONTENT_PATH) return await (await import('../copy.ts')).answerCopy(core.store, http)
+  if (replaceable === undefined) throw new NoSuchPage()
+  return await (await import('../content/answer-content.ts')).answerContent(replaceable, core.store, http)
 }
 
 /**

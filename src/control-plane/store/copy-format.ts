@@ -28,22 +28,35 @@ export function* formatCopy({ rows, revision }: StoreContent): Generator<string>
 
 /** @throws StoreError `Corrupt` */
 export function parseCopy(copy: Buffer): StoreContent {
+  const { rows, revision } = readCopy(copy)
+  return { rows: [...rows], revision }
+}
+
+const corrupt = () =>
+  new StoreError('Corrupt', 'The copy of the store is damaged, incomplete or of another version. Make a new one.')
+
+/** Each row is parsed when it is taken. @throws StoreError `Corrupt` */
+export function readCopy(copy: Buffer): { readonly rows: Iterable<PersistedRow>; readonly revision: number } {
   const end = copy.lastIndexOf(NEWLINE) + 1
-  const last = parseJson(copy.toString('utf8', end))
+  const last = parseJson(copy.toString('utf8', end, end + PART_LENGTH))
   const { format, revision, checksum } = isRecord(last) ? last : {}
   const isWhole = checksum === crc32(String(revision), crc32(copy.subarray(0, end)))
-  if (format !== FORMAT || typeof revision !== 'number' || !isWhole)
-    throw new StoreError(
-      'Corrupt',
-      'The copy of the store is damaged, incomplete or of another version. Make a new one.',
-    )
-  const rows: PersistedRow[] = []
-  for (let at = 0; at < end; ) {
-    const nameEnd = copy.indexOf(NEWLINE, at)
-    const textEnd = copy.indexOf(NEWLINE, nameEnd + 1)
-    const name: [string, string, number] = JSON.parse(copy.toString('utf8', at, nameEnd))
-    rows.push({ resource: name[0], key: name[1], revision: name[2], text: copy.toString('utf8', nameEnd + 1, textEnd) })
+  if (format !== FORMAT || typeof revision !== 'number' || !isWhole) throw corrupt()
+  return { rows: rowsOf(copy.subarray(0, end)), revision }
+}
+
+function* rowsOf(lines: Buffer): Generator<PersistedRow> {
+  for (let at = 0; at < lines.length; ) {
+    const nameEnd = lines.indexOf(NEWLINE, at)
+    const textEnd = lines.indexOf(NEWLINE, nameEnd + 1)
+    const name = nameEnd - at > PART_LENGTH ? undefined : parseJson(lines.toString('utf8', at, nameEnd))
+    if (textEnd < 0 || !Array.isArray(name)) throw corrupt()
+    yield {
+      resource: String(name[0]),
+      key: String(name[1]),
+      revision: Number(name[2]),
+      text: lines.toString('utf8', nameEnd + 1, textEnd),
+    }
     at = textEnd + 1
   }
-  return { rows, revision }
 }

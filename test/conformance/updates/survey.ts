@@ -51,7 +51,7 @@ function send(transport: Transport, method: string, path: string, body: unknown)
   return transport.send({ method, path, headers, body: JSON.stringify(body) })
 }
 
-async function storeAll(transport: Transport): Promise<Subject[]> {
+export async function storeAll(transport: Transport): Promise<Subject[]> {
   const subjects: Subject[] = []
   for (const manifest of [...readManifests(import.meta.dirname), ...readManifests()])
     subjects.push(await store(transport, manifest))

@@ -48,7 +48,7 @@ export async function startMemberServer(options: MemberServerOptions): Promise<M
   const record = readCurrentRecord(folder, launchId)
   if (record === undefined) throw new SupersededError(`${folder} does not ask for launch ${launchId}`)
   try {
-    const controlPlane = await startControlPlane(controlPlaneOptions(record, options))
+    const { controlPlane, close } = await startWithWorkloads(record, options)
     const damaged = controlPlane.damaged.map(describeDamaged)
     for (const object of damaged) options.onError(object, 'damaged in the storage and set aside')
     const ready: ReadyRecord = omitUndefined({
@@ -58,7 +58,7 @@ export async function startMemberServer(options: MemberServerOptions): Promise<M
       damaged: damaged.length === 0 ? undefined : damaged,
     })
     writeWhole(join(folder, memberFile.ready), ready)
-    return memberServer(options, record, controlPlane)
+    return { port: controlPlane.port, isCurrent: () => readCurrentRecord(folder, launchId) !== undefined, close }
   } catch (error) {
     writeFailure(options, record, error)
     throw error
@@ -69,11 +69,36 @@ function describeDamaged({ resource, key, reason, keptIn }: DamagedObject): stri
   return `${resource} ${key} (${reason}; what can be read of it is in ${keptIn})`
 }
 
-function memberServer(
-  { folder, launchId, onError }: MemberServerOptions,
+async function startWithWorkloads(record: MemberRecord, options: MemberServerOptions) {
+  let isClosed = false
+  const onReplace = async (replace: () => Promise<void>) => {
+    await workloads?.stop()
+    await replace()
+    if (!isClosed) workloads = startWorkloads(options, record, controlPlane, true)
+  }
+  // The host runs as a member too, and its objects must not be replaced.
+  const isHost = record.simulatedNodes === undefined
+  const controlPlane = await startControlPlane({
+    ...controlPlaneOptions(record, options),
+    ...(!isHost && { onReplace }),
+  })
+  let workloads = startWorkloads(options, record, controlPlane)
+  const close = async () => {
+    isClosed = true
+    await workloads?.stop()
+    await controlPlane.close()
+    rmSync(join(options.folder, memberFile.ready), { force: true })
+  }
+  return { controlPlane, close }
+}
+
+function startWorkloads(
+  { folder, onError }: MemberServerOptions,
   { simulatedNodes, version }: MemberRecord,
   controlPlane: ControlPlane,
-): MemberServer {
+  isAtRest = false,
+) {
+  if (simulatedNodes === undefined) return undefined
   const pki = pkiReader(folder)
   const kubeconfig = () =>
     renderKubeconfig({
@@ -85,26 +110,8 @@ function memberServer(
     })
   const authority = () => ({ caCert: pki('caCert'), caKey: pki('caKey') })
   const { hasInitialObjects } = controlPlane
-  const workloads =
-    simulatedNodes === undefined
-      ? undefined
-      : runWorkloadsOnDemand(controlPlane, {
-          kubeconfig,
-          authority,
-          simulatedNodes,
-          hasInitialObjects,
-          version,
-          onError,
-        })
-  return {
-    port: controlPlane.port,
-    isCurrent: () => readCurrentRecord(folder, launchId) !== undefined,
-    async close() {
-      await workloads?.stop()
-      await controlPlane.close()
-      rmSync(join(folder, memberFile.ready), { force: true })
-    },
-  }
+  const options = { kubeconfig, authority, simulatedNodes, hasInitialObjects, version, onError }
+  return runWorkloadsOnDemand(controlPlane, options, isAtRest)
 }
 
 const pkiReader = (folder: string) => (name: keyof typeof pkiFile) =>

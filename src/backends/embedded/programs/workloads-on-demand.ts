@@ -25,14 +25,29 @@ const FURTHER_TRIGGERS = [
   'certificatesigningrequests.certificates.k8s.io',
 ]
 const RETRY_MS = 5_000
+const REST_MS = 1_000
 
-export function runWorkloadsOnDemand(controlPlane: ControlPlane, options: WorkloadsOptions): { stop(): Promise<void> } {
+/**
+ * `isAtRest` is for the objects of a file. They rarely need anything, and the start would delay the holder's first reads, so it waits for
+ * a write. The wait is limited, because the file may have been saved in the middle of a rollout.
+ */
+export function runWorkloadsOnDemand(
+  controlPlane: ControlPlane,
+  options: WorkloadsOptions,
+  isAtRest = false,
+): { stop(): Promise<void> } {
   const stopping = new AbortController()
   let running: Promise<void> | undefined
   const triggers =
     options.hasInitialObjects && options.simulatedNodes > 0 ? [...TRIGGERS, ...FURTHER_TRIGGERS] : TRIGGERS
+  const rested = isAtRest
+    ? Promise.race([
+        controlPlane.nextWrite(),
+        Promise.allSettled([delay(REST_MS, undefined, { signal: stopping.signal })]),
+      ])
+    : Promise.resolve()
   controlPlane.onFirstObject(triggers, () => {
-    running = keepRunning(options, stopping.signal)
+    running = rested.then(() => keepRunning(options, stopping.signal))
   })
   return {
     async stop() {

@@ -1,0 +1,95 @@
+/**
+ * An embedded cluster as a file. The first line has the format's version, and the length and SHA-256 of the rest, so that a bad file is
+ * refused before it uses up a cluster. The rest is the cluster's own copy of its objects.
+ */
+import { hash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { buffer } from 'node:stream/consumers'
+import { CONTENT_PATH, MAX_CONTENT_BYTES, OVER_THE_LIMIT } from '../base/cluster-file.ts'
+import { errorMessage } from '../base/error-message.ts'
+import { isRecord } from '../base/is-record.ts'
+import { KobeError } from './errors.ts'
+import { accessOf } from './keep-alive.ts'
+import { targetOf } from './probe-cluster.ts'
+import { type ApiResponse, exchange, exchangeStream } from './transport.ts'
+
+const VERSION = 1
+const MAGIC = 'kobe-cluster'
+const MAX_HEAD_BYTES = 128
+const SAVE_AGAIN = 'make a new one with `kobe save`'
+
+export interface ClusterFile {
+  readonly path: string
+  readonly content: Buffer
+}
+
+interface Lease {
+  readonly id: string
+  readonly kubeconfig: string
+}
+
+/** Throws `KobeError` `config`, which never quotes the content. */
+export async function readClusterFile(path: string): Promise<ClusterFile> {
+  const refusal = (why: string, fix = SAVE_AGAIN) => new KobeError('config', `${path} cannot be opened`, { why, fix })
+  const bytes = await buffer(
+    createReadStream(path, { end: MAX_HEAD_BYTES + MAX_CONTENT_BYTES, highWaterMark: 1 << 20 }),
+  ).catch((error: unknown) => {
+    throw refusal(errorMessage(error), 'check the path and its permissions')
+  })
+  const [head = ''] = bytes.toString('latin1', 0, MAX_HEAD_BYTES).split('\n')
+  const [magic, version, length, digest] = head.split(' ')
+  const content = bytes.subarray(head.length + 1)
+  if (magic !== MAGIC)
+    throw refusal('it is not a file of `kobe save`', 'check the path, and unpack the file if it is compressed')
+  if (Number(version) > VERSION)
+    throw refusal(`it has format ${Number(version)}, and this Kobe reads format ${VERSION}`, 'upgrade Kobe')
+  if (content.length > MAX_CONTENT_BYTES) throw refusal(`it is ${OVER_THE_LIMIT}`)
+  if (digest === undefined || content.length < Number(length)) throw refusal('it is cut off')
+  if (head !== headOf(content)) throw refusal('it was changed after it was saved, for example in its line ends')
+  return { path, content }
+}
+
+const headOf = (content: Buffer): string => `${MAGIC} ${VERSION} ${content.length} ${hash('sha256', content)}`
+
+/** Returns the bytes of the file. Throws `KobeError`. */
+export async function saveCluster(lease: Lease, signal: AbortSignal): Promise<Buffer> {
+  const parts: Buffer[] = []
+  const request = { method: 'GET', path: CONTENT_PATH, signal }
+  const answer = await exchangeStream(targetOf(accessOf(lease)), request, (text) => parts.push(Buffer.from(text)))
+  requireSuccess(answer, `${lease.id} cannot be saved`, 'delete or correct what is in the way, and try again')
+  const content = Buffer.concat(parts)
+  return Buffer.concat([Buffer.from(`${headOf(content)}\n`), content])
+}
+
+/** Replaces all objects of the lease's cluster. Throws `KobeError`. */
+export async function openClusterFile(
+  { path, content }: ClusterFile,
+  lease: Lease,
+  signal: AbortSignal,
+): Promise<void> {
+  const cluster = targetOf(accessOf(lease))
+  const common = { path: CONTENT_PATH, headers: { 'content-type': 'text/plain' }, signal }
+  // A cluster that cannot take the file is not sent its Secrets.
+  for (const request of [{ method: 'HEAD' }, { method: 'PUT', body: content }])
+    requireSuccess(
+      await exchange(cluster, { ...common, ...request }),
+      `${path} cannot be opened in ${lease.id}`,
+      SAVE_AGAIN,
+    )
+}
+
+function requireSuccess({ status, body }: ApiResponse, message: string, ifInvalid: string): void {
+  if (status === 200) return
+  if (status === 404)
+    throw new KobeError('refused', message, {
+      why: 'its cluster is not of the backend embedded, or was started by an earlier release of Kobe',
+      fix: 'lease a new cluster from an embedded pool',
+    })
+  const fixes: Record<number, string> = {
+    400: ifInvalid,
+    413: 'raise the limit on request bodies of the proxy in front of Kobe',
+    422: ifInvalid,
+  }
+  const why = isRecord(body) ? String(body['message']) : `the answer has status ${status}`
+  throw new KobeError('refused', message, { why, fix: fixes[status] ?? 'try again' })
+}
