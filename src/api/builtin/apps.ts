@@ -1,7 +1,6 @@
 import { kindsOf } from '../resource.ts'
 import type * as k8s from './generated/types.ts'
 
-export type RollingUpdate = k8s.RollingUpdateDeployment
 export type DeploymentStatus = k8s.DeploymentStatus
 export type Deployment = k8s.Deployment
 export type ReplicaSet = k8s.ReplicaSet

@@ -2,7 +2,6 @@ import { type KubeObject, kindsOf } from '../resource.ts'
 import type * as k8s from './generated/types.ts'
 
 export type NodeSelectorTerm = k8s.NodeSelectorTerm
-export type NodeSelectorTerms = k8s.NodeSelector
 export type PodAffinityTerm = k8s.PodAffinityTerm
 export type Affinity = k8s.Affinity
 export type SpreadConstraint = k8s.TopologySpreadConstraint

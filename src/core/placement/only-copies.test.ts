@@ -7,7 +7,7 @@ import {
   requiring,
   schedulingFacts,
 } from '../../../test/support/fixtures/placement.ts'
-import type { NodeSelectorTerms } from '../../api/builtin/pod.ts'
+import type { NodeSelectorTerm } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import type { SchedulingFacts } from './model.ts'
 import { describeOnlyCopies, onlyCopiesOn, SELECTED_NODE, unlocatedVolumes } from './only-copies.ts'
@@ -19,7 +19,7 @@ const nodes = ['n1', 'n2'].map((name) =>
 const factsOf = (volume: PersistentVolume, more: Partial<SchedulingFacts> = {}) =>
   schedulingFacts({ nodes, volumes: [volume], ...more })
 const holders = (facts: SchedulingFacts) => ['n1', 'n2'].filter((name) => onlyCopiesOn(facts, name)?.length)
-const csi = (required: NodeSelectorTerms) =>
+const csi = (required: { nodeSelectorTerms: readonly NodeSelectorTerm[] }) =>
   boundVolume('pv', 'data', { csi: { driver: 'd', volumeHandle: 'h' }, nodeAffinity: { required } })
 const local = localVolume('pv', 'n1', 'data')
 const hostPath = boundVolume('pv', 'data', { hostPath: { path: '/data' } })

@@ -146,7 +146,7 @@ it('a StatefulSet warns that maxUnavailable has no effect', () => {
 
 it('a StatefulSet starts no pod on a claim that is about to go with its predecessor', () => {
   const subject = statefulSet({
-    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],
     persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
   })
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'db-0', uid: 'gone', controller: true }]
