@@ -80,5 +80,6 @@ test('a fork that has its member gets no estimate from the queue', async () => {
     return (await world.call('GET', `/v1/leases/${name}`)).body.estimate_seconds
   }
   expect(await estimateWith({ phase: 'Pending' })).toBeUndefined()
-  expect(await estimateWith({ binding: null })).toBeGreaterThan(0)
+  // The pool's outlook is cached for a moment, and may be older than the first lease's binding.
+  await expect.poll(() => estimateWith({ binding: null }), { timeout: 10_000 }).toBeGreaterThan(0)
 })
