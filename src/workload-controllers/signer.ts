@@ -1,6 +1,7 @@
 /** Issues client certificates for approved CertificateSigningRequests, as the signers of kube-controller-manager do. */
 import { extname } from 'node:path'
 import { SIGNING_REQUESTS, type SigningRequest } from '../api/builtin/certificates.ts'
+import { findCondition } from '../api/builtin/common.ts'
 import { createInformer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { refOf } from '../kube/client/request-path.ts'
@@ -11,7 +12,6 @@ import { ignoreNotFound } from '../kube/get-if-present.ts'
 import type { Log } from '../kube/log.ts'
 import type { Pki, readSigningRequest, Subject, signClientRequest } from '../pki/certificates.ts'
 import { withCondition } from './objects/conditions.ts'
-import { conditionOf } from './objects/pods.ts'
 
 export type Authority = Pick<Pki, 'caCert' | 'caKey'>
 type Status = NonNullable<SigningRequest['status']>
@@ -55,7 +55,7 @@ export async function signedStatus(
   authority: () => Authority,
   now: number,
 ): Promise<Status | undefined> {
-  const is = (type: string): boolean => conditionOf(status.conditions, type)?.status === 'True'
+  const is = (type: string): boolean => findCondition(status.conditions, type)?.status === 'True'
   if (spec.signerName !== CLIENT_SIGNER && spec.signerName !== KUBELET_SIGNER) return undefined
   if (status.certificate || !is('Approved') || is('Denied') || is('Failed')) return undefined
   const { readSigningRequest, signClientRequest } = await loadCertificates()

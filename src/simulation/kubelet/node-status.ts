@@ -1,9 +1,8 @@
 /** A kubelet's updates to its Node. */
 import { hash } from 'node:crypto'
-import type { CoreCondition } from '../../api/builtin/common.ts'
+import { type CoreCondition, findCondition } from '../../api/builtin/common.ts'
 import type { Node, NodeStatus } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { conditionOf } from '../../workload-controllers/objects/pods.ts'
 
 const KUBELET_VERSION = 'v1.36.3'
 
@@ -90,7 +89,7 @@ function conditions({ status }: Node, { ready }: Boot, now: number): CoreConditi
   const time = formatTimestamp(now)
   const wanted = [...HEALTHY, { type: 'Ready', ...READY[ready] }]
   const written = wanted.map((next) => {
-    const old = conditionOf(status?.conditions, next.type)
+    const old = findCondition(status?.conditions, next.type)
     const sameStatus = old?.status === next.status
     if (old !== undefined && sameStatus && old.reason === next.reason) return old
     const lastTransitionTime = sameStatus ? old?.lastTransitionTime : time

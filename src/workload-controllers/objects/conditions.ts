@@ -1,8 +1,7 @@
 /** Conditions of built-in kinds: a transition time that moves only when the status does. */
 
-import type { CoreCondition } from '../../api/builtin/common.ts'
+import { type CoreCondition, findCondition } from '../../api/builtin/common.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { conditionOf } from './pods.ts'
 
 /** Set on a workload while the API server refuses its pods. */
 export const REPLICA_FAILURE = 'ReplicaFailure'
@@ -13,7 +12,7 @@ export function withCondition(
   next: CoreCondition,
   now: number,
 ): readonly CoreCondition[] {
-  const old = conditionOf(conditions, next.type)
+  const old = findCondition(conditions, next.type)
   const kept = old?.status === next.status ? old.lastTransitionTime : undefined
   const condition = { ...next, lastTransitionTime: kept ?? formatTimestamp(now) }
   const all = conditions ?? []
