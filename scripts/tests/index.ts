@@ -1,11 +1,13 @@
 /**
- * Every test command: `node scripts/tests/index.ts COMMAND [NAME...] [-t PATTERN] [-u] [--host real] [--since COMMIT]`.
+ * Every test command: `node scripts/tests/index.ts COMMAND [NAME...] [-t PATTERN] [-u] [--host real] [--oldest-node] [--since COMMIT]`.
  * It fetches the tools that the chosen files need, goes on after a failure, and ends with a line `N passed, N failed`.
  * Exit code 1: something failed. Exit code 2: wrong arguments, such as a name that matches no file.
  */
 
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../../src/base/error-message.ts'
+import { ensureNode } from '../assets/node.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
 import { releaseAdvice } from './release-parts.ts'
@@ -47,6 +49,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
 const OPTIONS = {
   testNamePattern: { type: 'string', short: 't' },
   update: { type: 'boolean', short: 'u' },
+  'oldest-node': { type: 'boolean' },
   since: { type: 'string' },
   host: { type: 'string', default: 'embedded' },
 } as const
@@ -173,6 +176,7 @@ async function main(args: string[]): Promise<number> {
     request = parseRequest(args)
     const whyNoHost = request.host === 'real' ? provideTool('kubernetes') : undefined
     if (whyNoHost !== undefined) throw new Error(`--host real needs kube-apiserver and etcd: ${whyNoHost}`)
+    if (request['oldest-node']) process.env['KOBE_TEST_NODE'] = join(ensureNode(22), 'node')
   } catch (error) {
     console.error(errorMessage(error))
     return 2

@@ -13,6 +13,7 @@ import { KUBECTL, kubectl, NODE, ok, ROOT, type Running } from '../support/run.t
 
 const PATIENTLY = { timeout: 150_000, interval: 1_000 }
 
+const node = process.env['KOBE_TEST_NODE'] ?? NODE
 const project = createTestKobe()
 const installed = join(project.dir, 'node_modules', 'kobe')
 
@@ -29,7 +30,7 @@ describe('the built package', () => {
   test('reaches AWS and reads exec and OIDC kubeconfigs with the packages that it bundles', async () => {
     const program = join(import.meta.dirname, 'use-vendored.fixture.mjs')
     const result = JSON.parse(
-      await ok(NODE, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
+      await ok(node, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
     )
     expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
     const read = (file: string) => readFileSync(join(installed, 'dist', file), 'utf8')
@@ -43,13 +44,13 @@ describe('the built package', () => {
   test.runIf(needs('kubectl'))('runs a workload under with-lease --local, from its bundle', async () => {
     const script = '"$0" create deployment web --image=web && "$0" rollout status deployment/web'
     const args = [join(installed, 'bin', 'kobe.js'), 'with-lease', '--local', '--', 'sh', '-c', script, KUBECTL]
-    expect(await ok(NODE, args, { cwd: project.dir, env: project.env, timeoutMs: 150_000 })).toContain('rolled out')
+    expect(await ok(node, args, { cwd: project.dir, env: project.env, timeoutMs: 150_000 })).toContain('rolled out')
   })
 })
 
 /** These tests share one `kobe up`, and run in order. */
 describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
-  const kobe = createTestKobe({ root: installed })
+  const kobe = createTestKobe({ root: installed, node })
   const kubeconfig = join(kobe.dir, 'kubeconfig')
   const up = () => kobe.up(['--demo', 'nodes'])
   const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', ...args], { env: kobe.env })

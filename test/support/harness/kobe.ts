@@ -30,6 +30,8 @@ export interface TestKobeOptions {
   readonly hostKubeconfig?: string
   /** The folder of the Kobe to run, such as an installed package. Default: this clone. */
   readonly root?: string
+  /** The Node.js that runs it. Default: that of this clone. */
+  readonly node?: string
   /** Whether a real host needs a controller manager, for work that the embedded one does by itself. */
   readonly realControllers?: boolean
 }
@@ -37,13 +39,18 @@ export interface TestKobeOptions {
 /** Longer than `kobe up` itself waits for its pools to become warm. */
 const READY_MS = 120_000
 
-export function createTestKobe({ hostKubeconfig, root = ROOT, realControllers }: TestKobeOptions = {}): TestKobe {
+export function createTestKobe({
+  hostKubeconfig,
+  root = ROOT,
+  node = NODE,
+  realControllers,
+}: TestKobeOptions = {}): TestKobe {
   const bin = join(root, 'bin', 'kobe.js')
   let pair: RealPair | undefined
   const dir = mkdtempSync(join(tmpdir(), 'kobe-e2e-'))
   const stateDir = join(dir, '.kobe')
   const env = { HOME: dir, XDG_CONFIG_HOME: join(dir, '.config'), KOBE_ENDPOINT: '', KOBE_TOKEN: '', NO_COLOR: '1' }
-  const cliOk = (...args: string[]) => ok(NODE, [bin, ...args], { cwd: dir, env })
+  const cliOk = (...args: string[]) => ok(node, [bin, ...args], { cwd: dir, env })
   return {
     dir,
     stateDir,
@@ -54,7 +61,7 @@ export function createTestKobe({ hostKubeconfig, root = ROOT, realControllers }:
         pair ??= await startRealPair(realControllers ? { controllers: '*' } : {})
       const given = hostKubeconfig ?? pair?.kubeconfigPath
       const host = given === undefined ? [] : ['--host-kubeconfig', given]
-      const running = start(NODE, [bin, 'up', '--http-port', '0', '--https-port', '0', ...host, ...args], {
+      const running = start(node, [bin, 'up', '--http-port', '0', '--https-port', '0', ...host, ...args], {
         cwd: dir,
         env,
       })
@@ -70,12 +77,12 @@ export function createTestKobe({ hostKubeconfig, root = ROOT, realControllers }:
       if (running.child.exitCode !== null) throw new Error(`kobe up ended:\n${running.output()}`)
       return running
     },
-    cli: (...args) => run(NODE, [bin, ...args], { cwd: dir, env }),
+    cli: (...args) => run(node, [bin, ...args], { cwd: dir, env }),
     cliOk,
     json: async (...args) => JSON.parse(await cliOk(...args, '-o', 'json')),
     log: () => readFileSync(join(stateDir, 'operator.log'), 'utf8'),
     async dispose() {
-      await run(NODE, [bin, 'down', '--purge'], { cwd: dir, env })
+      await run(node, [bin, 'down', '--purge'], { cwd: dir, env })
       await pair?.stop()
       rmSync(dir, { recursive: true, force: true })
     },
