@@ -1,6 +1,8 @@
 /** Leases in numbers, on members made in memory: bursts, quotas, idempotency, and operators that are killed. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
+import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { type Change, createInformer } from '../../../src/kube/cache/informer.ts'
 import { createPoolHistory } from '../../support/checks/pool-history.ts'
@@ -122,6 +124,8 @@ test('operators killed at any moment bind no member twice and lose no lease', { 
     await new Promise((resolve) => setTimeout(resolve, killAfter))
     await operator.kill()
     operator = standby
+    // The first round waits for the dead leader's term to run out, which takes 15 seconds.
+    if (round > 0) await endTerm()
     const ids = await asked
     expect(new Set(ids).size).toBe(20)
     const clusters = await Promise.all(ids.map((id) => untilBound(operator, id)))
@@ -134,6 +138,11 @@ test('operators killed at any moment bind no member twice and lose no lease', { 
   expect(history.violations).toEqual([])
   for (const instances of history.bindings.values()) expect(instances).toHaveLength(1)
 })
+
+async function endTerm(): Promise<void> {
+  const body = { spec: { holderIdentity: '' } }
+  await kobe.client.patch(LEASES, { namespace: NAMESPACE, name: OPERATOR_NAME }, { type: 'merge', body })
+}
 
 /** Half of the requests go to the replica that is about to be killed; the key makes it safe to ask the other one then. */
 async function postUntilAnswered(standby: FakeOperator, key: string): Promise<string> {

@@ -1,6 +1,6 @@
 /** Leases with `--idle-timeout`, as people work with them: a cluster that is used stays, one that nobody uses goes. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { describe, expect, type TestContext, test } from 'vitest'
+import { createTestKobe } from '../../support/harness/kobe.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, type Running, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -12,19 +12,15 @@ interface Lease {
   kubeconfigPath: string
 }
 
-describe.runIf(needs('kubectl'))('a lease with an idle timeout', () => {
-  let kobe: TestKobe
-  let running: Running
-  beforeAll(async () => {
-    kobe = createTestKobe()
-    running = await kobe.up()
-  })
-  afterAll(() => kobe.dispose())
+const seconds = (count: number) => new Promise((resolve) => setTimeout(resolve, count * 1000))
 
+async function startKobe(onTestFinished: TestContext['onTestFinished']) {
+  const kobe = createTestKobe()
+  onTestFinished(() => kobe.dispose())
+  const running = await kobe.up()
   const lease = () => kobe.json<Lease>('lease', 'ci-small', '--idle-timeout', `${IDLE_SECONDS}s`)
   const namespaces = (of: Lease) => kubectl(of.kubeconfigPath, ['get', 'namespaces', '-o', 'name'], { env: kobe.env })
   const why = (of: Lease) => kobe.cliOk('explain', 'lease', of.id)
-  const seconds = (count: number) => new Promise((resolve) => setTimeout(resolve, count * 1000))
   const untilIdle = (of: Lease) =>
     eventually(`${of.id} ends for want of use`, IDLE_SECONDS * 2_000 + 15_000, async () =>
       (await why(of)).includes('IdleTimeout: neither used nor kept alive'),
@@ -56,7 +52,13 @@ describe.runIf(needs('kubectl'))('a lease with an idle timeout', () => {
     })
   }
 
-  test('lives while kubectl is run, and while a watch is open; without use it ends', async () => {
+  return { kobe, running, lease, namespaces, untilIdle, working, watching }
+}
+
+// Both tests mostly let time pass, so they do that together.
+describe.runIf(needs('kubectl')).concurrent('a lease with an idle timeout', () => {
+  test('lives while kubectl is run, and while a watch is open; without use it ends', async ({ onTestFinished }) => {
+    const { kobe, lease, namespaces, untilIdle, working, watching } = await startKobe(onTestFinished)
     const used = await lease()
     const stop = working(used, 5)
     const watched = await lease()
@@ -75,13 +77,16 @@ describe.runIf(needs('kubectl'))('a lease with an idle timeout', () => {
     await watch.exited
   })
 
-  test('outlives an operator that is killed and away for longer, and ends when its work is done', async () => {
+  test('outlives an operator that is killed and away for longer, and ends when its work is done', async ({
+    onTestFinished,
+  }) => {
+    const { kobe, running, lease, namespaces, untilIdle, working } = await startKobe(onTestFinished)
     const used = await lease()
     await namespaces(used)
     running.child.kill('SIGKILL')
     await running.exited
     await seconds(IDLE_SECONDS + 5)
-    running = await kobe.up()
+    await kobe.up()
     const stop = working(used, 5)
     await seconds(IDLE_SECONDS * 1.5)
     const { count, last } = await stop()
