@@ -12,10 +12,12 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'src/core/{nodes,drain,placement}/**',
     'src/controllers/{cluster,node-operation,rotation}/**',
     'src/providers/{etcd,reboot,webhook}/**',
+    'src/net/etcd*',
     'deploy/rbac/{nodes,reboot}.yaml',
   ],
   vkobe: [
     'src/{vkobe,backends/vkobe,core/sync,workload-controllers,control-plane/containers}/**',
+    'src/net/etcd*',
     'deploy/rbac/vkobe.yaml',
     MEMBERS,
     MEMBER_PODS,
