@@ -7,8 +7,11 @@ import { longestFirst, RECORD, readTimes } from './scripts/tests/times.ts'
 /** vitest knows the times of files only from an earlier run in the same folder, which a fresh clone lacks. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files)
+    // One worker gains nothing, and a new record should not reorder files that share a cluster.
+    if (files.every(({ project }) => project.config.maxWorkers === 1)) return sorted
     const order = longestFirst(readTimes(RECORD))
-    return (await super.sort(files)).sort((a, b) => order(relative(ROOT, a.moduleId), relative(ROOT, b.moduleId)))
+    return sorted.sort((a, b) => order(relative(ROOT, a.moduleId), relative(ROOT, b.moduleId)))
   }
 }
 
