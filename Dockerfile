@@ -1,7 +1,8 @@
-# The Kobe operator and CLI. BASE needs Node.js 24, npm and a shell.
+# The Kobe operator and CLI. BASE needs Node.js 24, npm and a shell, and for charts as addons also Helm or apk.
 ARG BASE=node:24-alpine
 
 FROM ${BASE} AS build
+RUN if ! command -v helm && command -v apk; then apk add --no-cache helm; fi
 WORKDIR /build
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund

@@ -122,6 +122,16 @@ export function readWebhookAllow(env: Variables, withLoopback: boolean): string[
   )
 }
 
+/** `KOBE_CHART_HOSTS`: the hosts of chart repositories that are not public, separated by commas. Helm gets no other secret than a proxy's. */
+export function readChartSettings(env: Variables, isLocal: boolean) {
+  const passed = Object.entries(env).filter(([name]) => /^(PATH|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR))$/i.test(name))
+  return {
+    env: Object.fromEntries(passed),
+    hosts: env['KOBE_CHART_HOSTS']?.toLowerCase().match(/[^\s,]+/g) ?? [],
+    isLocal,
+  }
+}
+
 function isRange(text: string): boolean {
   const [, address = '', bits = '0'] = /^([\d.:a-f]+)(?:\/(\d{1,3}))?$/i.exec(text) ?? []
   return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)

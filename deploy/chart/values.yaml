@@ -153,7 +153,7 @@ networkPolicy:
   # NetworkPolicy peers that may connect. Default: all.
   from: []
   # NetworkPolicy egress rules. DNS and k3s and vkobe members are added. Default: no restriction.
-  # List the API server, managed clusters, providers, capi members, KobeStores, OIDC issuers and S3.
+  # List the API server, managed clusters, providers, capi members, KobeStores, chart repositories, OIDC issuers and S3.
   egress: []
 
 metrics:

@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:f
 import { dirname, join } from 'node:path'
 import { ensureContainers, unpackBusybox } from '../assets/containers.ts'
 import { packImage } from '../assets/image-archive.ts'
+import { ensureKubectl } from '../assets/kubectl.ts'
 
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
 const NPM_CACHE = '/npm-cache'
@@ -19,6 +20,9 @@ function unpackNode(files: string): void {
   if (typeof containers !== 'string') throw new Error(`${containers.skipped}. Name a base image with --base`)
   unpackBusybox(join(containers, 'bin', 'busybox'), files)
   copyInto(files, process.execPath, '/usr/local/bin/node')
+  // This base has no apk, from which the Dockerfile gets Helm.
+  const tools = ensureKubectl(join(import.meta.dirname, '..', '..'))
+  if ('helm' in tools) copyInto(files, tools.helm, '/usr/local/bin/helm')
   const libraries = output('ldd', process.execPath).match(/\/\S+/g) ?? []
   // The native part of rolldown, which the build runs, also needs librt.
   const librt = libraries.map((library) => join(dirname(library), 'librt.so.1')).filter((path) => existsSync(path))

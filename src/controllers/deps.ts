@@ -13,6 +13,7 @@ import type { ProviderLinks } from './cluster/provider/provider-link.ts'
 import type { Sessions } from './cluster/sessions.ts'
 import type { CrdGuard } from './crd-guard.ts'
 import type { Departures } from './departures.ts'
+import type { ChartSettings } from './instance/setup/charts/helm.ts'
 import type { DiagnosticsStore } from './lease/diagnostics/store.ts'
 import type { LeaseActivity } from './lease/lease-activity.ts'
 import type { OperatorMetrics } from './metrics.ts'
@@ -43,6 +44,8 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   /** Why the API server last refused to create a member, by pool key. */
   readonly createRefusals: Map<string, string>
   readonly specInputs: SpecInputs
+  /** Without it, no chart is installed. */
+  readonly charts?: ChartSettings | undefined
   /** Stores the diagnostics of leases. Without it, none are collected. */
   readonly diagnostics?: DiagnosticsStore
   readonly recorder: EventRecorder

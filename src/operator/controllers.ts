@@ -14,6 +14,7 @@ import { createCrdGuard } from '../controllers/crd-guard.ts'
 import { Departures } from '../controllers/departures.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import { createInstanceController } from '../controllers/instance/controller.ts'
+import type { ChartSettings } from '../controllers/instance/setup/charts/helm.ts'
 import { createLeaseController } from '../controllers/lease/controller.ts'
 import { followLeaseActivity } from '../controllers/lease/lease-activity.ts'
 import { controllerMetrics, createOperatorMetrics } from '../controllers/metrics.ts'
@@ -51,6 +52,8 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   readonly registry?: Registry
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
+  /** Without it, no chart is installed. */
+  readonly charts?: ChartSettings | undefined
   readonly clock: Clock
   readonly log: Log
 }
@@ -95,7 +98,8 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       notify: sessions.notify,
       checked: (result) => meter.checked(result),
     }),
-    specInputs: createSpecInputs(),
+    specInputs: createSpecInputs(options.charts?.isLocal),
+    charts: options.charts,
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
     nodeCrdGuard: createCrdGuard({ client, clock, log, recorder }),
     createRefusals: new Map(),

@@ -8,6 +8,7 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import { sweepAdmissionRecords } from '../controllers/admission-records.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
+import type { ChartSettings } from '../controllers/instance/setup/charts/helm.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { createApp } from '../http/app.ts'
@@ -51,6 +52,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly migrate?: (installCrds: () => Promise<void>) => Promise<void>
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
+  /** Without it, no chart is installed. */
+  readonly charts?: ChartSettings | undefined
   /** The Node this process runs on; it is rolled last. */
   readonly ownNode?: string
   /** `/metrics` requires the token in the Secret `kobe-metrics`. */

@@ -1,8 +1,10 @@
 /** `spec.cluster` of a pool: the member template. */
 import type { Static } from '@sinclair/typebox'
 import {
+  anyObject,
   choice,
   count,
+  DNS_LABEL,
   defaulted,
   flag,
   keyedList,
@@ -16,6 +18,7 @@ import {
   quantityMap,
   stringMap,
   text,
+  withRules,
 } from '../field.ts'
 
 const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as const
@@ -132,8 +135,46 @@ export const ResourcesSchema = object(
   },
 )
 
-const AddonSchema = object('Manifests applied to each member before it is Ready.', {
+const ChartSchema = withRules(
+  object('A Helm chart, installed as a release with the name of the addon; wins over `manifest` and `url`.', {
+    repository: optional(
+      text('URL of a chart repository, or `oci://` and the path above the chart; without a login.', {
+        pattern: '^(https?|oci)://[^@\\s]+$',
+        maxLength: 2048,
+      }),
+    ),
+    name: optional(text('Name of the chart in the repository.', { pattern: '^[A-Za-z0-9][-A-Za-z0-9._]*$' })),
+    version: optional(
+      text('Its exact version, so that all members are alike.', {
+        pattern: '^v?[0-9]+[.][0-9]+[.][0-9]+([-+][-+.A-Za-z0-9]+)?$',
+      }),
+    ),
+    secretRef: optional(
+      name(
+        "A Secret in the pool's namespace with the repository's `username` and `password`, its `ca.crt`, or all three.",
+      ),
+    ),
+    path: optional(name('Under `kobe up`: the folder or archive of a chart, relative to where Kobe was started.')),
+    values: optional(anyObject('Values, as in a values file. Holders of leases can read them.')),
+    wait: optional(flag("Waits until the release's workloads are ready, as `helm --wait` does. Default: false.")),
+  }),
+  [
+    {
+      rule: 'has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)',
+      message: 'give either repository, name and version, or path',
+    },
+  ],
+)
+
+const AddonSchema = object('Manifests or a chart, installed into each member before it is Ready.', {
   name: name('Name of the addon, unique in the list.'),
+  namespace: optional(
+    text('Namespace of the release, or of objects that name none. It is created. Default: `default`.', {
+      pattern: DNS_LABEL,
+      maxLength: 63,
+    }),
+  ),
+  chart: optional(ChartSchema),
   manifest: optional(text('Kubernetes manifests as YAML text; wins over `url`.')),
   url: optional(
     text('https URL of the manifests. Private, loopback and link-local addresses are refused.', { maxLength: 2048 }),
@@ -155,3 +196,4 @@ export const BootstrapsSchema = keyedList('Run in each new member, in this order
 export type ClusterTemplate = Static<typeof ClusterTemplateSchema>
 export type Resources = Static<typeof ResourcesSchema>
 export type Addon = Static<typeof AddonSchema>
+export type Chart = Static<typeof ChartSchema>

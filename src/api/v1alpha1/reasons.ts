@@ -33,7 +33,7 @@ export const Reason = {
   CapacityBlocked: 'CapacityBlocked',
   /** Something a readiness gate or a bootstrap needs is not supported by the backend. */
   Unsupported: 'Unsupported',
-  /** A BootstrapConfig that the pool names cannot be read right now. */
+  /** A BootstrapConfig or local chart that the pool names cannot be read right now. */
   BootstrapUnreadable: 'BootstrapUnreadable',
 
   // Pool: upgrade

@@ -60,6 +60,8 @@ interface ManagedFields {
   readonly fieldsV1?: Fields
 }
 
+const declares = (manager = ''): boolean => manager === OPERATOR_NAME || manager.toLowerCase() === 'helm'
+
 /** Addons often declare an empty Secret for their controller to fill. What others wrote into it is generated, and left out. */
 function declaredPart(secret: Secret): Draft<Secret> {
   const { name, namespace, labels, annotations, managedFields = [] } = secret.metadata
@@ -71,7 +73,7 @@ function declaredPart(secret: Secret): Draft<Secret> {
   const declared = (values: Record<string, string> | undefined, ...path: string[]): Record<string, string> => {
     const entries = Object.entries(values ?? {}).filter(([key]) => {
       const owners = ownersOf(...path, key)
-      return (owners.length > 0 ? owners : ownersOf('stringData', key)).includes(OPERATOR_NAME)
+      return (owners.length > 0 ? owners : ownersOf('stringData', key)).some(declares)
     })
     return Object.fromEntries(entries)
   }

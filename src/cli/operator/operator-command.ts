@@ -1,7 +1,7 @@
 /** `kobe operator`: the operator on an existing host cluster, until SIGTERM. */
 import { hostname } from 'node:os'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type LogLevel, processEnv } from '../../config.ts'
+import { type LogLevel, processEnv, readChartSettings } from '../../config.ts'
 import { systemClock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { type RunningOperator, startOperator } from '../../operator/operator.ts'
@@ -57,6 +57,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         podName: stateless && hostname(),
         listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
         installCrds: options.installCrds,
+        charts: readChartSettings(processEnv(), false),
         ...readServing(processEnv(), stateless ? undefined : stateDir),
         migrate: backends.migrate,
         onLeading: backends.destroyOrphans,

@@ -4,7 +4,7 @@
  */
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { writePrivate } from '../../client/save-file.ts'
-import { processEnv } from '../../config.ts'
+import { processEnv, readChartSettings } from '../../config.ts'
 import { createLoginLinks } from '../../http/page/login-links.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import { systemClock } from '../../kube/clock.ts'
@@ -118,6 +118,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
       installCrds: true,
       signal: context.signal,
       cacheTimeoutMs: 60_000,
+      charts: readChartSettings(processEnv(), true),
       ...readServing(processEnv(), dir.path),
       migrate: backends.migrate,
       onLeading: backends.destroyOrphans,

@@ -14,6 +14,7 @@ import { createInstanceMemories, type InstanceMemories } from './instance-memory
 import { createInstanceMetrics, type InstanceMetrics } from './instance-metrics.ts'
 import { observeInstance } from './observe.ts'
 import { runHostJob } from './setup/bootstraps/host-job.ts'
+import { createChartInstaller } from './setup/charts/installer.ts'
 import { createMemberSetup, type MemberSetup } from './setup/member-setup.ts'
 import { createSetupWarnings, type SetupWarnings } from './setup-warnings.ts'
 
@@ -25,7 +26,12 @@ export function createInstanceController(deps: ControllerDeps): Controller {
     deps,
     memories: createInstanceMemories(deps.clock),
     notes: createNotePublisher(deps.recorder, deps.log),
-    setup: createMemberSetup({ clock: deps.clock, log: deps.log, runJob: (run) => runHostJob(deps.client, run) }),
+    setup: createMemberSetup({
+      clock: deps.clock,
+      log: deps.log,
+      charts: deps.charts && createChartInstaller(deps.client, deps.charts),
+      runJob: (run) => runHostJob(deps.client, run),
+    }),
     warnings: createSetupWarnings(deps),
     metrics: createInstanceMetrics(deps),
   }

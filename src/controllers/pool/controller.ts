@@ -14,6 +14,7 @@ import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
+import { CHART_POLL_MS } from './chart-digest.ts'
 import { executePool } from './execute.ts'
 import { observePool } from './observe.ts'
 import { observePoolMetrics } from './pool-metrics.ts'
@@ -64,7 +65,8 @@ export function createPoolController(deps: ControllerDeps): Controller {
     nextPass.set(key, began + pauseAfter(deps.clock.monotonic() - began))
     await executePool({ deps, expectations, observed, now }, plan)
     const wait = expectations.waitMs(key)
-    return { requeueAfterMs: earliest(plan.requeueAfterMs, wait) }
+    const poll = observed.pool.spec.addons.some(({ chart }) => chart?.path) ? CHART_POLL_MS : undefined
+    return { requeueAfterMs: earliest(plan.requeueAfterMs, wait, poll) }
   }
 
   return controller

@@ -8,6 +8,7 @@ import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Backend } from '../../backends/backend.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { SpecHashState } from '../../core/pool/observed.ts'
 import {
@@ -21,6 +22,7 @@ import {
 } from '../../core/pool/spec-hash.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
+import { createChartDigests } from './chart-digest.ts'
 
 interface HashSources {
   readonly caches: { readonly bootstraps: Informer<BootstrapConfig> }
@@ -41,7 +43,8 @@ export interface SpecInputs {
 /** The previous template and the current one. */
 const KEPT = 2
 
-export function createSpecInputs(): SpecInputs {
+export function createSpecInputs(readsLocalCharts = false): SpecInputs {
+  const digestOf = readsLocalCharts ? createChartDigests() : refuseLocalChart
   const known = new Map<string, ReadonlyMap<string, SpecHashInputs>>()
   const compare: CompareInputs = (pool, hash, inputs) => {
     const key = objectKey(pool)
@@ -53,15 +56,33 @@ export function createSpecInputs(): SpecInputs {
     return old === undefined ? undefined : explainDrift(old, inputs)
   }
   return {
-    hashOf: (pool, sources) => currentHash(sources, pool, compare),
+    hashOf: (pool, sources) => currentHash(sources, pool, compare, digestOf),
     forget: (key) => {
       known.delete(key)
     },
   }
 }
 
-/** An unreadable BootstrapConfig postpones drift decisions. It never changes the hash. */
-function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInputs): SpecHashState {
+function refuseLocalChart(): never {
+  throw new Error('only `kobe up` reads local charts; push it to a repository')
+}
+
+/** An unreadable BootstrapConfig or chart postpones drift decisions. It never changes the hash. */
+function currentHash(
+  deps: HashSources,
+  pool: ClusterPool,
+  compare: CompareInputs,
+  digestOf: (path: string) => string,
+): SpecHashState {
+  const charts = new Map<string, string>()
+  for (const { name, chart } of pool.spec.addons) {
+    try {
+      if (chart?.path !== undefined) charts.set(name, digestOf(chart.path))
+    } catch (error) {
+      const message = `the chart of addon ${name} cannot be read, so no member is created or upgraded: ${errorMessage(error)}`
+      return { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }
+    }
+  }
   const found: BootstrapConfig[] = []
   for (const { name } of pool.spec.bootstraps) {
     const config = deps.caches.bootstraps.get(pool.metadata.namespace, name)
@@ -77,6 +98,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
     pool,
     operator: syncImage === undefined ? {} : { kobeSyncImage: syncImage },
     bootstraps: found,
+    charts,
     fingerprint: deps.backends.get(backend.type)?.fingerprint(backend, cluster, pool.metadata.annotations),
   })
   const hash = specHash(inputs, sha256Hex)

@@ -216,8 +216,8 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   )
   for (const key of overridden) parts.push(`spec.${key} has no effect: use spec.scaling.${key}`)
   parts.push(...overlongDurations(spec))
-  for (const { name, manifest, url } of spec.addons)
-    if ((manifest ?? url) === undefined) parts.push(`addon ${name} has no effect: give it a manifest or a url`)
+  for (const { name, chart, manifest, url } of spec.addons)
+    if ((chart ?? manifest ?? url) === undefined) parts.push(`addon ${name} has no effect: give it a manifest or a url`)
   return parts.length === 0 ? undefined : warning(Reason.SpecIgnored, parts.join('; '))
 }
 

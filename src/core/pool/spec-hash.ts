@@ -37,17 +37,21 @@ export interface SpecHashFacts {
   readonly operator: OperatorHashConfig
   /** The BootstrapConfigs that the pool names, in the order of its references. */
   readonly bootstraps: readonly BootstrapConfig[]
+  /** The digest of each local chart, by the name of its addon. */
+  readonly charts?: ReadonlyMap<string, string>
   /** `Backend.fingerprint` of the pool's backend and template. */
   readonly fingerprint: unknown
 }
 
-export function specHashInputs({ pool, operator, bootstraps, fingerprint }: SpecHashFacts): SpecHashInputs {
+export function specHashInputs({ pool, operator, bootstraps, charts, fingerprint }: SpecHashFacts): SpecHashInputs {
   const { spec } = pool
   return {
     spec: {
       backend: backendInput(spec.backend),
       cluster: { ...spec.cluster, agents: spec.cluster.agents ?? 0 },
-      addons: spec.addons,
+      addons: spec.addons.map((addon) =>
+        charts?.has(addon.name) ? { ...addon, content: charts.get(addon.name) } : addon,
+      ),
       bootstraps: spec.bootstraps.map((ref) => ({ ...ref, everyMember: ref.everyMember || undefined })),
       resources: resourcesInput(spec.resources),
     },

@@ -869,13 +869,53 @@ spec:
                     - name
                   type: array
                   items:
-                    description: Manifests applied to each member before it is Ready.
+                    description: Manifests or a chart, installed into each member before it is Ready.
                     type: object
                     properties:
                       name:
                         description: Name of the addon, unique in the list.
                         minLength: 1
                         type: string
+                      namespace:
+                        description: "Namespace of the release, or of objects that name none. It is created. Default: `default`."
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        maxLength: 63
+                        type: string
+                      chart:
+                        description: A Helm chart, installed as a release with the name of the addon; wins over `manifest` and `url`.
+                        type: object
+                        properties:
+                          repository:
+                            description: URL of a chart repository, or `oci://` and the path above the chart; without a login.
+                            pattern: ^(https?|oci)://[^@\s]+$
+                            maxLength: 2048
+                            type: string
+                          name:
+                            description: Name of the chart in the repository.
+                            pattern: ^[A-Za-z0-9][-A-Za-z0-9._]*$
+                            type: string
+                          version:
+                            description: Its exact version, so that all members are alike.
+                            pattern: ^v?[0-9]+[.][0-9]+[.][0-9]+([-+][-+.A-Za-z0-9]+)?$
+                            type: string
+                          secretRef:
+                            description: A Secret in the pool's namespace with the repository's `username` and `password`, its `ca.crt`, or all three.
+                            minLength: 1
+                            type: string
+                          path:
+                            description: "Under `kobe up`: the folder or archive of a chart, relative to where Kobe was started."
+                            minLength: 1
+                            type: string
+                          values:
+                            type: object
+                            description: Values, as in a values file. Holders of leases can read them.
+                            x-kubernetes-preserve-unknown-fields: true
+                          wait:
+                            description: "Waits until the release's workloads are ready, as `helm --wait` does. Default: false."
+                            type: boolean
+                        x-kubernetes-validations:
+                          - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
+                            message: give either repository, name and version, or path
                       manifest:
                         description: Kubernetes manifests as YAML text; wins over `url`.
                         type: string

@@ -1,15 +1,21 @@
 /** Applies addons in order, each one completely before the next. */
 import { hash } from 'node:crypto'
+import { NAMESPACES } from '../../../api/builtin/core.ts'
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
+import { getIfPresent } from '../../../kube/get-if-present.ts'
 import { shownUrl } from '../../../net/request.ts'
+import { applyChart } from './charts/apply-chart.ts'
 import type { FetchResult } from './fetch/fetch-public.ts'
 import { applyManifest } from './manifest/apply-manifest.ts'
 import type { SetupContext } from './setup-context.ts'
-import { DONE, failed, type StepResult, waiting } from './step-result.ts'
+import { DONE, failed, runStep, type StepResult, waiting } from './step-result.ts'
 
 export async function applyAddons(context: SetupContext): Promise<StepResult> {
   for (const addon of context.request.addons) {
-    const result = await applyAddon(context, addon)
+    const { chart, namespace } = addon
+    const result = await (chart
+      ? applyChart(context, { ...addon, chart })
+      : applyAddon({ ...context, namespace }, addon))
     if (result.state !== 'done') return result
   }
   return DONE
@@ -21,11 +27,20 @@ async function applyAddon(context: SetupContext, addon: Addon): Promise<StepResu
   if (done.has(key)) return DONE
   const source = await manifestOf(context, addon)
   if (source.state !== 'read') return source
-  const result = await applyManifest(context, `addon ${addon.name}`, source.text)
+  const owner = `addon ${addon.name}`
+  const created = await runStep(owner, () => createNamespace(context))
+  const result = created.state === 'done' ? await applyManifest(context, owner, source.text) : created
   if (result.state !== 'done') return result
   done.add(key)
   if (addon.url !== undefined) downloads.delete(addon.url)
   context.log.info({ instance: context.request.name, addon: addon.name }, 'addon applied')
+  return DONE
+}
+
+/** Applying it would remove the labels that an earlier addon has given it. */
+async function createNamespace({ guest, namespace: name }: SetupContext): Promise<StepResult> {
+  if (name !== undefined && !(await getIfPresent(guest.client, NAMESPACES, { name })))
+    await guest.client.create(NAMESPACES, { metadata: { name } })
   return DONE
 }
 

@@ -4,6 +4,7 @@ import type { KubeClient } from '../../../kube/client/client.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../kube/client/kube-client.ts'
 import { KubeError } from '../../../kube/errors.ts'
 import { createGuestKinds, type GuestKinds } from './manifest/guest-kinds.ts'
+import type { StepResult } from './step-result.ts'
 
 /** The timeout for one request to a member, in milliseconds. */
 const GUEST_TIMEOUT_MS = 5_000
@@ -17,6 +18,10 @@ export interface Guest {
   readonly downloads: Map<string, string>
   /** The Secrets that were applied, as `namespace/name`. */
   readonly secrets: Set<string>
+  /** How far each run of Helm is. */
+  readonly releases: Map<string, StepResult>
+  /** Aborts when the member is forgotten. */
+  readonly signal: AbortSignal
   /** False once the member has shown that it does not support server-side apply. */
   serverSideApply: boolean
 }
@@ -35,6 +40,7 @@ export function createGuestSession(): GuestSession {
     if (connection === undefined) throw new KubeError('Unreachable', 'the member is not looked after any more')
     return connection.client
   }
+  const forgotten = new AbortController()
   const close = (): void => {
     connection?.client.close()
     connection = undefined
@@ -48,6 +54,8 @@ export function createGuestSession(): GuestSession {
       done: new Set(),
       downloads: new Map(),
       secrets: new Set(),
+      releases: new Map(),
+      signal: forgotten.signal,
       serverSideApply: true,
     },
     connect(kubeconfig) {
@@ -55,6 +63,9 @@ export function createGuestSession(): GuestSession {
       close()
       connection = { kubeconfig, client: createKubeClient({ kubeconfig, requestTimeoutMs: GUEST_TIMEOUT_MS }) }
     },
-    close,
+    close() {
+      forgotten.abort()
+      close()
+    },
   }
 }

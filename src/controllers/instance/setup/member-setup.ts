@@ -13,6 +13,7 @@ import type { Log } from '../../../kube/log.ts'
 import { applyAddons } from './addons.ts'
 import { applyLeadingFiles, runBootstraps, unsupportedJob } from './bootstraps/bootstraps.ts'
 import type { RunBootstrapJob } from './bootstraps/run-job.ts'
+import type { ChartInstaller } from './charts/installer.ts'
 import { createPublicFetch, type PublicFetch } from './fetch/fetch-public.ts'
 import { checkGates, impossibleGate } from './gates/check-gates.ts'
 import { createGuestSession, type GuestSession } from './guest.ts'
@@ -40,6 +41,8 @@ export interface MemberSetupDeps {
   readonly log: Log
   /** Runs the jobs of bootstraps. If absent, a bootstrap with a job fails as unsupported. */
   readonly runJob?: RunBootstrapJob
+  /** If absent, an addon with a chart fails. */
+  readonly charts?: ChartInstaller | undefined
   /** Reads URLs of addons and gates. Default: public https addresses only. */
   readonly fetch?: PublicFetch
 }
@@ -67,6 +70,7 @@ export function createMemberSetup(deps: MemberSetupDeps): MemberSetup {
     parse,
     clock: deps.clock,
     log: deps.log,
+    charts: deps.charts,
     runJob: deps.runJob,
     warn: (message) => {
       const key = `warning/${message}`
@@ -101,6 +105,7 @@ export function createMemberSetup(deps: MemberSetupDeps): MemberSetup {
     forget,
     close() {
       for (const uid of [...members.keys()]) forget(uid)
+      deps.charts?.close()
     },
   }
 }

@@ -2,6 +2,7 @@
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import type { RunBootstrapJob } from './bootstraps/run-job.ts'
+import type { ChartInstaller } from './charts/installer.ts'
 import type { PublicFetch } from './fetch/fetch-public.ts'
 import type { Guest } from './guest.ts'
 import type { ManifestParser } from './manifest/parse-manifest.ts'
@@ -14,6 +15,9 @@ export interface SetupContext {
   readonly log: Log
   readonly fetch: PublicFetch
   readonly parse: ManifestParser
+  readonly charts: ChartInstaller | undefined
+  /** Where objects go that name no namespace. Default: `default`. */
+  readonly namespace?: string | undefined
   readonly runJob: RunBootstrapJob | undefined
   /** Reports something that does not stop the setup. A repeated message is dropped. */
   readonly warn: (message: string) => void

@@ -1,5 +1,6 @@
 /** Applies one object to a member with server-side apply, or with create and merge patch if the server does not support that. */
 import type { DraftObject, KubeObject, ResourceType } from '../../../../api/resource.ts'
+import { isBuiltinGroup } from '../../../../base/builtin-group.ts'
 import type { WriteOptions } from '../../../../kube/client/client.ts'
 import { refOf } from '../../../../kube/client/request-path.ts'
 import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
@@ -14,16 +15,21 @@ const INTERNAL_SERVER_ERROR = 500
 
 /** @param owner what the object belongs to, for messages: `addon cni`. */
 export async function applyObject(
-  { guest, warn, request }: SetupContext,
+  { guest, warn, request, namespace = DEFAULT_NAMESPACE }: SetupContext,
   owner: string,
   manifest: ManifestObject,
 ): Promise<StepResult> {
   const { apiVersion, kind, position } = manifest
   const type = await guest.kinds.find(apiVersion, kind)
   if (type === undefined) {
+    // No CRD can add a kind to such a group.
+    if (isBuiltinGroup(apiVersion.replace(/\/?[^/]*$/, '')))
+      return failed(
+        `${owner}: ${position}: the cluster has no kind ${kind} in ${apiVersion}; correct kind or apiVersion`,
+      )
     return waiting(`${owner}: ${position}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
   }
-  const object = placed(manifest, type)
+  const object = placed(manifest, type, namespace)
   const where = `${owner}: ${position} (${kind} ${nameOf(object)})`
   try {
     const onWarning = (text: string): void => warn(`${where}: ${text}`)
@@ -44,7 +50,7 @@ function nameOf({ metadata: { name, namespace } }: DraftObject): string {
 }
 
 /** Places the object in its namespace, and drops the server-set fields that an exported object carries. */
-function placed(manifest: ManifestObject, type: ResourceType): DraftObject {
+function placed(manifest: ManifestObject, type: ResourceType, fallback: string): DraftObject {
   const {
     managedFields: _fields,
     resourceVersion: _version,
@@ -52,7 +58,7 @@ function placed(manifest: ManifestObject, type: ResourceType): DraftObject {
     namespace,
     ...metadata
   } = manifest.object.metadata
-  const place = type.namespaced ? { namespace: namespace || DEFAULT_NAMESPACE } : {}
+  const place = type.namespaced ? { namespace: namespace || fallback } : {}
   return { ...manifest.object, metadata: { ...metadata, ...place } }
 }
 

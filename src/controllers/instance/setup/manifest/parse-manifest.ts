@@ -59,11 +59,19 @@ async function contentOf(text: string): Promise<{ objects: ManifestObject[]; war
 /** `kubectl get -o yaml` and some generators wrap objects in a List. */
 function flattened(value: unknown, position: string): ManifestObject[] {
   const fields = fieldsOf(value, position)
+  if (isKustomization(fields))
+    throw new InvalidManifest(
+      `${position} is a kustomization; use the output of \`kubectl kustomize <folder>\` instead`,
+    )
   const kind = textOf(fields, 'kind', position)
   const { items } = fields
   if (!kind.endsWith('List') || !Array.isArray(items)) return [objectOf(fields, kind, position)]
   return items.flatMap((item: unknown, index) => flattened(item, `${position}, item ${index + 1}`))
 }
+
+/** Its file may leave out `apiVersion` and `kind`. Flux's kind of the same name is an ordinary object. */
+const isKustomization = ({ apiVersion, resources }: Record<string, unknown>): boolean =>
+  typeof apiVersion === 'string' ? apiVersion.startsWith('kustomize.config.k8s.io/') : Array.isArray(resources)
 
 function objectOf(fields: Record<string, unknown>, kind: string, position: string): ManifestObject {
   const apiVersion = textOf(fields, 'apiVersion', position)

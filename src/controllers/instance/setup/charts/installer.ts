@@ -1,0 +1,54 @@
+import { resolve } from 'node:path'
+import { LRUCache } from 'lru-cache'
+import type { Addon, Chart } from '../../../../api/v1alpha1/cluster-template.ts'
+import type { KubeClient } from '../../../../kube/client/client.ts'
+import { readClusterSecret } from '../../../../kube/cluster-secret.ts'
+import type { SetupRequest } from '../setup-request.ts'
+import { type ChartSettings, createHelm } from './helm.ts'
+import { pullChart, requireAllowed } from './pull-chart.ts'
+
+export type ChartAddon = Addon & { readonly chart: Chart }
+type Member = Pick<SetupRequest, 'namespace' | 'kubeconfig'>
+
+export interface ChartInstaller {
+  /** Rejects with a message for the author of the pool. */
+  install(addon: ChartAddon, member: Member, signal: AbortSignal): Promise<void>
+  /** Ends the downloads. */
+  close(): void
+}
+
+/** The members of a pool share a download, because registries limit their rate. */
+const ARCHIVES = { max: 32, ttl: 3_600_000 }
+
+export function createChartInstaller(host: KubeClient, settings: ChartSettings): ChartInstaller {
+  const withHelm = createHelm(settings)
+  const archives = new LRUCache<string, Buffer, { chart: Chart; namespace: string }>({
+    ...ARCHIVES,
+    async fetchMethod(_key, _stale, { signal, context: { chart, namespace } }) {
+      await requireAllowed(chart.repository ?? '', settings)
+      const secret = chart.secretRef
+        ? await readClusterSecret(host, { namespace, name: '' }, chart.secretRef)
+        : undefined
+      return await pullChart(withHelm, chart, secret, signal)
+    },
+  })
+  return {
+    close: () => archives.clear(),
+    async install({ name, namespace = 'default', chart }, member, signal) {
+      const { values = {}, wait, path, ...source } = chart
+      if (path !== undefined && !settings.isLocal) throw new Error('only `kobe up` reads local charts')
+      const context = { chart: source, namespace: member.namespace }
+      const archive = path === undefined ? await archives.forceFetch(JSON.stringify(context), { context }) : ''
+      const files = { kubeconfig: member.kubeconfig, 'values.json': JSON.stringify(values), 'chart.tgz': archive }
+      const flags = [
+        `--namespace=${namespace}`,
+        '--create-namespace',
+        '--values=values.json',
+        ...(wait ? ['--wait'] : []),
+      ]
+      await withHelm(files, signal, (run) =>
+        run('upgrade', '--install', ...flags, '--', name, path === undefined ? './chart.tgz' : resolve(path)),
+      )
+    },
+  }
+}

@@ -1,0 +1,2 @@
+colour: grey
+hookImage: busybox:1.35
