@@ -1,7 +1,9 @@
 /** The main way of a vkobe member on a real cluster, from the chart to the receipt. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { CleanupResult } from '../../../../src/client/wait-for-receipt.ts'
+import { SHOP, SHOP_FOLDER } from '../../../support/fixtures/shop-chart.ts'
 import { provenUids } from '../../../support/harness/receipts.ts'
+import { serveShopChart } from '../../../support/harness/vkobe/chart-repository.ts'
 import { KOBE_IMAGE } from '../../../support/harness/vkobe/images.ts'
 import {
   type ControlPlane,
@@ -74,7 +76,10 @@ export function leaseTests(started: () => VkobeWorld, controlPlane: ControlPlane
       await world.makePool(controlPlane, {
         vkobe: { controlPlane },
         ...ON_DEMAND,
-        addons: [{ name: 'web', manifest: WEB }],
+        addons: [
+          { name: 'web', manifest: WEB },
+          { name: 'shop', namespace: 'shop', chart: { ...SHOP, repository: await serveShopChart(world) } },
+        ],
         bootstraps: [{ name: 'team' }],
         readinessGates: [
           ...gates,
@@ -86,6 +91,11 @@ export function leaseTests(started: () => VkobeWorld, controlPlane: ControlPlane
       expect(await lease.kubectl(['get', 'namespaces'])).toContain('bootstrapped')
       expect(await lease.kubectl(['version'])).toContain(`Server Version: ${VERSIONS[controlPlane]}`)
       expect(await world.host('get', 'pods', `-n=${lease.hostNamespace}`)).toMatch(/web-.* Running/)
+    })
+
+    test('has the release of its chart, which the holder upgrades', async () => {
+      expect(await lease.helm('list', '-n=shop')).toMatch(/deployed\s+shop-1.2.3/)
+      expect(await lease.helm('upgrade', 'shop', SHOP_FOLDER, '-n=shop', '--set=colour=red')).toContain('REVISION: 2')
     })
 
     test('serves logs and exec, and its pods find a Service by name', async () => {

@@ -106,7 +106,8 @@ export class VkobeWorld extends K3sWorld {
     ]
     const ip = await this.host('get', `node/${CONTROL_NODE}`, '-o=jsonpath={.status.addresses[0].address}')
     const port = await this.host('get', 'service/outside', '-o=jsonpath={.spec.ports[0].nodePort}')
-    const sets = [...image, ...own, ...place, `publicUrl=https://${ip}:${port}`, ...settings].map(
+    const charts = ['extraEnv[0].name=KOBE_CHART_HOSTS', `extraEnv[0].value=${ip}`]
+    const sets = [...charts, ...image, ...own, ...place, `publicUrl=https://${ip}:${port}`, ...settings].map(
       (set) => `--set=${set}`,
     )
     await helm(this.cluster.kubeconfigPath, 'upgrade', '--install', 'kobe', CHART, `--namespace=${NAMESPACE}`, ...sets)
