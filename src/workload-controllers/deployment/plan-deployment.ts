@@ -50,7 +50,7 @@ export function planDeployment(observed: ObservedDeployment, now: number): Plan 
       ...made.actions,
       ...marks,
       ...scaled.actions,
-      ...cleanUp(deployment, old, status.isComplete),
+      ...cleanUp(deployment, old, status.isComplete && current !== undefined),
       ...markDeployment(deployment, made === NONE && current === undefined ? undefined : wanted),
     ],
     notes: [...made.notes, ...scaled.notes],
