@@ -1,10 +1,12 @@
 /** Charts as addons of embedded pools, with the real Helm. test/cluster/backends/vkobe installs one from Kobe's image. */
+
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import { cpSync, renameSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { delimiter, dirname, join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { readSeed } from '../../../src/backend-parts/velero/seed.ts'
@@ -148,6 +150,7 @@ describe.runIf(needs('kubectl'))('addons', { timeout: 240_000 }, () => {
     await setPool('local', [{ ...shop(), chart: { path: 'my-chart' } }, plain], ON_DEMAND)
     await expect.poll(() => statusOf('local'), POLL).toContain('the chart of addon shop cannot be read')
     cpSync(SHOP_FOLDER, join(kobe.dir, 'copy'), { recursive: true })
+    cpSync(kobe.hostKubeconfig, join(kobe.dir, 'copy', '.kobe', 'host.kubeconfig'))
     renameSync(join(kobe.dir, 'copy'), join(kobe.dir, 'my-chart'))
     await expect.poll(() => hashOf('local'), POLL).not.toBe('')
     const before = await hashOf('local')
@@ -155,6 +158,13 @@ describe.runIf(needs('kubectl'))('addons', { timeout: 240_000 }, () => {
     const kubeconfig = await lease('local', before)
     expect(await colourIn(kubeconfig)).toBe('pink')
     await kubectl(kubeconfig, ['-n=tools', 'get', 'configmap/a'])
+    const stored = await kubectl(kubeconfig, [
+      '-n=shop',
+      'get',
+      'secret/sh.helm.release.v1.shop.v1',
+      '-o=jsonpath={.data.release}',
+    ])
+    expect(gunzipSync(Buffer.from(atob(stored), 'base64')).toString()).not.toContain('host.kubeconfig')
   })
 
   test.each<[string, () => object, RegExp]>([

@@ -1,8 +1,10 @@
-import { resolve } from 'node:path'
+import { cp } from 'node:fs/promises'
+import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import type { Addon, Chart } from '../../../../api/v1alpha1/cluster-template.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
 import { readClusterSecret } from '../../../../kube/cluster-secret.ts'
+import { belongsToChart } from '../../../pool/chart-digest.ts'
 import type { SetupRequest } from '../setup-request.ts'
 import { type ChartSettings, createHelm } from './helm.ts'
 import { pullChart, requireAllowed } from './pull-chart.ts'
@@ -46,9 +48,11 @@ export function createChartInstaller(host: KubeClient, settings: ChartSettings):
         '--values=values.json',
         ...(wait ? ['--wait'] : []),
       ]
-      await withHelm(files, signal, (run) =>
-        run('upgrade', '--install', ...flags, '--', name, path === undefined ? './chart.tgz' : resolve(path)),
-      )
+      await withHelm(files, signal, async (run, folder) => {
+        if (path !== undefined)
+          await cp(path, join(folder, 'chart'), { recursive: true, dereference: true, filter: belongsToChart })
+        await run('upgrade', '--install', ...flags, '--', name, path === undefined ? './chart.tgz' : './chart')
+      })
     },
   }
 }
