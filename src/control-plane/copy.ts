@@ -58,6 +58,9 @@ function without(entry: Entry, field: string, keys: readonly string[]): string {
   const object = entry.copy()
   const part = object[field]
   if (isRecord(part)) for (const key of keys) delete part[key]
+  // kubectl repeats in this annotation what it has applied, which may be an export of the object.
+  const { annotations }: { annotations?: Record<string, string> } = object.metadata
+  delete annotations?.['kubectl.kubernetes.io/last-applied-configuration']
   return objectText(object)
 }
 

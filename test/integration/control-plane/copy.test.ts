@@ -45,3 +45,18 @@ test('only system:masters gets a copy, whatever RBAC grants, and only for a vali
   expect((await server.get('/copy')).status).toBe(405)
   for (const body of ['', '{', { secrets: 'all' }]) expect((await server.post('/copy', body)).status).toBe(400)
 })
+
+test('a copy leaves out a token that kubectl has repeated in its annotation', async () => {
+  const server = await start()
+  const annotations = {
+    'kubernetes.io/service-account.name': 'default',
+    'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"token":"hunter2"}}',
+  }
+  await server.post(`${SYSTEM}/secrets`, {
+    metadata: { name: 'exported', annotations },
+    type: 'kubernetes.io/service-account-token',
+  })
+  const { text } = await server.post('/copy', {})
+  expect(text).toContain('exported')
+  expect(text).not.toContain('hunter2')
+})
