@@ -1329,6 +1329,11 @@ const isBuiltinGroup = (group) => !group.includes(".") || GROUPS.has(group);
 init_is_record();
 const LEFT_OUT = "(left out)";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+const CREDENTIAL = /(passw(or)?d|passphrase|secret|token|credential|(private|api|access|secret)[-_]?key|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
+const URL_LOGIN = /(?<=:\/\/)(?:[^\s/:]*:(?!\d+\/)\S{1,256}|[^\s/@]+)(?=@)|(?<!\S)\S+(?=@(?:tcp|unix)\()/g;
+const ASSIGNED = /(?<=(?:passw(?:or)?d|token|secret|api[-_]?key)=)[^\s&;]+/gi;
+const withoutLogins = (text) => text.includes("PRIVATE KEY-----") ? LEFT_OUT : text.replace(URL_LOGIN, LEFT_OUT).replace(ASSIGNED, LEFT_OUT);
+const annotationOf = ([key, value]) => [key, CREDENTIAL.test(key) || /^\s*[[{]/.test(value) ? LEFT_OUT : value];
 function redact(object) {
 	const { managedFields: _bookkeeping, annotations, ...metadata } = object.metadata ?? {};
 	const kept = Object.entries(annotations ?? {}).filter(([key]) => key !== LAST_APPLIED);
@@ -1336,13 +1341,14 @@ function redact(object) {
 		...object,
 		metadata: {
 			...metadata,
-			annotations: Object.fromEntries(kept)
+			annotations: Object.fromEntries(kept.map(annotationOf))
 		}
 	});
 }
-function withoutValues(value, key) {
+function withoutValues(value, key = "") {
+	if (typeof value === "string") return withoutLogins(value);
 	if (Array.isArray(value)) {
-		if (key === "env" || key === "httpHeaders") return value.map(withoutValue);
+		if (/(^env|Env)(s|Vars)?$|^httpHeaders$/.test(key)) return value.map(withoutValue);
 		if (key === "args") return value.map(() => LEFT_OUT);
 		if (key === "command") return value.map((word, index) => index === 0 && !/\s/.test(word) ? word : LEFT_OUT);
 		return value.map((item) => withoutValues(item));
@@ -1354,8 +1360,6 @@ const withoutValue = (pair) => isRecord(pair) && "value" in pair ? {
 	...pair,
 	value: LEFT_OUT
 } : pair;
-const CREDENTIAL = /(passw(or)?d|passphrase|secret|token|credential|(private|api|access|secret)[-_]?key|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
-const URL_LOGIN = /(?<=:\/\/)[^\s/@]+(?=@)/g;
 function redactCustom(object) {
 	const parts = Object.entries(redact(object)).map(([name, part]) => {
 		return [name, withoutCredentials(part, ![
@@ -1369,11 +1373,9 @@ function redactCustom(object) {
 }
 function withoutCredentials(value, isSecret) {
 	if (Array.isArray(value)) return value.map((item) => withoutCredentials(item, isSecret));
-	if (!isRecord(value)) {
-		if (isSecret) return LEFT_OUT;
-		return typeof value === "string" ? value.replace(URL_LOGIN, LEFT_OUT) : value;
-	}
-	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutCredentials(part, isSecret || CREDENTIAL.test(name))]));
+	if (!isRecord(value)) return isSecret ? LEFT_OUT : value;
+	const labelOf = (name) => name === "value" && typeof value["name"] === "string" ? value["name"] : name;
+	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutCredentials(part, isSecret || CREDENTIAL.test(labelOf(name)))]));
 }
 // src/diagnostics/collect.ts
 const RESOURCES = [

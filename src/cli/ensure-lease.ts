@@ -27,6 +27,7 @@ export async function findByAlias(
 }
 
 function mismatchOf(lease: LeaseSummary, { pool, verified, from }: Wanted): string | undefined {
+  if (lease.kept_at !== undefined) return 'is kept after a failure, so others may have access to it'
   if (pool !== undefined && lease.profile !== pool) return `is a lease from ${lease.profile}, not from ${pool}`
   if (from !== undefined && lease.from !== from) return `is not a fork of ${from}`
   return verified && lease.cleanup_mode === undefined ? 'was leased without --verified' : undefined

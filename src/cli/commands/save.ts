@@ -10,7 +10,7 @@ import { UserError, usageError } from '../user-error.ts'
 export const saveCommand = defineCommand({
   details: [
     'Writes all objects of one moment, while the cluster goes on. `kobe lease` and `kobe with-lease` open the file with --from-file.',
-    `This works for leases of your own, of the backend embedded, with up to ${MAX_CONTENT_BYTES >> 20} MiB of objects.`,
+    `This works for any cluster of the backend embedded that you may open, with up to ${MAX_CONTENT_BYTES >> 20} MiB of objects.`,
     '',
     "The file holds the cluster's Secrets and is not encrypted, so it gets mode 0600. The cluster's own keys and tokens are left out.",
   ].join('\n'),
