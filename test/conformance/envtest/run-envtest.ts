@@ -18,6 +18,7 @@ interface Side {
   /** The words before a test program. */
   readonly prefix: readonly string[]
   readonly passed: Set<string>
+  readonly repeated: Set<string>
   readonly startSeconds: number[]
   cpuSeconds: number
 }
@@ -38,6 +39,7 @@ export async function runEnvtest(say: Say): Promise<number> {
     const side = (...words: string[]): Side => ({
       prefix: [...variables, ...words],
       passed: new Set(),
+      repeated: new Set(),
       startSeconds: [],
       cpuSeconds: 0,
     })
@@ -59,16 +61,24 @@ async function runPackage(side: Side, suites: string, name: string, work: string
   const [program, report] = [suiteProgram(suites, name), join(work, 'report.json')]
   const flags = name === PLAIN_PACKAGE ? PLAIN_FLAGS : ['-ginkgo.seed=1', `-ginkgo.json-report=${report}`]
   rmSync(report, { force: true })
-  const { stdout } = await run('sh', ['-c', 'env "$@"; times', 'sh', ...side.prefix, program, ...flags], {
+  const { stdout, stderr } = await run('sh', ['-c', 'env "$@"; times', 'sh', ...side.prefix, program, ...flags], {
     cwd: dirname(program),
     timeoutMs: 900_000,
   })
   await endLeftovers(work)
+  // The specs of one package share a port and do not wait for it to be closed. That ends their program without a report, on either side.
+  if (!existsSync(report) && /^panic: /m.test(stderr) && !side.repeated.has(name)) {
+    console.error(
+      `${name} is run once more, because its program crashed under ${side.prefix.join(' ')}:\n${stderr.slice(-2000)}`,
+    )
+    side.repeated.add(name)
+    return await runPackage(side, suites, name, work)
+  }
   // `times` ends with the user and system time of all children.
   for (const [, minutes, seconds] of [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2))
     side.cpuSeconds += 60 * Number(minutes) + Number(seconds)
   const passed = existsSync(report) ? passedSpecs(report) : (stdout.match(/(?<=--- PASS: )\S+/g) ?? [])
-  if (passed.length === 0) throw new Error(`no test of ${name} passed:\n${stdout.slice(-4000)}`)
+  if (passed.length === 0) throw new Error(`no test of ${name} passed:\n${(stdout + stderr).slice(-4000)}`)
   for (const [spec, copies] of Map.groupBy(passed, String))
     for (const index of copies.keys()) side.passed.add(`${name}: ${spec} #${index + 1}`)
   return passed.length
