@@ -75,7 +75,10 @@ export async function createGuests(cleanup: AsyncDisposableStack) {
 
   /** Stands in for healthy API servers and etcd members. Resolves with its port. */
   async function startProbeStub(members: () => readonly string[] = () => []): Promise<number> {
-    const stub = createSecureServer({ ...server, allowHTTP1: true }, ({ url }, response) => {
+    const stub = createSecureServer({ ...server, allowHTTP1: true }, async (request, response) => {
+      // An answer before the end of the request resets the stream, which curl reports as an error.
+      await new Promise((resolve) => request.resume().on('end', resolve))
+      const { url } = request
       if (url === '/etcdserverpb.Cluster/MemberList') {
         // The members of the response and the name of a member are both field 2.
         const second = (bytes: Iterable<number>) => [0x12, [...bytes].length, ...bytes]
