@@ -219,7 +219,7 @@ export const Reason = {
   HostFull: 'HostFull',
   /** Members are held back to keep the floor of an upgrade. */
   UpgradeFloor: 'UpgradeFloor',
-  /** The pool creates nothing: it is being deleted or paused. */
+  /** The pool creates nothing: it is being deleted, is paused, or lacks something that the message names. */
   Paused: 'Paused',
   /** Only outdated members are free, and the lease refuses them. */
   OnlyStale: 'OnlyStale',

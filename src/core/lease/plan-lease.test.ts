@@ -291,11 +291,13 @@ describe('waiting is explained (I7)', () => {
       { scaling: scaling({ minReady: 1, maxClusters: 1 }), ...spec },
       { status: { currentSpecHash: HASH_A, ...status } as NonNullable<typeof pool.status> },
     )
-  const blocked = anInstance({
-    conditions: [
-      { type: 'Provisioned', status: 'False', reason: 'Unschedulable', message: '', lastTransitionTime: at(T0) },
-    ],
-  })
+  const heldFor = (reason: string) =>
+    anInstance({
+      conditions: [
+        { type: 'Provisioned', status: 'False', reason: 'Unschedulable', message: '', lastTransitionTime: at(T0) },
+        { type: 'Notice', status: 'True', reason, message: '', lastTransitionTime: at(T0) },
+      ],
+    })
   const stale = { instances: [aReady({ specHash: HASH_B })] }
 
   test.each<[string, LeaseOptions, Partial<LeaseObserved>, string]>([
@@ -310,7 +312,8 @@ describe('waiting is explained (I7)', () => {
       { pool: small(), instances: [anInstance({ phase: 'Quarantined' })] },
       'Quarantined',
     ],
-    ['the host is full', {}, { instances: [blocked] }, 'HostFull'],
+    ['the host is full', {}, { instances: [heldFor('Unschedulable')] }, 'HostFull'],
+    ['the operator lacks a right', {}, { instances: [heldFor('HostRefused')] }, 'Paused'],
     ['only outdated members are free, and refused', { spec: { allowStale: false } }, stale, 'UpgradeFloor'],
     [
       'and the upgrade is paused',

@@ -74,7 +74,11 @@ function provisioning(context: WaitContext): LeaseCause | undefined {
   if (creating.some((member) => !member.unschedulable)) {
     return { reason: Reason.Warming, message: withPoolNotice('members are being created', context.pool) }
   }
-  return { reason: Reason.HostFull, message: `the host cannot take another member: ${blocked?.message ?? ''}` }
+  const why = blocked?.message ?? ''
+  // Members are also held for missing rights or settings, which no free room would bring.
+  return (blocked?.notice?.reason ?? Reason.Unschedulable) === Reason.Unschedulable
+    ? { reason: Reason.HostFull, message: `the host cannot take another member: ${why}` }
+    : { reason: Reason.Paused, message: `the pool cannot create members: ${why}` }
 }
 
 /** Something is free, but the lease refuses members of an earlier template. */
