@@ -53,6 +53,14 @@ function ingressTests(world: World): void {
     expect(JSON.stringify(await guest.get(INGRESS_CLASSES, { name: 'kobe' }))).toContain(name)
   })
 
+  test('is told when a later one claims its route', async () => {
+    const { guest, name } = world()
+    const later = { namespace: 'kube-public', name: 'later' }
+    await guest.create(INGRESSES, { metadata: later, spec: { rules: rules(name) } })
+    await expect.poll(events, SOON).toContain(`The Ingress kube-public/later also claims ${name}/.`)
+    await guest.delete(INGRESSES, later)
+  })
+
   test("shows the Events of the host's controller", async () => {
     const involvedObject = { ...twinRef('shop'), kind: 'Ingress', uid: (await twin())?.metadata.uid ?? '' }
     const metadata = { namespace: HOST_NAMESPACE, name: 'scheduled' }

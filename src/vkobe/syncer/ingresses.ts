@@ -1,8 +1,14 @@
 /** The part of the syncer that has the guest's Ingresses served by the host's controller. */
 import { SERVICES } from '../../api/builtin/core.ts'
-import { INGRESS_CLASSES, INGRESSES } from '../../api/builtin/networking.ts'
+import { INGRESS_CLASSES, INGRESSES, type Ingress } from '../../api/builtin/networking.ts'
 import type { KubeObject } from '../../api/resource.ts'
-import { BACKEND_LABEL, guestClass, planIngress, serviceNamesOf } from '../../core/sync/ingress/plan-ingress.ts'
+import {
+  BACKEND_LABEL,
+  guestClass,
+  planIngress,
+  routesOf,
+  serviceNamesOf,
+} from '../../core/sync/ingress/plan-ingress.ts'
 import { isSynced } from '../../core/sync/names.ts'
 import type { IngressSettings } from '../../core/sync/settings.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
@@ -19,6 +25,10 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
   const [ingresses, classes] = [guest.cache(INGRESSES), guest.cache(INGRESS_CLASSES)]
   const [services, backends] = [guest.cache(SERVICES), host.cache(SERVICES)]
   ingresses.addIndex('services', (one) => serviceNamesOf(one).map((name) => keyOf(one.metadata.namespace, name)))
+  ingresses.addIndex('routes', routesOf)
+  const sharing = (ingress: Ingress) => [
+    ...new Set(routesOf(ingress).flatMap((one) => ingresses.byIndex('routes', one))),
+  ]
   backends.addIndex('ingress', ingressKeys)
   const twins = createPairController(frame, {
     type: INGRESSES,
@@ -28,8 +38,10 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
         services: (pair.guest ? serviceNamesOf(pair.guest) : []).flatMap((one) => services.get(namespace, one) ?? []),
         backends: backends.byIndex('ingress', keyOf(namespace, name)),
         ownClasses: classes.list().flatMap((one) => (isSynced(one) ? [] : one.metadata.name)),
+        rivals: pair.guest ? sharing(pair.guest).filter((one) => objectKey(one) !== keyOf(namespace, name)) : [],
       }),
     sources: (controller) => [
+      enqueueOnChange(ingresses, controller, (one) => sharing(one).map(objectKey)),
       enqueueOnChange(services, controller, (one) => ingresses.byIndex('services', objectKey(one)).map(objectKey)),
       enqueueOnChange(backends, controller, ingressKeys),
       enqueueOnChange(classes, controller, () => ingresses.list().map(objectKey)),

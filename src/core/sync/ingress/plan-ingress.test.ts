@@ -30,6 +30,7 @@ const plan = (guest: Ingress | undefined, more: Partial<ObservedIngress> = {}) =
     services: [web],
     backends: [],
     ownClasses: [],
+    rivals: [],
     ...more,
   })
 
@@ -53,6 +54,7 @@ describe('an Ingress is refused, and its twin removed', () => {
 
   it.each<[string, Ingress, Service?]>([
     ['every host', ingress({ rules: [rule(undefined)] })],
+    ['a prefix of at most 41 characters', ingress({ rules: [rule(`${'a'.repeat(42)}-${OWN}`)] })],
     ['defaultBackend', ingress({ defaultBackend: backend })],
     ['annotations example.test/alias', ingress({}, { 'example.test/alias': 'other.example.test' })],
     ['A path may not', ingress({ rules: [rule(OWN, { path: '/`)||Host(`other' })] })],
@@ -68,7 +70,7 @@ describe('an Ingress is refused, and its twin removed', () => {
 })
 
 describe('the twin of an Ingress', () => {
-  it.each([rule(`api-${OWN}`), rule(OWN, { path: '/api(/|$)(.*)' })])('is created for %j', (one) => {
+  it.each([rule(`${'a'.repeat(41)}-${OWN}`), rule(OWN, { path: '/api(/|$)(.*)' })])('is created for %j', (one) => {
     expect(actionLines(plan(ingress({ rules: [one] })))).toEqual(['Create host Service', 'Create host Ingress'])
   })
 
@@ -76,6 +78,7 @@ describe('the twin of an Ingress', () => {
     const annotations = {
       ...{ 'example.test/size': '8m', 'example.test/login': 'off', 'certs.test/issuer': 'ca' },
       ...{ 'meta.helm.sh/release-name': 'shop', 'kubernetes.io/ingress.class': 'internal' },
+      ...{ 'cert-manager.io/cluster-issuer': 'ca', 'kubernetes.io/tls-acme': 'true' },
     }
     const { actions, notes } = plan(ingress({ tls: [{ hosts: ['other.test'], secretName: 'mine' }] }, annotations))
     const { object } = actions[1] as { object: Ingress }
@@ -97,6 +100,19 @@ describe('the twin of an Ingress', () => {
     expect([actionLines(planned), planned.notes]).toMatchObject([
       ['Create host Ingress'],
       [{ reason: 'ServiceMissing' }],
+    ])
+  })
+
+  it.each([{ number: 81 }, { name: 'http' }])('says that its Service lacks the port %j', (port) => {
+    const { notes } = plan(ingress({ rules: [rule(OWN, { backend: { service: { name: 'web', port } } })] }))
+    const message = `The Service web has no port ${Object.values(port)}, so its paths do not answer.`
+    expect(notes).toMatchObject([{ reason: 'ServiceMissing', message }])
+  })
+
+  it('names another Ingress with the same route, unless a controller of the guest serves that', () => {
+    const rivals = ['public', 'own'].map((name) => ({ ...ingress({ ingressClassName: name }), metadata: meta(name) }))
+    expect(plan(ingress(), { rivals, ownClasses: ['own'] }).notes).toMatchObject([
+      { reason: 'RouteConflict', message: expect.stringContaining(`/public also claims ${OWN}/.`) },
     ])
   })
 

@@ -9,6 +9,7 @@
  * Service has none, and one that loses its selector would lead to any address until the Ingress is removed.
  */
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
+import type { IngressServiceBackend, ServicePort } from '../../../api/builtin/generated/types.ts'
 import { INGRESSES, type Ingress } from '../../../api/builtin/networking.ts'
 import { type DraftObject, isDeleting } from '../../../api/resource.ts'
 import type { Note } from '../../../api/write.ts'
@@ -29,6 +30,8 @@ export interface ObservedIngress extends Pair<Ingress> {
   readonly backends: readonly Service[]
   /** The IngressClasses of controllers that run in the guest. */
   readonly ownClasses: readonly string[]
+  /** The guest's other Ingresses that have one of its routes. */
+  readonly rivals: readonly Ingress[]
 }
 
 /** Label of a host Service that was created for an Ingress. */
@@ -44,6 +47,12 @@ export const serviceNamesOf = (ingress: Ingress): string[] => [
   ...new Set(pathsOf(ingress).flatMap(({ backend }) => backend.service?.name ?? [])),
 ]
 
+/** A controller sends the requests of a route to one backend, however many Ingresses claim it. */
+export const routesOf = ({ spec }: Ingress): string[] =>
+  (spec?.rules ?? []).flatMap(({ host = '', http }) =>
+    (http?.paths ?? []).map(({ path = '/', pathType }) => `${host}${path}${pathType === 'Exact' ? ' (exact)' : ''}`),
+  )
+
 export function planIngress(observed: ObservedIngress): Plan {
   const { guest, host, services, backends, settings, ownClasses } = observed
   if (host !== undefined && guestOf(host) === undefined) return NOTHING
@@ -56,7 +65,7 @@ export function planIngress(observed: ObservedIngress): Plan {
   }
   return {
     actions: [...planBackends(guest, observed), ...planTwin(guest, observed), ...planStatus(guest, host)],
-    notes: notesOf(guest, services),
+    notes: notesOf(guest, observed),
   }
 }
 
@@ -125,12 +134,27 @@ function planStatus(guest: Ingress, host: Ingress | undefined): Action[] {
   return [{ kind: 'PatchStatus', side: 'guest', type: INGRESSES, object: guest, status: { loadBalancer: { ingress } } }]
 }
 
-function notesOf(guest: Ingress, services: readonly Service[]): Note[] {
-  const missing = serviceNamesOf(guest).filter((name) => !services.some(({ metadata }) => metadata.name === name))
+/** What a backend names and the guest lacks, as the beginning of a sentence. */
+function missingOf({ name, port }: IngressServiceBackend, services: readonly Service[]): string[] {
+  const service = services.find(({ metadata }) => metadata.name === name)
+  if (service === undefined) return [`The Service ${name} does not exist`]
+  const isNamed = (one: ServicePort): boolean => (port?.name ? one.name === port.name : one.port === port?.number)
+  return service.spec?.ports?.some(isNamed) ? [] : [`The Service ${name} has no port ${port?.name || port?.number}`]
+}
+
+function notesOf(guest: Ingress, { services, rivals, ownClasses }: ObservedIngress): Note[] {
+  const missing = pathsOf(guest).flatMap(({ backend: { service } }) => (service ? missingOf(service, services) : []))
+  const conflictWith = (rival: Ingress): Note => {
+    const shared = routesOf(rival).filter((route) => routesOf(guest).includes(route))
+    const other = `${rival.metadata.namespace}/${rival.metadata.name}`
+    return warning(
+      'RouteConflict',
+      `The Ingress ${other} also claims ${shared.join(', ')}. Only one gets the requests.`,
+    )
+  }
   return [
-    ...missing.map((name) =>
-      warning('ServiceMissing', `The Service ${name} does not exist, so its paths do not answer.`),
-    ),
+    ...[...new Set(missing)].map((what) => warning('ServiceMissing', `${what}, so its paths do not answer.`)),
+    ...rivals.filter((rival) => !ownClasses.includes(classOf(rival))).map(conflictWith),
     ...ignored(guest.spec?.tls?.some(({ secretName }) => secretName) ? ['spec.tls.secretName'] : []),
   ]
 }

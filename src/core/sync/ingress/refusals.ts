@@ -7,7 +7,7 @@ import type { IngressSettings } from '../settings.ts'
 
 export const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 
-/** Deployment tools keep their records in these. */
+/** Deployment tools keep their records in these, or they ask for a certificate, which the host's controller has already. */
 const ALWAYS_IGNORED = [
   CLASS_ANNOTATION,
   'kubectl.kubernetes.io/*',
@@ -20,27 +20,38 @@ const ALWAYS_IGNORED = [
   'argocd.argoproj.io/*',
   'kustomize.toolkit.fluxcd.io/*',
   'kapp.k14s.io/*',
+  'cert-manager.io/*',
+  'acme.cert-manager.io/*',
+  'kubernetes.io/tls-acme',
 ]
 
 /** Controllers put the path into their configuration, where a quote or a brace could begin a rule for another host. */
 const PLAIN_PATH = /^[\w/.~%:@!$&*+,=()|?^[\]-]*$/
+
+const LONGEST_LABEL = 63
 
 export const pathsOf = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
 
 /** Each entry is a sentence. `services` holds those that the Ingress names. */
 export function refusalsOf(ingress: Ingress, services: readonly Service[], settings: IngressSettings): string[] {
   const { host } = settings
-  const hosts = (ingress.spec?.rules ?? []).map((rule) => rule.host ?? '').filter((one) => !isOwnHost(one, host))
+  const hosts = (ingress.spec?.rules ?? []).map((rule) => rule.host ?? '')
   const paths = pathsOf(ingress)
   const lines: [readonly string[], (list: string) => string][] = [
     [
-      hosts.map((one) => one || 'every host'),
+      hosts.filter((one) => !isOwnHost(one, host)).map((one) => one || 'every host'),
       (list) => `It may not serve ${list}. Use the host ${host}, or PREFIX-${host}.`,
+    ],
+    [
+      hosts.filter((one) => isOwnHost(one, host) && one.indexOf('.') > LONGEST_LABEL),
+      (list) =>
+        `DNS cannot resolve ${list}. Use a prefix of at most ${LONGEST_LABEL - 1 - host.indexOf('.')} characters.`,
     ],
     [ingress.spec?.defaultBackend ? [host] : [], (own) => `It may not have a defaultBackend. Add a rule for ${own}.`],
     [
       Object.keys(ingress.metadata.annotations ?? {}).filter((key) => !isAccepted(key, settings)),
-      (list) => `The pool does not allow the annotations ${list}. Remove them, or ask its administrator.`,
+      (list) =>
+        `The pool does not allow the annotations ${list}. Remove them, or have them added to its allowedAnnotations or ignoredAnnotations.`,
     ],
     [
       paths.flatMap(({ path = '' }) => (PLAIN_PATH.test(path) ? [] : path)),
