@@ -40,7 +40,8 @@ interface RequestFacts {
 /** @throws ApiError 405 */
 export function attributesOf({ user, method, path, query, address }: RequestFacts): Attributes {
   if (address === undefined) return { user, verb: method.toLowerCase(), path }
-  const verb = verbOf(method, address, query)
+  // A proxy also passes on OPTIONS. It has no verb, so only a rule with `*` allows it.
+  const verb = method === 'OPTIONS' && /^proxy(\/|$)/.test(address.subresource) ? '' : verbOf(method, address, query)
   return { user, verb, resource: resourceOf(address, verb, query) }
 }
 

@@ -101,8 +101,8 @@ test('a log is streamed until its client leaves, and a refusal becomes a Status'
   expect(await call('GET', `${PODS}/web/log?previous=true`)).toMatch(/^400 .*"message":"no earlier container"/)
 })
 
-test('the proxy needs the address of a pod', async () => {
-  expect(await call('GET', `${PODS}/web:80/proxy/metrics`)).toMatch(/^400 .*address not allowed/)
+test.each(['GET', 'OPTIONS'])('the proxy takes %s, and needs the address of a pod', async (method) => {
+  expect(await call(method, `${PODS}/web:80/proxy/metrics`)).toMatch(/^400 .*address not allowed/)
   expect(await call('PUT', '/api/v1/namespaces/default/services/absent/proxy')).toMatch(/^404 .*not found/)
 })
 
