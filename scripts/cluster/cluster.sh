@@ -107,7 +107,7 @@ machines() {
   launch control
   link_machine
   for n in $(seq "$1"); do boot_node "node$n"; done
-  in_control ip route add "$net.255.0/24" via "$net.0.11"
+  in_control ip route add "$net.254.0/23" via "$net.0.11"
 }
 
 up() {
@@ -117,7 +117,7 @@ up() {
   launch control
   link_machine
   for n in $(seq "$nodes"); do boot_node "node$n"; done
-  in_control ip route add "$net.255.0/24" via "$net.0.11" # services are reached from outside by way of the first node
+  in_control ip route add "$net.254.0/23" via "$net.0.11" # services are reached from outside by way of the first node
   export KUBECONFIG=$dir/kubeconfig
   await 120 kubectl get --raw /readyz
   await 30 eval 'dns_service | kubectl apply -f -'
@@ -129,7 +129,7 @@ up() {
 
 make_credentials() {
   local api=(--cert-dir "$dir/pki" --kubernetes-version "$(kubeadm version -o short)" --apiserver-advertise-address "$net.0.1")
-  kubeadm init phase certs all "${api[@]}" --service-cidr "$net.255.0/24" --apiserver-cert-extra-sans 127.0.0.1
+  kubeadm init phase certs all "${api[@]}" --service-cidr "$net.254.0/23" --apiserver-cert-extra-sans 127.0.0.1
   kubeadm init phase kubeconfig super-admin "${api[@]}" --apiserver-bind-port "16${net#10.}" --kubeconfig-dir "$dir"
   sed "s/$net.0.1:/127.0.0.1:/" "$dir/super-admin.conf" >"$dir/kubeconfig"
   chmod 600 "$dir/kubeconfig"

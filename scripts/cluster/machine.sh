@@ -53,7 +53,7 @@ run_control() {
   nsenter --net=/proc/self/fd/9 etcd --data-dir /var/lib/etcd --listen-client-urls "$etcd" --advertise-client-urls "$etcd" \
     --listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" --initial-cluster "default=$peers" --logger zap &>etcd.log &
   nsenter --net=/proc/self/fd/9 kube-apiserver --etcd-servers "$etcd" --secure-port "16$n" --advertise-address "$net.0.1" \
-    --service-cluster-ip-range "$net.255.0/24" --authorization-mode RBAC --allow-privileged --client-ca-file "$pki/ca.crt" \
+    --service-cluster-ip-range "$net.254.0/23" --authorization-mode RBAC --allow-privileged --client-ca-file "$pki/ca.crt" \
     --tls-cert-file "$pki/apiserver.crt" --tls-private-key-file "$pki/apiserver.key" --kubelet-preferred-address-types InternalIP \
     --kubelet-client-certificate "$pki/apiserver-kubelet-client.crt" --kubelet-client-key "$pki/apiserver-kubelet-client.key" \
     --service-account-issuer https://kubernetes.default.svc.cluster.local \
