@@ -5,9 +5,10 @@ set -eu
 
 on_node() { nsenter -t 1 -m -- "$@"; }
 
-# A program that is running cannot be overwritten, only replaced.
+# A program that is running cannot be overwritten, only replaced. The old one is kept for a rollback.
 install_program() {
   path=/host$(on_node sh -c "command -v $1")
+  cmp -s "/upgrade/$1" "$path" || cp -p "$path" "$path.old"
   cp "/upgrade/$1" "$path.new"
   mv "$path.new" "$path"
 }

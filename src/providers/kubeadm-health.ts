@@ -71,7 +71,7 @@ async function probe(api: ClusterApi, pod: ClusterPod): Promise<string | undefin
 }
 
 /** By node name. */
-function staticPods({ pods }: ClusterApi, component: string): ReadonlyMap<string | undefined, ClusterPod> {
+export function staticPods({ pods }: ClusterApi, component: string): ReadonlyMap<string | undefined, ClusterPod> {
   const matching = pods
     .list()
     .filter(

@@ -19,7 +19,7 @@ export type Pod = k8s.Pod
 /** What a pod, or a pod template, asks of a node's labels and taints. */
 export type NodeConstraints = Pick<PodSpec, 'nodeSelector' | 'affinity' | 'tolerations'>
 
-export type TrimmedContainer = Pick<Container, 'restartPolicy' | 'resources'> & {
+export type TrimmedContainer = Pick<Container, 'image' | 'restartPolicy' | 'resources'> & {
   readonly ports?: readonly Partial<ContainerPort>[]
 }
 

@@ -9,9 +9,9 @@ import { createPlayedCluster } from '../../support/fakes/played-cluster.ts'
 
 const [OLD, NEW] = ['v1.33.4+k3s1', 'v1.34.3+k3s1']
 
-function createWorld(upgrade: object = { image: 'registry.test:5000/upgrade' }) {
+function createWorld(upgrade: object = { image: 'registry.test:5000/upgrade' }, type = 'worker') {
   const played = createPlayedCluster()
-  const node = played.addNode('w1')
+  const node = played.addNode('w1', type)
   const start = Date.now()
   const time = { minutes: 0 }
   const provider = createRebootProvider({ clock: { ...systemClock, now: () => start + time.minutes * 60_000 } })
@@ -28,12 +28,14 @@ function createWorld(upgrade: object = { image: 'registry.test:5000/upgrade' }) 
   const report = (kubeletVersion: string) => Object.assign(node.status!, { nodeInfo: { kubeletVersion } })
   report(OLD)
   return {
+    played,
     node,
     time,
     provider,
     target,
     jobs,
     report,
+    serve: (image: string) => Object.assign(played.pods.get('kube-apiserver-w1')!.spec!, { containers: [{ image }] }),
     machine: async (operation?: string) => (await provider.listMachines(target(operation)))[0]!,
     play: async (state: ContainerState) => played.setJobPod((await jobs()).at(-1)!, state),
     exit: (exitCode: number, message = ''): ContainerState => ({
@@ -89,6 +91,32 @@ test('a node is not done while its Job runs, and is done although that Job is ki
   await play(exit(137))
   const { kubernetesVersion, failure } = await machine()
   expect([kubernetesVersion, failure, await jobs()]).toEqual([NEW, undefined, []])
+})
+
+test('a Job that fails by itself keeps its log, although its node has the new version', async () => {
+  const { provider, target, machine, play, exit, report, jobs, time } = createWorld()
+  await provider.upgradeMachine(target(), 'w1', NEW)
+  report(NEW)
+  await play(exit(1))
+  time.minutes = 60
+  expect([(await machine()).kubernetesVersion, (await jobs()).length]).toEqual([NEW, 1])
+})
+
+test('a control node whose kubelet alone is new still gets its Jobs, and is not done before its API server', async () => {
+  const world = createWorld({ image: 'upgrade', clusterArgs: ['apply'] }, 'control')
+  const { provider, target, machine, play, exit, report, serve, time } = world
+  report(NEW)
+  serve(`registry.test:5000/kube-apiserver:v1.33.4@sha256:${'0'.repeat(64)}`)
+  expect((await machine()).kubernetesVersion).toBe('v1.33.4')
+  expect(await provider.clusterUpgradeStep(target(), 'w1', NEW)).toEqual({ done: false })
+  await play(exit(0))
+  await provider.upgradeMachine(target(), 'w1', NEW)
+  for (const job of await world.jobs()) world.played.setJobPod(job, exit(0))
+  time.minutes = 6
+  expect((await machine()).failure?.message).toContain('the API server still reports v1.33.4')
+  serve('registry.test:5000/kube-apiserver:v1.34.3')
+  const { kubernetesVersion, failure } = await machine()
+  expect([kubernetesVersion, failure]).toEqual([NEW, undefined])
 })
 
 test.each<[string, number, number, boolean, string | undefined]>([

@@ -182,6 +182,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       expect(await versions()).toEqual(ALL_NODES.map(() => `v${CURRENT}`))
       for (const node of CONTROL_NODES) {
         const server = `--server=https://${machines.addressOf(node)}:6443`
+        expect(await machines.sh(node, '"$(command -v kubelet).old" --version')).toContain(PREVIOUS)
         expect(JSON.parse(await kubectl(kubeconfig, [server, 'get', '--raw=/version'])).gitVersion).toBe(`v${CURRENT}`)
       }
     })
