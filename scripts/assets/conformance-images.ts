@@ -21,7 +21,6 @@ import { sharedCache } from './cache.ts'
 import { ensureContainers, unpackBusybox } from './containers.ts'
 import { unpackPackages } from './debian.ts'
 import { packImage } from './image-archive.ts'
-import { ensureKubernetes } from './kubernetes.ts'
 import { ensureImageProgram, kubernetesSource } from './kubernetes-from-source.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
@@ -36,7 +35,8 @@ const NAMES = {
   web: [`${E2E}/nginx:1.15-4`, `${E2E}/nginx:1.27-0`, `${E2E}/nautilus:1.8`],
   nonewprivs: [`${E2E}/nonewprivs:1.4`],
   'sample-apiserver': [`${E2E}/sample-apiserver:1.29.2`],
-  etcd: ['registry.k8s.io/etcd:3.6.8-0'],
+  // The second replaces the members' usual stand-in. With etcd 3.4, their API server fails watches that name no resourceVersion.
+  etcd: ['registry.k8s.io/etcd:3.6.8-0', 'registry.k8s.io/etcd:3.6.5-0'],
 }
 export const CONFORMANCE_IMAGES = Object.values(NAMES).flat()
 
@@ -114,10 +114,7 @@ function packAll(debian: string): void {
   pack('sample-apiserver', { Entrypoint: ['/sample-apiserver'] }, () =>
     add(ensureImageProgram(ROOT, 'k8s.io/sample-apiserver'), 'sample-apiserver'),
   )
-  pack('etcd', {}, () => {
-    add(join(folderOf(ensureKubernetes()), 'bin', 'etcd'), 'usr/local/bin/etcd')
-    add(join(debian, LIBRARIES, basename(LOADER)), LOADER)
-  })
+  pack('etcd', {}, () => add(ensureImageProgram(ROOT, 'go.etcd.io/etcd/server/v3'), 'usr/local/bin/etcd'))
 }
 
 /** The first process of a container ignores SIGTERM unless it handles it. */

@@ -22,6 +22,13 @@ interface Program {
   readonly command?: readonly string[]
 }
 
+const ETCD: Program = {
+  name: 'etcd',
+  module: 'etcd',
+  package: 'go.etcd.io/etcd/server/v3',
+  version: 'etcd Version: 3.6.16',
+}
+
 const PROGRAMS: readonly Program[] = [
   {
     name: 'kube-apiserver',
@@ -35,7 +42,7 @@ const PROGRAMS: readonly Program[] = [
     package: 'k8s.io/kubernetes/cmd/kube-controller-manager',
     version: `Kubernetes v${RECORDED_VERSION}`,
   },
-  { name: 'etcd', module: 'etcd', package: 'go.etcd.io/etcd/server/v3', version: 'etcd Version: 3.6.16' },
+  ETCD,
 ]
 
 const E2E_SUITE: Program = {
@@ -75,7 +82,8 @@ export const ensureE2eSuite = (root: string): string | undefined => ensure(E2E_S
 
 /** Returns the path of a program that the suite runs in pods. @throws Error if it cannot be built */
 export function ensureImageProgram(root: string, goPackage: string): string {
-  const file = ensure({ name: basename(goPackage), module: 'kubernetes', package: goPackage }, root)
+  const isEtcd = goPackage === ETCD.package
+  const file = ensure(isEtcd ? ETCD : { name: basename(goPackage), module: 'kubernetes', package: goPackage }, root)
   if (file === undefined) throw new Error(`${goPackage} cannot be built without Go.`)
   return file
 }
