@@ -92,6 +92,12 @@ describe('credentials', () => {
     expect(holders.map(({ name }) => name)).toEqual(['syncer'])
   })
 
+  it('of pods can be verified with keys from an address that the certificate names', () => {
+    const input = { ...inputOf(template()), forFingerprint: false }
+    const flag = '--service-account-jwks-uri=https://kubernetes.default.svc.cluster.local/openid/v1/jwks'
+    expect(JSON.stringify(serverStatefulSet(input))).toContain(flag)
+  })
+
   it('that are mounted exist, and those of the admin are not mounted', async () => {
     const mounted = pod.volumes.flatMap(({ secret }) => secret?.items ?? []).map(({ key }) => key)
     const made = Object.keys(await newAuthorities(inputOf(template())))

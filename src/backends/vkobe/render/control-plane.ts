@@ -66,6 +66,8 @@ export function etcdCommand(input: VkobeInput): string[] {
   ]
 }
 
+const ISSUER = 'https://kubernetes.default.svc.cluster.local'
+
 export const apiServerCommand = (input: VkobeInput): string[] => [
   '/usr/local/bin/kube-apiserver',
   ...storeFlags(input),
@@ -92,7 +94,9 @@ export const apiServerCommand = (input: VkobeInput): string[] => [
   '--requestheader-extra-headers-prefix=X-Remote-Extra-',
   `--proxy-client-cert-file=${PKI_DIR}/front-proxy-client.crt`,
   `--proxy-client-key-file=${PKI_DIR}/front-proxy-client.key`,
-  '--service-account-issuer=https://kubernetes.default.svc.cluster.local',
+  `--service-account-issuer=${ISSUER}`,
+  // The default is the address of this pod, which the server's certificate does not name.
+  ...(input.forFingerprint ? [] : [`--service-account-jwks-uri=${ISSUER}/openid/v1/jwks`]),
   `--service-account-key-file=${PKI_DIR}/sa.pub`,
   `--service-account-signing-key-file=${PKI_DIR}/sa.key`,
   ...input.cluster.serverArgs,
