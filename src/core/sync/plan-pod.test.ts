@@ -110,7 +110,7 @@ describe('the life of a pod', () => {
 
   test('a token is renewed after 80% of its life or after a day, and once its pod has a node', () => {
     const guest = started(TOKEN)
-    const due = (ms: number, node = guest.spec.nodeName ?? '') => {
+    const due = (ms: number, node = guest.spec.nodeName ?? '', status = RUNNING) => {
       const metadata = twinMeta(guest)
       const tokenSecret = {
         metadata: {
@@ -118,11 +118,13 @@ describe('the life of a pod', () => {
           annotations: { ...metadata.annotations, [RENEW_AT]: at(ms), 'vkobe.kobe.kunobi.ninja/node': node },
         },
       }
-      return plan(guest, twinOf(guest), { tokenSecret })
+      return plan(guest, twinOf(guest, status), { tokenSecret })
     }
     expect([actionLines(due(60_000)), due(60_000).requeueAfterMs]).toEqual([[STATUS], 60_000])
     expect(actionLines(due(0))).toEqual([STATUS, 'WriteTokens'])
-    expect(actionLines(due(60_000, ''))).toEqual([STATUS, 'WriteTokens'])
+    expect(actionLines(due(60_000, '', { phase: 'Pending' }))).toEqual([STATUS, 'WriteTokens'])
+    // A running pod has mounted the first token, and its kubelet must look again.
+    expect(actionLines(due(60_000, ''))).toEqual([STATUS, 'WriteTokens', 'StrategicPatch host Pod'])
     expect([600, 31_536_000].map(renewAfterMs)).toEqual([480_000, 86_400_000])
   })
 })

@@ -35,7 +35,7 @@ import { planReference } from './plan-reference.ts'
 import { planChanges, planDebugging } from './pod-changes.ts'
 import { conditionOf, guestStatus, lostStatus, pendingStatus, wasScheduled } from './pod-status.ts'
 import { planGate } from './readiness-gate.ts'
-import { planTokens } from './tokens.ts'
+import { planRemount, planTokens } from './tokens.ts'
 
 export interface Referred extends Omit<HostPodInput, 'guest' | keyof Surroundings> {
   readonly claims: ReadonlyMap<string, Pair<PersistentVolumeClaim>>
@@ -182,6 +182,7 @@ function planRunning(observed: ObservedPod, running: { guest: Pod; host: Pod; st
       ...tokens.actions,
       ...debugging.actions,
       ...planChanges(guest, host),
+      ...planRemount(host, tokenSecret),
     ],
     notes: ignored(debugging.dropped),
     requeueAfterMs: tokens.requeueAfterMs,

@@ -1,12 +1,12 @@
 /** The guest's ServiceAccount tokens reach a pod through one Secret on the host. They are bound to the guest's pod and end with it. */
 import type { Secret } from '../../api/builtin/core.ts'
 import type { ServiceAccountTokenProjection } from '../../api/builtin/generated/types.ts'
-import type { Pod } from '../../api/builtin/pod.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { DAY_MS } from '../../base/day.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type HostPlace, hashedName, hostMetadata, syncerKey } from './names.ts'
-import { NOTHING, type Plan, type TokenRequest } from './plan.ts'
+import { type Action, NOTHING, type Plan, type TokenRequest } from './plan.ts'
 import { fileSourcesOf } from './pod-model.ts'
 
 export const RENEW_AT = syncerKey('renew-at')
@@ -41,4 +41,11 @@ export function planTokens(pod: Pod, secret: Secret | undefined, place: HostPlac
   return {
     actions: [{ kind: 'WriteTokens', pod, requests, secret: { ...secret, metadata: { ...metadata, annotations } } }],
   }
+}
+
+/** A kubelet reads a changed Secret when the pod changes, or else after a minute. A pod that is still starting changes anyway. */
+export function planRemount(host: Pod, secret: Secret | undefined): Action[] {
+  if (host.status?.phase !== 'Running' || secret?.metadata.annotations?.[ISSUED_ON] !== '') return []
+  const metadata = { annotations: { [ISSUED_ON]: host.spec.nodeName } }
+  return [{ kind: 'StrategicPatch', side: 'host', type: PODS, object: host, metadata }]
 }
