@@ -7,13 +7,12 @@ import { requireServerRuntime } from '../listener-options.ts'
 import { UserError, usageError } from '../user-error.ts'
 
 /**
- * The syncer mostly waits, and every member pays for its memory. So V8 only interprets it, leaves the HTTP parser unoptimized
- * and keeps the heap tight. NODE_OPTIONS does not accept these flags.
+ * The syncer mostly waits, and every member pays for its memory. So V8 uses only its baseline compilers, also for the HTTP
+ * parser, and keeps the heap tight. NODE_OPTIONS does not accept these flags.
  */
 const SMALL_MEMORY = [
   '--no-turbofan',
   '--no-maglev',
-  '--no-sparkplug',
   '--no-wasm-tier-up',
   '--no-wasm-dynamic-tiering',
   '--optimize-for-size',

@@ -17,17 +17,18 @@ export type Writer = (write: Write) => Promise<KubeObject | undefined>
 
 export function createWriter(client: KubeClient, fieldManager: string): Writer {
   const written = new Map<string, KubeObject>()
+  const options = { fieldManager, slim: true }
 
   async function change(write: Exclude<Write, { kind: 'Create' | 'Delete' | 'Bind' }>) {
     const { type, object } = write
     if (write.kind === 'Replace') return await client.replace(type, object, { fieldManager })
     const patch = patchOf(write, written.get(object.metadata.uid) ?? object)
     const subresource = write.kind === 'PatchStatus' ? 'status' : write.subresource
-    return patch && (await client.patch(type, refOf(object), patch, omitUndefined({ fieldManager, subresource })))
+    return patch && (await client.patch(type, refOf(object), patch, omitUndefined({ ...options, subresource })))
   }
 
   return async (write) => {
-    if (write.kind === 'Create') return await client.create(write.type, write.object, { fieldManager })
+    if (write.kind === 'Create') return await client.create(write.type, write.object, options)
     if (write.kind === 'Delete') return await remove(client, write)
     if (write.kind === 'Bind') return await bind(client, write)
     const answer = await ignoreNotFound(change(write))

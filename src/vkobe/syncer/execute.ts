@@ -11,7 +11,7 @@ import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { requestToken } from '../../kube/request-token.ts'
 import type { Frame } from './frame.ts'
 
-export const FIELD_MANAGER = { fieldManager: 'kobe-syncer' } as const
+export const FIELD_MANAGER = { fieldManager: 'kobe-syncer', slim: true } as const
 
 export async function execute(frame: Frame, actions: readonly Action[]): Promise<void> {
   const { fieldManager } = FIELD_MANAGER

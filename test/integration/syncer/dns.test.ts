@@ -76,6 +76,18 @@ describe("the guest's DNS server", () => {
     expect(await overUdp(query(inGuest('web'), 'AAAA'))).toMatchObject({ rcode: 'NOERROR', answers: [] })
   })
 
+  it('finds a pod of a headless Service by its address, also after that has changed', async () => {
+    await world.create('db', { clusterIP: 'None' })
+    const ref = { namespace: 'default', name: 'db-1' }
+    const at = (address: string) => ({ endpoints: [{ addresses: [address], hostname: 'db-0' }] })
+    const metadata = { ...ref, labels: { [SERVICE_NAME_LABEL]: 'db' } }
+    await world.guest.create(ENDPOINT_SLICES, { metadata, addressType: 'IPv4', ...at('198.51.100.7') })
+    await expect.poll(() => world.resolver.reverse('198.51.100.7'), SOON).toEqual([`db-0.${inGuest('db')}`])
+    await world.guest.patch(ENDPOINT_SLICES, ref, { type: 'merge', body: at('198.51.100.8') })
+    await expect.poll(() => world.resolver.reverse('198.51.100.8'), SOON).toHaveLength(1)
+    expect(await overUdp(query('7.100.51.198.in-addr.arpa', 'PTR'))).toMatchObject({ rcode: 'NXDOMAIN' })
+  })
+
   it('forwards other names, follows an ExternalName, and fetches a large answer over TCP', async () => {
     expect(await world.resolver.resolve4('example.test')).toEqual(['203.0.113.1'])
     expect(await world.resolver.resolve4('large.test')).toHaveLength(50)

@@ -50,7 +50,7 @@ export const isWithin = (name: string, domain: string): boolean => name === doma
  * takes NXDOMAIN for one address family as the answer for both.
  */
 export function recordsOf(name: string, zone: Zone): readonly DnsRecord[] | undefined {
-  if (!isWithin(name, zone.domain)) return some(zone.servicesAt(name).flatMap((one) => pointers(name, one, zone)))
+  if (!isWithin(name, zone.domain)) return reverseRecords(name, zone)
   if (name === zone.domain) return [soaOf(zone)]
   const [kind, namespace, ...rest] = name
     .slice(0, -zone.domain.length - 1)
@@ -60,6 +60,9 @@ export function recordsOf(name: string, zone: Zone): readonly DnsRecord[] | unde
   if (kind === 'pod') return podRecords(name, rest)
   return kind === 'svc' ? namespaceRecords(name, namespace, rest, zone) : undefined
 }
+
+const reverseRecords = (name: string, zone: Zone): readonly DnsRecord[] | undefined =>
+  name.endsWith('.arpa') ? some(zone.servicesAt(name).flatMap((one) => pointers(name, one, zone))) : undefined
 
 /** Tells resolvers how long they may remember that a name or a type is absent. */
 export function soaOf({ domain }: Zone): DnsRecord {

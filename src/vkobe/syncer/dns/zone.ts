@@ -8,11 +8,17 @@ import type { Informer } from '../../../kube/cache/informer.ts'
 import { keyOf } from '../../../kube/object-key.ts'
 
 export function zoneOf(domain: string, services: Informer<Service>, slices: Informer<EndpointSlice>): Zone {
-  const reversed = (addresses: readonly string[]): string[] => addresses.flatMap((one) => reverseName(one) ?? [])
+  const reversed = (addresses: readonly string[] = []): string[] => addresses.flatMap((one) => reverseName(one) ?? [])
   services.addIndex('namespace', ({ metadata }) => [metadata.namespace ?? ''])
   services.addIndex('reverse', ({ spec }) => reversed([spec?.clusterIP ?? '']))
   slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
-  slices.addIndex('reverse', ({ endpoints }) => reversed((endpoints ?? []).flatMap(({ addresses }) => addresses)))
+  // A slice changes with each of its pods, and is rarely asked for by address. So an index would cost more than it saves.
+  const reverseNames = new WeakMap<EndpointSlice, ReadonlySet<string>>()
+  function hasAddress(slice: EndpointSlice, name: string): boolean {
+    const names = reverseNames.get(slice) ?? new Set(reversed(slice.endpoints?.flatMap(({ addresses }) => addresses)))
+    reverseNames.set(slice, names)
+    return names.has(name)
+  }
   return {
     domain,
     service: (namespace, name) => services.get(namespace, name),
@@ -22,7 +28,8 @@ export function zoneOf(domain: string, services: Informer<Service>, slices: Info
       ...new Set([
         ...services.byIndex('reverse', name),
         ...slices
-          .byIndex('reverse', name)
+          .list()
+          .filter((slice) => hasAddress(slice, name))
           .flatMap((slice) => services.get(slice.metadata.namespace, serviceNameOf(slice)) ?? []),
       ]),
     ],
