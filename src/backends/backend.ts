@@ -71,6 +71,8 @@ export interface MemberProblem {
   /** The cause, when one is known. Provisioning without it is normal progress. */
   readonly reason?: Reason
   readonly message: string
+  /** Call again after this long instead of the usual interval, because the wait is about to end unannounced. */
+  readonly validForMs?: number
 }
 
 export type MemberState =

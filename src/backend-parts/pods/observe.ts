@@ -16,6 +16,8 @@ import { GUEST_KIND, type HostMember, recorded } from './member.ts'
 
 /** On a busy node, a server answers its ping long before it serves requests, and kube-proxy is slow to route to it. */
 const STARTING_GRACE_MS = 120_000
+/** Usually kube-proxy routes to a new pod within a second or two, and no event tells when. */
+const ROUTE = { withinMs: 4000, pollMs: 200 }
 
 /** Whether something is gone that cannot be created again without making it another cluster. */
 export async function findLoss(member: HostMember): Promise<MemberProblem | undefined> {
@@ -108,11 +110,14 @@ async function reachGuest(member: HostMember): Promise<ManifestEntry | MemberPro
 function notAnswering({ host, target, clock, inCluster }: HostMember, server: string, error: KubeError): MemberProblem {
   const { status } = error.details
   if (status !== undefined) return { state: 'Provisioning', message: `the API server is not ready (HTTP ${status})` }
-  const justChanged = host
-    .cached(PODS, target.uid)
-    .flatMap((pod) => pod.status?.conditions ?? [])
-    .some(({ lastTransitionTime: at }) => at !== undefined && clock.now() - Date.parse(at) < STARTING_GRACE_MS)
-  if (justChanged) return { state: 'Provisioning', message: `the API server at ${server} is still starting` }
+  const changedWithin = (ms: number): boolean =>
+    host
+      .cached(PODS, target.uid)
+      .flatMap((pod) => pod.status?.conditions ?? [])
+      .some(({ lastTransitionTime: at }) => at !== undefined && clock.now() - Date.parse(at) < ms)
+  const starting = { state: 'Provisioning', message: `the API server at ${server} is still starting` } as const
+  if (changedWithin(ROUTE.withinMs)) return { ...starting, validForMs: ROUTE.pollMs }
+  if (changedWithin(STARTING_GRACE_MS)) return starting
   const fix = inCluster
     ? 'Check the network policies of the host'
     : 'An operator outside the host cluster needs a route to that address; spec.cluster.expose selects it'

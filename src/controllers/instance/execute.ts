@@ -164,7 +164,8 @@ async function publish(pass: InstancePass): Promise<void> {
 async function gates(pass: InstancePass): Promise<void> {
   const member = withBackend(pass)
   if ('missing' in member) return
-  note(pass, { gates: await checkGates(pass, member) })
+  const checked = await checkGates(pass, member)
+  note(pass, { gates: { ...checked, since: pass.memory.evidence.gates?.since ?? checked.at } })
 }
 
 async function copy(pass: InstancePass, action: CopyAction): Promise<void> {
@@ -173,8 +174,11 @@ async function copy(pass: InstancePass, action: CopyAction): Promise<void> {
   const before = pass.memory.changes
   const state = await copyMember(pass, member, action)
   if (state.state === 'Copying' && pass.memory.changes !== before) return
-  const evidence = { ...state, at: pass.deps.clock.now() }
-  note(pass, action.kind === 'ForkMember' ? { fork: evidence } : { copy: evidence })
+  const field = action.kind === 'ForkMember' ? 'fork' : 'copy'
+  const [last, at] = [pass.memory.evidence[field], pass.deps.clock.now()]
+  // Each step of a copy has its own message, and is a wait of its own.
+  const since = last?.message === state.message ? (last.since ?? at) : at
+  note(pass, { [field]: { ...state, at, since } })
 }
 
 async function shutDown(pass: InstancePass): Promise<void> {

@@ -13,7 +13,7 @@ import { type Cause, settle, statusOf } from './instance-status.ts'
 import type { GateEvidence, InstanceObserved, MemberEvidence } from './observed.ts'
 import { requiredGates } from './required-gates.ts'
 import { installsOf, planRestore, planSave, readyAfter } from './snapshot.ts'
-import { arrival, ENSURE_POLL_MS, note, poll, type Step, toFailed } from './step.ts'
+import { arrival, ENSURE_POLL_MS, note, poll, pollSoon, type Step, toFailed } from './step.ts'
 
 const GATE_POLL_MS = 2_000
 
@@ -61,9 +61,10 @@ function provisioning(observed: InstanceObserved, member: MemberEvidence, now: n
   const stateSince = wasBlocked && !blocked ? formatTimestamp(now) : before.stateSince
   const status = { ...before, ...(stateSince === undefined ? {} : { stateSince }) }
   const notice = problemOf(member)
+  const { validForMs = ENSURE_POLL_MS } = member
 
   return {
-    ...poll({ kind: 'EnsureMember' }, member.at + ENSURE_POLL_MS, ENSURE_POLL_MS, now),
+    ...poll({ kind: 'EnsureMember' }, member.at + validForMs, validForMs, now),
     notes: notice === undefined ? [] : [note({ reason: notice, message: member.message }, 'Warning')],
     status: settle(instance, status, { reason, message: member.message, notice }, now),
   }
@@ -88,7 +89,7 @@ function throughGates(observed: InstanceObserved, now: number): Step {
   }
 
   return {
-    ...poll({ kind: 'CheckGates' }, (gates?.at ?? 0) + GATE_POLL_MS, GATE_POLL_MS, now),
+    ...pollSoon({ kind: 'CheckGates' }, gates, GATE_POLL_MS, now),
     status: waitingForGates(observed, gates, now),
     notes: gates?.message === undefined ? [] : [note({ reason: gateReason(gates), message: gates.message })],
   }

@@ -14,9 +14,16 @@ import type { Inspection } from '../cleanup/inspection.ts'
 import type { QuarantineRequests } from '../cleanup/quarantine.ts'
 import type { BackendSet } from './unmanaged.ts'
 
+/** One look at something that is waited for. Times are epoch milliseconds. */
+export interface Look {
+  readonly at: number
+  /** When the wait began. Without it, the next look comes after the longest interval. */
+  readonly since?: number
+}
+
 /** What `Backend.ensure` returned. */
 export interface MemberEvidence {
-  /** How long `Running` holds. Default: until the backend tells of a change. */
+  /** How long this answer holds. By default, `Running` holds until the backend tells of a change. */
   readonly validForMs?: number
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
   /** Absent during normal progress. */
@@ -38,7 +45,7 @@ export interface ProbeEvidence {
 }
 
 /** The progress of the setup that a running member needs before it is Ready: addons, readiness gates and bootstraps, in this order. */
-export interface GateEvidence {
+export interface GateEvidence extends Look {
   readonly passed: boolean
   /** A readable description of what does not pass yet. */
   readonly message?: string
@@ -48,8 +55,6 @@ export interface GateEvidence {
   readonly failed?: boolean
   /** Once it has passed: the Secrets that the manifests declare, as `namespace/name`. */
   readonly secrets?: readonly string[]
-  /** Epoch milliseconds. */
-  readonly at: number
 }
 
 /** What `Backend.destroy` returned since the member went to Recycling. Never reused for another UID. */
@@ -64,11 +69,9 @@ export interface DestroyEvidence {
 }
 
 /** What the backend said about saving, restoring or forking. */
-export interface CopyEvidence {
+export interface CopyEvidence extends Look {
   readonly state: 'Copying' | 'Done' | 'Failed'
   readonly message: string
-  /** Epoch milliseconds. */
-  readonly at: number
 }
 
 export interface InspectionEvidence {

@@ -67,6 +67,7 @@ describe('Creating', () => {
     ['the backend is asked', {}, T0, ['EnsureMember']],
     ['again when its answer is old', { member: member('Provisioning', T0 - 2 * SECOND) }, T0, ['EnsureMember']],
     ['but not before', { member: member('Provisioning', T0 - SECOND) }, T0, []],
+    ['unless it asks for that', { member: { ...member('Provisioning'), validForMs: 200 } }, T0 + 200, ['EnsureMember']],
     [
       'one without room on the host is asked for again too',
       { member: member('Unschedulable', T0 - 2 * SECOND) },
@@ -115,6 +116,16 @@ describe('Creating', () => {
       { pool },
     )
     expect(next(broken)).toMatchObject({ phase: 'Failed', message: 'job failed' })
+  })
+
+  test('a gate is checked often at first, and every two seconds after ten', () => {
+    const pool = { state: 'found', pool: aPool({ readinessGates: [{ type: 'CRDExists', name: 'x' }] }) } as const
+    const intervalAfter = (waitedMs: number) => {
+      const gates = { passed: false, at: T0, since: T0 - waitedMs }
+      const evidence = { member: member('Running'), kubeconfigPublished: true, gates }
+      return planInstance(observe(anInstance(), evidence, { pool }), T0).requeueAfterMs
+    }
+    expect([0, SECOND, 10 * SECOND, 10 * MINUTE].map(intervalAfter)).toEqual([100, 200, 2000, 2000])
   })
 
   test('a pool without gates has those of its backend; a list of its own replaces them', () => {

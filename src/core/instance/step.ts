@@ -8,7 +8,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 import type { InstanceAction } from './action.ts'
 import { type Cause, failedStatus, recyclingStatus, statusOf } from './instance-status.ts'
-import type { InstanceObserved } from './observed.ts'
+import type { InstanceObserved, Look } from './observed.ts'
 
 export interface Step {
   readonly actions?: readonly InstanceAction[]
@@ -60,8 +60,17 @@ export const ENSURE_POLL_MS = 2_000
 /** Polling interval for a copy in progress; the backend may notify sooner. */
 const COPY_POLL_MS = 1_000
 
-export const pollCopy = (action: InstanceAction, last: { readonly at: number } | undefined, now: number): Step =>
-  poll(action, last === undefined ? now : last.at + COPY_POLL_MS, COPY_POLL_MS, now)
+export const pollCopy = (action: InstanceAction, last: Look | undefined, now: number): Step =>
+  pollSoon(action, last, COPY_POLL_MS, now)
+
+const SHORTEST_POLL_MS = 100
+
+/** Most waits are short. The interval is a fifth of the wait so far, so polling lengthens no wait by more than that. */
+export function pollSoon(action: InstanceAction, last: Look | undefined, longestMs: number, now: number): Step {
+  const fifth = last?.since === undefined ? longestMs : Math.round((last.at - last.since) / 5)
+  const intervalMs = Math.min(Math.max(fifth, SHORTEST_POLL_MS), longestMs)
+  return poll(action, last === undefined ? now : last.at + intervalMs, intervalMs, now)
+}
 
 /** Ensures an existing member once after an operator restart, and repeatedly while it is not running. */
 export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<Step, 'actions' | 'wakeAt'> {

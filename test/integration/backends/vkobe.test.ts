@@ -4,6 +4,7 @@ import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { CONFIG_MAPS, NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
 import { ENDPOINT_SLICES } from '../../../src/api/builtin/networking.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
+import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { VKOBE_DEFAULTS } from '../../../src/api/v1alpha1/backend-vkobe.ts'
 import { GUEST_KIND, secretValue } from '../../../src/backend-parts/pods/member.ts'
 import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
@@ -16,6 +17,7 @@ import { systemClock as clock } from '../../../src/kube/clock.ts'
 import { silentLog as log } from '../../../src/kube/log.ts'
 import { ownerReferenceTo } from '../../../src/workload-controllers/objects/pods.ts'
 import { EMBEDDED_HOST, type HostUnderTest } from '../../support/harness/host-under-test.ts'
+import { freePorts } from '../../support/harness/real-pair.ts'
 
 const namespace = 'default'
 const target: MemberTarget = {
@@ -75,6 +77,20 @@ test('a leased member is not Running while its syncer reports that it cannot run
     message: expect.stringMatching(/^the member reports .*no rights$/),
   })
   expect(await report(null)).toMatchObject({ state: 'Running' })
+})
+
+test('a pod that has just become Ready is called again soon, until the host routes to it', async () => {
+  const [port] = await freePorts()
+  const unrouted = { ...target, creationManifest: [{ kind: GUEST_KIND, name: `https://127.0.0.1:${port}`, uid: '' }] }
+  const ensureWhenReadyFor = async (ms: number) => {
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: formatTimestamp(Date.now() - ms) }]
+    const body = { status: { conditions } }
+    await client.patch(PODS, own('server-0'), { type: 'merge', body }, { subresource: 'status' })
+    return await backend.ensure(unrouted)
+  }
+  const starting = { state: 'Provisioning', message: expect.stringContaining('is still starting') }
+  await expect.poll(() => ensureWhenReadyFor(0)).toEqual({ ...starting, validForMs: 200 })
+  await expect.poll(() => ensureWhenReadyFor(10_000)).toEqual(starting)
 })
 
 async function startServerPod(): Promise<void> {
