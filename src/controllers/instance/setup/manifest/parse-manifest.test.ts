@@ -153,3 +153,10 @@ test('one text is parsed once', async () => {
   const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n'
   expect(await parse(text)).toBe(await parse(text))
 })
+
+test('the second member of a pool with many addons parses none of them', async () => {
+  const parse = createManifestParser()
+  const texts = Array.from({ length: 50 }, (_, at) => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a${at}}\n`)
+  const parsed = await Promise.all([...texts, ...texts].map(parse))
+  expect(new Set(parsed).size).toBe(texts.length)
+})

@@ -107,14 +107,14 @@ function textOf(fields: Record<string, unknown>, field: string, where: string): 
 }
 
 /** Members of one pool carry the same manifests: each is parsed once, as a large one takes a good part of a second. */
-const KEPT_MANIFESTS = 16
+const KEPT = { max: 128, maxSize: 2 * MAX_BODY_BYTES }
 
 export function createManifestParser(): ManifestParser {
-  const kept = new LRUCache<string, Promise<Manifest>>({ max: KEPT_MANIFESTS })
+  const kept = new LRUCache<string, Promise<Manifest>>(KEPT)
   return (text) => {
     const key = hash('sha256', text)
     const manifest = kept.get(key) ?? parseManifest(text)
-    kept.set(key, manifest)
+    kept.set(key, manifest, { size: text.length + 1 })
     return manifest
   }
 }
