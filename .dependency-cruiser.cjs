@@ -67,14 +67,14 @@ module.exports = {
       comment: 'core/ has no I/O: no node built-ins and no packages that do I/O.',
       severity: 'error',
       from: { path: '^src/core/' },
-      to: { dependencyTypes: ['core', 'npm'] },
+      to: { dependencyTypes: ['core', 'npm-dev'] },
     },
     {
       name: 'base-no-node',
       comment: 'base/ has no I/O either. A hash is a pure function, although it comes from a built-in.',
       severity: 'error',
       from: { path: '^src/base/' },
-      to: { dependencyTypes: ['core', 'npm'], pathNot: '^(node:)?crypto$' },
+      to: { dependencyTypes: ['core', 'npm-dev'], pathNot: '^(node:)?crypto$' },
     },
     only('kube-sees-api', 'kube/ is the only code that talks to a Kubernetes API; it decides nothing.', '^src/kube/', [
       '^src/net/',

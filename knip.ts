@@ -1,6 +1,6 @@
 /**
  * `knip` finds unused files, exports and dependencies. `knip --production` follows only the patterns that end in `!`, so it
- * finds the source and the runtime dependencies that only tests use.
+ * finds the source that only tests use.
  */
 import type { KnipConfig } from 'knip'
 
@@ -31,13 +31,8 @@ export default {
   ],
   project: ['{src,scripts}/**/*.{ts,tsx}!', 'action/*.ts!', '{bench,test}/**/*.ts'],
   // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
-  // The build bundles the AWS SDK, the Kubernetes client and Preact, so src may import these devDependencies.
-  ignoreDependencies: [
-    'ws',
-    '@swc/core',
-    'dependency-cruiser',
-    ...(production ? [/^(@(aws-sdk|kubernetes|preact)\/|preact$)/] : []),
-  ],
+  // The build bundles every library, so src imports devDependencies.
+  ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser', ...(production ? [/./] : [])],
   exclude: ['binaries'],
   ignoreIssues: {
     '**/generated/**': ['exports', 'types'],

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
-// A clone runs its TypeScript sources, which takes Node 24; the package is compiled.
+// A clone runs its TypeScript sources, which takes Node 24; the package is bundled.
 const source = join(root, 'src', 'main.ts')
 const isClone = existsSync(source)
 const ownNode = join(root, 'node_modules', 'node', 'bin', process.platform === 'win32' ? 'node.exe' : 'node')
@@ -36,13 +36,7 @@ async function runPackage() {
       'install it again with scripts enabled, or install the tarball that `npm pack` writes in a clone',
     )
   enableCompileCache()
-  // An older Node.js cannot load the bundle, while the entry says which version is needed.
-  const canServe = major >= 24 || (major === 22 && minor >= 19)
-  await run(
-    canServe && process.argv[2] === 'with-lease' && process.argv.includes('--local')
-      ? join(root, 'dist', 'local.js')
-      : entry,
-  )
+  await run(entry)
 }
 
 function enableCompileCache() {

@@ -1,20 +1,41 @@
-/** Compiles `src` to `dist`, here or in the folder given as the argument. Node does not strip types under node_modules. */
-import { execFileSync } from 'node:child_process'
-import { cpSync, rmSync } from 'node:fs'
+/**
+ * Builds `dist`, and `dist-client` with the package that holds only the client. Both are written here, or in the folder given as the
+ * argument. Neither needs another package.
+ */
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { bundleLocal, bundleServer } from './bundle/bundle-local.ts'
+import { bundlePackage, chunksReachedFrom } from './bundle/bundle-package.ts'
 import { bundlePage } from './bundle/bundle-page.ts'
-import { vendorPackages } from './bundle/vendor-packages.ts'
+import { declarationsOf, writeFiles } from './bundle/declarations.ts'
+import { listLibraries } from './bundle/libraries.ts'
 
 const ROOT = join(import.meta.dirname, '..')
-const TSC = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-const DIST = join(resolve(process.argv[2] ?? ROOT), 'dist')
+const DIST = resolve(process.argv[2] ?? ROOT, 'dist')
+const CLIENT = `${DIST}-client`
+const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 
-rmSync(DIST, { recursive: true, force: true })
-execFileSync(process.execPath, [TSC, '-p', 'tsconfig.build.json', '--outDir', DIST], { cwd: ROOT, stdio: 'inherit' })
-// The tables of built-in kinds are read at run time.
-cpSync(join(ROOT, 'src', 'control-plane', 'generated'), join(DIST, 'control-plane', 'generated'), { recursive: true })
-await vendorPackages(ROOT, DIST)
-await bundleLocal(ROOT, DIST)
-for (const entry of ['vkobe/server/main.js', 'envtest/main.js']) await bundleServer(ROOT, DIST, entry)
-await bundlePage(ROOT, DIST)
+for (const folder of [DIST, CLIENT]) rmSync(folder, { recursive: true, force: true })
+const [chunks, pageFiles, [clientTypes = [], serverTypes = []]] = await Promise.all([
+  bundlePackage(ROOT, DIST),
+  bundlePage(ROOT, DIST),
+  declarationsOf(ROOT, ['client/index', 'standalone/index']),
+])
+writeFiles(DIST, [...clientTypes, ...serverTypes])
+listLibraries(DIST, manifest, [...chunks.flatMap(({ moduleIds }) => moduleIds), ...pageFiles])
+
+const client = {
+  name: 'kobe-client',
+  version: manifest.version,
+  description: 'Leases Kubernetes clusters from Kobe, and calls its HTTP API.',
+  license: manifest.license,
+  type: 'module',
+  engines: manifest.engines,
+  exports: { '.': manifest.exports['./client'], './package.json': './package.json' },
+}
+const clientChunks = chunksReachedFrom('client/index.js', chunks)
+const clientModules = clientChunks.flatMap(({ moduleIds }) => moduleIds)
+for (const { fileName } of clientChunks) cpSync(join(DIST, fileName), join(CLIENT, 'dist', fileName))
+writeFiles(join(CLIENT, 'dist'), clientTypes)
+listLibraries(join(CLIENT, 'dist'), client, clientModules)
+for (const file of ['LICENSE', 'NOTICE']) cpSync(join(ROOT, file), join(CLIENT, file))
+writeFileSync(join(CLIENT, 'package.json'), `${JSON.stringify(client, null, 2)}\n`)

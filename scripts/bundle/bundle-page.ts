@@ -4,9 +4,8 @@ import { isAbsolute, join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { type BundleManifest, manifestFile, PAGE_FILE } from '../../src/backends/embedded/processes/program-bundle.ts'
 import { stateOf, statesBelow, writeWhole } from './bundle-programs.ts'
-import { writeLicenses } from './vendor-packages.ts'
 
-/** Writes the page and the licenses of its libraries into `folder`. Returns the files that it was made from. */
+/** Writes the page into `folder`. Returns the files that it was made from. */
 export async function bundlePage(root: string, folder: string): Promise<string[]> {
   const source = join(root, 'src', 'page')
   await using build = await rolldown({
@@ -27,14 +26,14 @@ export async function bundlePage(root: string, folder: string): Promise<string[]
     .replace('<script type="module"></script>', () => `<script type="module">${code}</script>`)
   mkdirSync(folder, { recursive: true })
   writeWhole(join(folder, PAGE_FILE), html)
-  writeLicenses(join(folder, 'page.LICENSES.txt'), output)
-  return [template, ...sheets, ...moduleIds.filter((id) => isAbsolute(id) && id.startsWith(join(root, 'src')))]
+  return [template, ...sheets, ...moduleIds.filter((id) => isAbsolute(id))]
 }
 
 /** Builds the page of a clone, and records from what, so that the next set-up can skip it. */
 export async function refreshPage(root: string, folder: string): Promise<void> {
   const before = statesBelow(join(root, 'src'))
-  const paths = [...(await bundlePage(root, folder)), import.meta.filename, join(root, 'package-lock.json')]
+  const sources = (await bundlePage(root, folder)).filter((path) => path.startsWith(join(root, 'src')))
+  const paths = [...sources, import.meta.filename, join(root, 'package-lock.json')]
   const states = paths.map((path) => [path, before.get(path) ?? stateOf(path)])
   const manifest: BundleManifest = { file: PAGE_FILE, sources: Object.fromEntries(states) }
   writeWhole(join(folder, manifestFile('page')), JSON.stringify(manifest))

@@ -22,7 +22,7 @@ const KEPT_FILES = 5
 /** The packages inside the bundles of members. */
 const INSIDE: readonly string[] = ['@marcbachmann/cel-js']
 /** The packages outside the bundle of the CLI. They are large, native or bring programs, and a start does not need them. */
-export const OUTSIDE_MAIN = /^(@aws-sdk\/|(@kubernetes\/client-node|open|postgres|ssh2)$)/
+const OUTSIDE_MAIN = /^(@aws-sdk\/|(@kubernetes\/client-node|open|postgres|ssh2)$)/
 
 interface Bundle {
   readonly file: string
@@ -85,7 +85,7 @@ function writeChunk(folder: string, program: Program, chunk: OutputChunk): strin
 }
 
 /** V8 stores a script in twice the memory if it has any character outside Latin-1, which would cost each member 4 MiB. */
-function toAscii(code: string): string {
+export function toAscii(code: string): string {
   return code.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 

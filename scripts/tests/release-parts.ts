@@ -27,7 +27,10 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
   velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
   cloudstack: ['src/{providers,http}/cloudstack/**'],
-  install: ['{Dockerfile,package.json,scripts/build.ts}', '{bin,deploy/chart,scripts/bundle,src/operator}/**'],
+  install: [
+    '{Dockerfile,package.json,scripts/build.ts}',
+    '{bin,deploy/chart,scripts/{bundle,image},src/operator}/**',
+  ],
   envtest: ['src/{envtest,control-plane}/**'],
   clients: ['src/control-plane/**', 'src/http/{auth,connect,leases}/**'],
   recordings: ['test/integration/control-plane/{cel,rbac}-*'],

@@ -14,7 +14,9 @@ interface Socket extends EventEmitter {
   ping(): void
   terminate(): void
 }
-type Library = new (url: URL, protocol: string, options: object) => Socket
+interface Library {
+  readonly WebSocket: new (url: URL, protocol: string, options: object) => Socket
+}
 
 /** The first version in which a client can end the input. */
 const PROTOCOL = 'v5.channel.k8s.io'
@@ -40,7 +42,7 @@ export async function execInPod(
 ): Promise<PodCommand> {
   const url = new URL(`${cluster.endpoint}${pod}/exec?stdin=true&stdout=true&stderr=true`)
   for (const word of command) url.searchParams.append('command', word)
-  const WebSocket = createRequire(import.meta.url)('ws') as Library
+  const { WebSocket } = createRequire(import.meta.url)('ws') as Library
   const socket = new WebSocket(url, PROTOCOL, {
     ...(await tlsOptions(url, cluster.ca, signal)),
     headers: { authorization: `Bearer ${cluster.token}` },

@@ -1,15 +1,17 @@
-/** Runs what users install: the compiled files, with only the packages that package.json declares as dependencies. */
+/** Runs what users install: the built files, without any other package. */
 
-import { existsSync, globSync, readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Agent, request } from 'undici'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
+import { certificateRequest } from '../support/fixtures/signing-request.ts'
+import { widgetCrd } from '../support/fixtures/widget-crd.ts'
 import { installPackage } from '../support/harness/built-package.ts'
 import { createTestKobe } from '../support/harness/kobe.ts'
 import { needs } from '../support/needs.ts'
-import { KUBECTL, kubectl, NODE, ok, ROOT, type Running } from '../support/run.ts'
+import { KUBECTL, kubectl, NODE, ok, ROOT, type Running, run } from '../support/run.ts'
 
 const PATIENTLY = { timeout: 150_000, interval: 1_000 }
 
@@ -21,27 +23,48 @@ beforeAll(() => installPackage(project.dir))
 afterAll(() => project.dispose())
 
 describe('the built package', () => {
-  test('contains every source file and no test', () => {
-    const sources = globSync('**/*.ts', { cwd: join(ROOT, 'src'), exclude: ['page'] })
-    const isBuilt = (file: string) => existsSync(join(installed, 'dist', file.replace(/\.ts$/, '.js')))
-    expect(sources.filter(isBuilt)).toEqual(sources.filter((file) => !file.endsWith('.test.ts')))
-  })
-
-  test('reaches AWS and reads exec and OIDC kubeconfigs with the packages that it bundles', async () => {
-    const program = join(import.meta.dirname, 'use-vendored.fixture.mjs')
+  test('loads all of its code, and speaks to AWS, credential plugins and SSH servers', async () => {
+    const program = join(import.meta.dirname, 'use-libraries.fixture.mjs')
     const result = JSON.parse(
       await ok(node, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
     )
     expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
-    const read = (file: string) => readFileSync(join(installed, 'dist', file), 'utf8')
-    expect(read('vendor/LICENSES.txt')).toMatch(/^@aws-sdk\/client-ec2 .*Apache License/ms)
-    const importsPackage = (file: string) => /(from |import\()'@(aws-sdk|kubernetes)\//.test(read(file))
-    expect(globSync('**/*.js', { cwd: join(installed, 'dist'), exclude: ['vendor'] }).filter(importsPackage)).toEqual(
-      [],
-    )
   })
 
-  test.runIf(needs('kubectl'))('runs a workload under with-lease --local, from its bundle', async () => {
+  test.each([
+    ['dist', ['@aws-sdk/client-ec2', 'fastify', 'preact', 'ssh2', 'ws']],
+    ['dist-client/dist', ['ssh2', 'yaml']],
+  ])('%s lists its libraries, with their licenses', (folder, names) => {
+    const read = (file: string) => readFileSync(join(installed, folder, file), 'utf8')
+    const listed = JSON.parse(read('bom.cdx.json')).components.map(({ name }: { name: string }) => name)
+    expect(listed).toEqual(expect.arrayContaining(names))
+    const texts = read('LICENSES.txt').split(/^={80}\n\n/m)
+    for (const name of names) expect(texts.find((text) => text.startsWith(`${name} `))).toMatch(/Copyright/)
+  })
+
+  test('has the types of its exports, and of the client alone', async () => {
+    const program = [
+      "import { leaseCluster } from 'kobe/client'",
+      "import { startControlPlane } from 'kobe/control-plane'",
+      "import { createApi } from './node_modules/kobe/dist-client/dist/client/index.js'",
+      'export const wrong: 0[] = [(await leaseCluster({ pool: "a" })).kubeconfigPath, startControlPlane, createApi]',
+    ]
+    writeFileSync(join(project.dir, 'use.mts'), program.join('\n'))
+    const flags = [
+      '--noEmit',
+      '--module',
+      'nodenext',
+      '--types',
+      'node',
+      '--typeRoots',
+      join(ROOT, 'node_modules/@types'),
+    ]
+    const tsc = join(ROOT, 'node_modules/typescript/bin/tsc')
+    const { stdout } = await run(NODE, [tsc, ...flags, 'use.mts'], { cwd: project.dir, timeoutMs: 150_000 })
+    expect(stdout.match(/error TS\d+/g), stdout).toEqual(Array(3).fill('error TS2322'))
+  })
+
+  test.runIf(needs('kubectl'))('runs a workload under with-lease --local', async () => {
     const script = '"$0" create deployment web --image=web && "$0" rollout status deployment/web'
     const args = [join(installed, 'bin', 'kobe.js'), 'with-lease', '--local', '--', 'sh', '-c', script, KUBECTL]
     expect(await ok(node, args, { cwd: project.dir, env: project.env, timeoutMs: 150_000 })).toContain('rolled out')
@@ -63,10 +86,9 @@ describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
   })
   afterAll(() => kobe.dispose())
 
-  test('serves the web page, and ships the licenses of its libraries', async () => {
+  test('serves the web page', async () => {
     const page = await fetch(/Web page: (\S+)/.exec(running.output())![1]!)
     expect(await page.text()).toContain('Log in to Kobe')
-    expect(readFileSync(join(installed, 'dist', 'page.LICENSES.txt'), 'utf8')).toMatch(/^preact /m)
   })
 
   test('leases a cluster that accepts and returns 60 KiB of YAML', async () => {
@@ -88,6 +110,30 @@ describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
     expect(applied.headers['content-type']).toBe('application/yaml')
     expect(parse(await applied.body.text())).toMatchObject({ data: { big: value } })
     expect(await storedValue()).toBe(value)
+  })
+
+  test('its cluster loads CEL, RE2 and the signer when they are needed', async () => {
+    const guest = (...args: string[]) => kubectl(kubeconfig, args, { env: kobe.env })
+    const create = (object: object) =>
+      kubectl(kubeconfig, ['create', '-f', '-'], { env: kobe.env, input: JSON.stringify(object) })
+    const rules = [{ rule: "self.metadata.name.matches('^small')" }]
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-validations': rules } }
+    const crd = widgetCrd()
+    await create({ ...crd, spec: { ...crd.spec, versions: [{ name: 'v1', served: true, storage: true, schema }] } })
+    await guest('wait', '--for=condition=Established', 'crd/widgets.example.com')
+    const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'big' } }
+    await expect(create(widget)).rejects.toThrow('failed rule')
+
+    const { request } = await certificateRequest('CN=ada')
+    const spec = { request, signerName: 'kubernetes.io/kube-apiserver-client', usages: ['client auth'] }
+    await create({
+      apiVersion: 'certificates.k8s.io/v1',
+      kind: 'CertificateSigningRequest',
+      metadata: { name: 'ada' },
+      spec,
+    })
+    await guest('certificate', 'approve', 'ada')
+    await guest('wait', '--for=jsonpath={.status.certificate}', 'csr/ada', '--timeout=50s')
   })
 
   test('rolls a pool to a new version, and leaves the leased cluster alone', async () => {

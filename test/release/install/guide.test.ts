@@ -17,6 +17,7 @@ import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { KOBE_VERSION } from '../../../src/version.ts'
 import { type AdminTarget, callApi, commandsUnder, guideEnvironment } from '../../e2e/install/support.ts'
+import { CREATES_NAMESPACE } from '../../support/fixtures/bootstrap-script.ts'
 import { workerNodes } from '../../support/harness/given-cluster.ts'
 import { CHART, helm } from '../../support/harness/helm.ts'
 import { ctr, ensureImages } from '../../support/harness/images.ts'
@@ -187,11 +188,10 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image'))(
       await world.host('cordon', 'node2')
     })
 
-    test('the image is under 250 MB, read-only, not root, without build tools, and has all dependencies', async () => {
+    test('the image is under 250 MB, read-only, not root, and without build tools', async () => {
       say(`image: ${statSync(images[0]).size / 1e6} MB`)
       expect(statSync(images[0]).size).toBeLessThan(250e6)
-      const script = `id -u; which npm npx yarn cc make; find /opt -name tsc -o -name vitest; touch /tmp/x 2>&1
-      cd /opt/kobe && node -e 'require("reflect-metadata"); Object.keys(require("./package.json").dependencies).map((name) => import(name))'`
+      const script = `id -u; which npm npx yarn cc make; find /opt -name tsc -o -name vitest; touch /tmp/x 2>&1 || true`
       const output = await world.host('exec', 'deployment/kobe', '--', 'sh', '-c', script)
       expect(output).toBe('65532\ntouch: /tmp/x: Read-only file system\n')
     })
@@ -231,13 +231,11 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image'))(
     })
 
     test('a bootstrap job runs under the role and the restricted namespace; every replica serves the lease', async () => {
-      const script = `require('/opt/kobe/dist/kube/client/kube-client.js').createKubeClient({ kubeconfigPath: process.env.KUBECONFIG })
-      .raw('POST', '/api/v1/namespaces', { metadata: { name: 'bootstrapped' } }).then(() => process.exit())`
       await world.apply({
         apiVersion: 'kobe.kunobi.ninja/v1alpha1',
         kind: 'BootstrapConfig',
         metadata: { name: 'team', namespace: NAMESPACE },
-        spec: { job: { image: 'localhost/kobe:next', runAsUser: 1000, command: ['node', '-e', script] } },
+        spec: { job: { image: 'localhost/kobe:next', runAsUser: 1000, command: CREATES_NAMESPACE } },
       })
       // The chart's CRDs have this namespace as a default, and those of a given cluster do not.
       const k3s = GIVEN_CLUSTER ? { namespace: MEMBERS } : {}

@@ -29,6 +29,10 @@ function emptyProject(): TestKobe {
   return project
 }
 
+async function installedBytes(project: TestKobe, folder = '.'): Promise<number> {
+  return 1024 * Number.parseInt(await shellOk(project, `du -sk ${folder}/node_modules`), 10)
+}
+
 async function up(project: TestKobe, env: Record<string, string>): Promise<string> {
   const running = start('kobe', ['up', '--http-port', '0', '--https-port', '0'], {
     cwd: project.dir,
@@ -48,13 +52,28 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
   let files: string[]
   beforeAll(async () => {
     source = createTestKobe()
-    await shellOk(source, `git clone -q "${ROOT}" kobe; cd kobe; npm pack --silent --pack-destination ..`, {
-      ...on(20, source),
-      ...NPM,
-    })
+    await shellOk(
+      source,
+      `git clone -q "${ROOT}" kobe; cd kobe; npm pack --silent --pack-destination ..; npm pack --silent ./dist-client`,
+      {
+        ...on(20, source),
+        ...NPM,
+      },
+    )
     files = (await ok('sh', ['-c', 'tar -tzf kobe-*.tgz'], { cwd: source.dir })).split('\n')
   }, TIMEOUT_MS)
   afterAll(() => source.dispose())
+
+  /** Installs the client in a project of its own, and leases from the Kobe that runs in `project`. */
+  async function clientAloneLeases(project: TestKobe, env: Record<string, string>): Promise<void> {
+    const install = `mkdir alone; cd alone; echo {} > package.json; cp ${source.dir}/kobe/*.tgz .; npm install ./kobe-client-*.tgz`
+    await shellOk(project, `${install}; sed s,kobe/client,kobe-client, ../lease-cluster.mjs > lease.mjs`, {
+      ...env,
+      ...NPM,
+    })
+    expect(await installedBytes(project, 'alone')).toBeLessThanOrEqual(3_000_000)
+    expect(await shellOk(project, 'node alone/lease.mjs', env)).toContain('kube-system')
+  }
 
   test('a fresh clone packs the code, types, docs and examples, and nothing that only tests use', () => {
     const expected = ['dist/main.js', 'dist/client/index.d.ts', 'docs/guides/pools.md', 'examples/pool.yaml', 'LICENSE']
@@ -94,8 +113,8 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
       ...env,
       ...NPM,
     })
-    const kibibytes = Number.parseInt(await shellOk(project, 'du -sk node_modules', env), 10)
-    expect(kibibytes * 1024).toBeLessThan(100_000_000)
+    expect(await shellOk(project, 'ls node_modules', env)).toBe('kobe\n')
+    expect(await installedBytes(project)).toBeLessThanOrEqual(40_000_000)
     expect(await up(project, env)).not.toContain('Warning')
     await shellOk(project, ROUND_TRIP, env)
     await shellOk(
@@ -112,6 +131,7 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
       old,
     )
     expect(await shellOk(project, 'node lease-cluster.mjs', old)).toContain('kube-system')
+    await clientAloneLeases(project, old)
     const holding = start('kobe', ['lease', '--keepalive'], { cwd: project.dir, env: { ...project.env, ...old } })
     await eventually('the lease is held', 60_000, async () => holding.output().includes('Ctrl-C'))
     holding.child.kill('SIGINT')

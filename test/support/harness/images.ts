@@ -9,10 +9,13 @@ import { KOBE_VERSION } from '../../../src/version.ts'
 import { ok } from '../run.ts'
 import type { RealCluster } from './real-cluster.ts'
 
+/** It fails if no file has the text. */
+const edit = (text: string, edited: string): string => `grep -rl '${text}' . | xargs sed -i 's/${text}/${edited}/'`
+
 /** By tag: the edit that makes it another version. */
 const VERSIONS = {
-  next: `sed -i "s/${KOBE_VERSION}/${KOBE_VERSION}-next/" version.js`,
-  rerendered: 'sed -i "s/exec k3s/true; &/" backends/k3s/render/start-script.js',
+  next: edit(`"${KOBE_VERSION}"`, `"${KOBE_VERSION}-next"`),
+  rerendered: edit('exec k3s', 'true; &'),
 }
 
 /** Returns the archive of `localhost/kobe:<tag>`. */

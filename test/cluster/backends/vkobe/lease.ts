@@ -1,6 +1,7 @@
 /** The main way of a vkobe member on a real cluster, from the chart to the receipt. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { CleanupResult } from '../../../../src/client/wait-for-receipt.ts'
+import { CREATES_NAMESPACE } from '../../../support/fixtures/bootstrap-script.ts'
 import { SHOP, SHOP_FOLDER } from '../../../support/fixtures/shop-chart.ts'
 import { provenUids } from '../../../support/harness/receipts.ts'
 import { serveShopChart } from '../../../support/harness/vkobe/chart-repository.ts'
@@ -35,11 +36,6 @@ metadata: {name: web, namespace: default}
 spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 `
 
-const BOOTSTRAP = `import('/opt/kobe/dist/kube/client/kube-client.js')
-  .then(({ createKubeClient }) => createKubeClient({ kubeconfigPath: process.env.KUBECONFIG }))
-  .then((guest) => guest.raw('POST', '/api/v1/namespaces', { metadata: { name: 'bootstrapped' } }))
-  .then(() => process.exit())`
-
 const LABEL = { 'kobe.kunobi.ninja/member-namespace': NAMESPACE }
 const BASELINE = { ...LABEL, 'pod-security.kubernetes.io/enforce': 'baseline' }
 
@@ -70,7 +66,7 @@ export function leaseTests(started: () => VkobeWorld, controlPlane: ControlPlane
         apiVersion: 'kobe.kunobi.ninja/v1alpha1',
         kind: 'BootstrapConfig',
         metadata: { name: 'team', namespace: NAMESPACE },
-        spec: { job: { image: KOBE_IMAGE, runAsUser: 1000, command: ['node', '-e', BOOTSTRAP] } },
+        spec: { job: { image: KOBE_IMAGE, runAsUser: 1000, command: CREATES_NAMESPACE } },
       })
       const gates = ['DNSHealthy', 'InClusterToken', 'SchedulingProbe'].map((type) => ({ type }))
       await world.makePool(controlPlane, {

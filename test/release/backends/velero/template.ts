@@ -1,5 +1,6 @@
 /** What the pools of the suite install. */
 import { KOBE_IMAGE } from '../../../../scripts/image/checkout-image.ts'
+import { bootstrapCommand } from '../../../support/fixtures/bootstrap-script.ts'
 import { NAMESPACE } from '../../../support/harness/given-cluster.ts'
 import { object } from './world.ts'
 
@@ -82,35 +83,18 @@ export const addons = (seconds: number): object[] => [
   addon('settings', [object('v1', 'ConfigMap', inApp('settings'), { data: { seconds: String(seconds) } })]),
 ]
 
-/** `ask` sends a request about the namespace `app`, and fails the Job unless it succeeds. */
-const PRELUDE = `
-  const config = require('/opt/kobe/node_modules/yaml').parse(fs.readFileSync(process.env.KUBECONFIG, 'utf8'))
-  const [{ cluster }] = config.clusters, [{ user }] = config.users
-  const tls = {
-    servername: cluster['tls-server-name'], ca: atob(cluster['certificate-authority-data']),
-    cert: atob(user['client-certificate-data']), key: atob(user['client-key-data']),
-  }
-  const ask = async (method, path, body) => {
-    const headers = { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' }
-    const request = https.request(cluster.server + '/api/v1/namespaces/app/' + path, { ...tls, method, headers })
-    const [response] = await events.once(request.end(JSON.stringify(body)), 'response')
-    const answer = await require('node:stream/consumers').json(response)
-    if (response.statusCode >= 300) throw new Error(answer.message)
-    return answer
-  }`
-
 const SCRIPTS = {
   // It fails in a member that has got a generated value from the golden member.
   password: `
-    await ask('POST', 'secrets', { metadata: { name: 'generated' }, stringData: { key: crypto.randomUUID() } })
-    if ((await ask('GET', 'secrets/filled')).data) throw new Error('the Secret is filled already')
-    await ask('PATCH', 'secrets/filled', { stringData: { key: crypto.randomUUID() } })`,
+    await ask('POST', '/app/secrets', { metadata: { name: 'generated' }, stringData: { key: crypto.randomUUID() } })
+    if ((await ask('GET', '/app/secrets/filled')).data) throw new Error('the Secret is filled already')
+    await ask('PATCH', '/app/secrets/filled', { stringData: { key: crypto.randomUUID() } })`,
   // The test cluster has no provisioner, so it also plays the binding of the claim.
   slow: `
-    const { data } = await ask('GET', 'configmaps/settings')
+    const { data } = await ask('GET', '/app/configmaps/settings')
     await require('node:timers/promises').setTimeout(data.seconds * 1000)
-    await ask('PATCH', 'persistentvolumeclaims/data', { spec: { volumeName: 'of-the-golden-member' } })
-    await ask('POST', 'configmaps', { metadata: { name: 'result' }, data: { run: crypto.randomUUID() } })`,
+    await ask('PATCH', '/app/persistentvolumeclaims/data', { spec: { volumeName: 'of-the-golden-member' } })
+    await ask('POST', '/app/configmaps', { metadata: { name: 'result' }, data: { run: crypto.randomUUID() } })`,
 }
 
 export const BOOTSTRAP_CONFIGS = Object.entries(SCRIPTS).map(([name, script]) =>
@@ -119,7 +103,7 @@ export const BOOTSTRAP_CONFIGS = Object.entries(SCRIPTS).map(([name, script]) =>
     'BootstrapConfig',
     { name, namespace: NAMESPACE },
     {
-      spec: { job: { image: KOBE_IMAGE, command: ['node', '-e', `${PRELUDE}\n;(async () => {${script}})()`] } },
+      spec: { job: { image: KOBE_IMAGE, command: bootstrapCommand(script) } },
     },
   ),
 )

@@ -1,0 +1,109 @@
+/** Bundles every program and export of the package in one run. They share `chunks/`, which also holds all libraries. */
+import { cpSync } from 'node:fs'
+import { dirname, isAbsolute, join, posix, relative } from 'node:path'
+import { type OutputChunk, type Plugin, rolldown } from 'rolldown'
+import { type Place, placedAtItsSource, toAscii } from './bundle-programs.ts'
+
+/** The sources that are started, imported by users, or loaded by a computed path. Each has the same place in `dist` as in `src`. */
+const ENTRIES = [
+  'main',
+  'client/index',
+  'standalone/index',
+  'backends/embedded/programs/member-process',
+  'backends/embedded/programs/shared-process',
+  'backends/embedded/programs/workloads',
+  'control-plane/yaml/yaml-worker',
+  'envtest/main',
+  'pki/certificates',
+]
+
+/** The libraries that sources load with `createRequire` at their first use. Each becomes a file in `required/`. */
+const REQUIRED = ['re2js', 'ws']
+const REQUIRE_LIBRARY = /(?<=\b(?:require|createRequire\(import\.meta\.url\))\(')[^.'][^']*(?='\))/g
+
+/** Native addons that ssh2 and ws try to load. Both work without them. */
+const NATIVE = /\.node$|^(cpu-features|bufferutil|utf-8-validate)$/
+
+/** Stands for the way from a chunk to `dist`, until it is known which chunk a module is in. */
+const TO_DIST = '%TO_DIST%'
+
+const slashed = (path: string): string => path.replaceAll('\\', '/')
+
+export async function bundlePackage(root: string, dist: string): Promise<OutputChunk[]> {
+  const src = join(root, 'src')
+  await using build = await rolldown({
+    input: Object.fromEntries([
+      ...ENTRIES.map((name) => [name, join(src, `${name}.ts`)]),
+      ...REQUIRED.map((name) => [`required/${name}`, name]),
+    ]),
+    cwd: root,
+    platform: 'node',
+    // Otherwise a chunk could import from a program, and so start it.
+    preserveEntrySignatures: 'strict',
+    checks: { ineffectiveDynamicImport: false },
+    transform: { target: 'node20.19', define: { __dirname: 'import.meta.dirname' } },
+    external: NATIVE,
+    resolve: {
+      // The ES modules of the AWS SDK have named exports; its CommonJS build would be bundled as one default export.
+      mainFields: ['module', 'main'],
+      // Kobe uses only its kubeconfig and authentication. The generated API classes take 6 MB.
+      alias: { '@kubernetes/client-node': join(root, 'node_modules/@kubernetes/client-node/dist/config.js') },
+    },
+    treeshake: { moduleSideEffects: [{ test: /client-node[\\/]dist[\\/]gen[\\/]/, sideEffects: false }] },
+    plugins: [requiredLibraries(src), placedAtItsSource(placeInDist(src)), finishChunks],
+  })
+  const { output } = await build.write({
+    dir: dist,
+    format: 'esm',
+    chunkFileNames: 'chunks/[name]-[hash].js',
+    comments: false,
+  })
+  // These are read or run from beside the code.
+  cpSync(join(src, 'control-plane', 'generated'), join(dist, 'control-plane', 'generated'), { recursive: true })
+  cpSync(join(root, 'node_modules', 'open', 'xdg-open'), join(dist, 'chunks', 'xdg-open'))
+  return output.filter((part) => part.type === 'chunk')
+}
+
+/** Returns the chunk `entry` and all that it may load. */
+export function chunksReachedFrom(entry: string, chunks: readonly OutputChunk[]): OutputChunk[] {
+  const reached = new Set(chunks.filter(({ fileName }) => fileName === entry))
+  for (const { imports, dynamicImports } of reached)
+    for (const chunk of chunks) if ([...imports, ...dynamicImports].includes(chunk.fileName)) reached.add(chunk)
+  return [...reached]
+}
+
+/** A source sees itself where it would be if it were compiled alone. A library sees the chunk that holds it. */
+function placeInDist(src: string): Place {
+  return (path) => {
+    if (!isAbsolute(path) || !path.startsWith(src)) return { url: 'import.meta.url', dirname: 'import.meta.dirname' }
+    const file = `${TO_DIST}/${slashed(relative(src, path)).replace(/\.ts$/, '.js')}`
+    return {
+      url: `new URL("${file}", import.meta.url).href`,
+      dirname: `(import.meta.dirname + "/${posix.dirname(file)}")`,
+    }
+  }
+}
+
+function requiredLibraries(src: string): Plugin {
+  const fileOf = (name: string, importer: string): string => {
+    if (!REQUIRED.includes(name)) throw new Error(`${importer} requires ${name}: add it to REQUIRED`)
+    return `./${slashed(relative(dirname(importer), join(src, 'required', `${name}.js`)))}`
+  }
+  return {
+    name: 'required-libraries',
+    transform: {
+      filter: { code: 'createRequire' },
+      handler: (code, id) => (id.startsWith(src) ? code.replace(REQUIRE_LIBRARY, (name) => fileOf(name, id)) : null),
+    },
+  }
+}
+
+const finishChunks: Plugin = {
+  name: 'finish-chunks',
+  generateBundle(_, bundle) {
+    for (const part of Object.values(bundle)) {
+      if (part.type !== 'chunk') continue
+      part.code = toAscii(part.code.replaceAll(TO_DIST, posix.relative(posix.dirname(part.fileName), '') || '.'))
+    }
+  },
+}
