@@ -11,13 +11,15 @@ export interface ImageBuild {
   readonly context: string
   /** The build argument BASE. Default: a base packed from this machine. */
   readonly base?: string | undefined
+  /** Folders that take the place of stages, by their names. */
+  readonly stages?: Readonly<Record<string, string>>
   /** The full tag, such as `localhost/kobe:0.1.0`. */
   readonly tag: string
   /** Where the image is written, in the format of `docker save`. */
   readonly archive: string
 }
 
-export function buildImage({ context, base, tag, archive }: ImageBuild): void {
+export function buildImage({ context, base, stages = {}, tag, archive }: ImageBuild): void {
   if (process.getuid?.() !== 0) throw new Error('building without a container engine needs root; use `docker build .`')
   const work = mkdtempSync(join(tmpdir(), 'kobe-image-'))
   try {
@@ -25,7 +27,8 @@ export function buildImage({ context, base, tag, archive }: ImageBuild): void {
     const from = `--build-arg=BASE=${base ?? `docker-archive:${packLocalBase(work)}`}`
     const volumes = base === undefined ? [`--volume=${npmCacheVolume()}`] : []
     const sandbox = ['--isolation=chroot', '--network=host', ...volumes, ...currentLimits()]
-    buildah('build', ...sandbox, from, `--tag=${tag}`, context)
+    const given = Object.entries(stages).map(([name, folder]) => `--build-context=${name}=${folder}`)
+    buildah('build', ...sandbox, ...given, from, `--tag=${tag}`, context)
     mkdirSync(dirname(archive), { recursive: true })
     rmSync(`${archive}.new`, { force: true })
     buildah('push', tag, `docker-archive:${archive}.new:${tag}`)

@@ -1,4 +1,5 @@
 /** The image that the Dockerfile makes of this checkout, for tests. It is kept until a source changes. */
+import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { KOBE_VERSION } from '../../src/version.ts'
@@ -23,6 +24,9 @@ export function ensureImage(): string {
   const archive = imageArchive()
   if (existsSync(archive)) return archive
   rmSync(CACHE, { recursive: true, force: true })
-  buildImage({ context: ROOT, tag: KOBE_IMAGE, archive })
+  // The stage `build` would install every package again. `npm run image` and `npm run release` run it.
+  const build = join(CACHE, 'stage')
+  execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.ts'), join(build, 'build')], { stdio: ['ignore', 2, 2] })
+  buildImage({ context: ROOT, stages: { build }, tag: KOBE_IMAGE, archive })
   return archive
 }
