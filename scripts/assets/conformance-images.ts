@@ -111,8 +111,11 @@ function packAll(debian: string): void {
     add(ensureImageProgram(ROOT, `${PROGRAMS}/nonewprivs`), 'nnp')
     chmodSync(join(files, 'nnp'), 0o6755)
   })
-  pack('sample-apiserver', { Entrypoint: ['/sample-apiserver'] }, () =>
-    add(ensureImageProgram(ROOT, 'k8s.io/sample-apiserver'), 'sample-apiserver'),
+  // The real image is of 1.29. This build would wait for a kind that Kubernetes 1.34 does not serve.
+  pack(
+    'sample-apiserver',
+    { Entrypoint: ['/sample-apiserver', '--disable-admission-plugins=MutatingAdmissionPolicy'] },
+    () => add(ensureImageProgram(ROOT, 'k8s.io/sample-apiserver'), 'sample-apiserver'),
   )
   pack('etcd', {}, () => add(ensureImageProgram(ROOT, 'go.etcd.io/etcd/server/v3'), 'usr/local/bin/etcd'))
 }
