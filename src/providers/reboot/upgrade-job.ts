@@ -75,7 +75,7 @@ function attemptOf(context: UpgradeContext, on: NodeVersion, job: Job, progress:
     return { job, state: 'Done', message, isObsolete: isObsolete(progress, context.now) }
   if (step === 'Cluster') return { job, state: state === 'Succeeded' ? 'Done' : 'Failed', message }
   if (state === 'Failed' && !wasKilled) return { job, state: 'Failed', message }
-  return { job, ...awaitVersion(context, on, endedAt, message) }
+  return { job, ...awaitVersion(context, on, endedAt, `the upgrade's container ${progress.message}`) }
 }
 
 function awaitVersion(
