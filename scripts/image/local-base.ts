@@ -6,6 +6,7 @@ import { ensureContainers, unpackBusybox } from '../assets/containers.ts'
 import { packImage } from '../assets/image-archive.ts'
 import { ensureKubectl } from '../assets/kubectl.ts'
 
+export const LOCAL_BASE = 'localhost/kobe-base:local'
 const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
 const NPM_CACHE = '/npm-cache'
 
@@ -53,6 +54,6 @@ export function packLocalBase(work: string): string {
     `npm_config_registry=${output('npm', 'config', 'get', 'registry')}`,
   ]
   const archive = join(work, 'base.tar')
-  packImage({ files, archive, name: 'localhost/kobe-base:local', config: { Env } })
+  packImage({ files, archive, name: LOCAL_BASE, config: { Env } })
   return archive
 }

@@ -28,7 +28,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
   cloudstack: ['src/{providers,http}/cloudstack/**'],
   install: [
-    '{Dockerfile,package.json,scripts/build.ts}',
+    '{Dockerfile,package.json,scripts/{build,release}.ts}',
     '{bin,deploy/chart,scripts/{bundle,image},src/operator}/**',
   ],
   envtest: ['src/{envtest,control-plane}/**'],

@@ -1,0 +1,103 @@
+/** `npm run release`: builds the files of a release, for the version in package.json. It publishes nothing. */
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { createReadStream, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { errorMessage } from '../src/base/error-message.ts'
+import { ensureKubectl } from './assets/kubectl.ts'
+import { BOM_FILE, type Component, renderBom } from './bundle/libraries.ts'
+import { PACKAGE_VERSION as version, versionFiles } from './generate/version-files.ts'
+import { buildImage } from './image/build-image.ts'
+import { LOCAL_BASE } from './image/local-base.ts'
+
+const ROOT = join(import.meta.dirname, '..')
+const FILES = {
+  package: `kobe-${version}.tgz`,
+  client: `kobe-client-${version}.tgz`,
+  // Helm would name it like the package, and the manual installs whatever matches `kobe-*.tgz`.
+  chart: `helm-chart-${version}.tgz`,
+  image: `kobe-image-${version}.tar`,
+  bom: `kobe-${version}.cdx.json`,
+  sums: 'SHA256SUMS',
+}
+const OPTIONS = {
+  base: { type: 'string' },
+  output: { type: 'string', default: `.cache/release/${version}` },
+  help: { type: 'boolean', short: 'h' },
+} as const
+
+const HELP = `Builds the two tarballs, the chart and the image archive, with checksums and a bill of materials.
+Needs Linux, root and micromamba.
+
+  --base IMAGE     the image's base, such as docker.io/library/node:24-alpine (default: one packed from this machine, for tests)
+  --output FOLDER  default: ${OPTIONS.output.default}`
+
+function run(program: string, ...args: string[]): void {
+  execFileSync(program, args, { cwd: ROOT, stdio: ['ignore', 'ignore', 'inherit'] })
+}
+
+async function requireOneVersion(): Promise<void> {
+  for (const [path, text] of await versionFiles.run())
+    if (readFileSync(join(ROOT, path), 'utf8') !== text)
+      throw new Error(`${path} does not have the version of package.json, ${version}. Run \`npm run generate\``)
+}
+
+function build(output: string, base: string | undefined): void {
+  const tools = ensureKubectl(ROOT)
+  if (!('helm' in tools && existsSync(tools.helm)))
+    throw new Error('the chart needs Helm: put helm and kubectl on the PATH')
+  buildImage({ context: ROOT, base, tag: `localhost/kobe:${version}`, archive: join(output, FILES.image) })
+  run(tools.helm, 'package', 'deploy/chart', '--destination', output)
+  renameSync(join(output, `kobe-${version}.tgz`), join(output, FILES.chart))
+  run(process.execPath, 'scripts/build.ts')
+  run('npm', 'pack', '--ignore-scripts', '--loglevel=error', '--pack-destination', output, '.', './dist-client')
+}
+
+async function sha256(path: string): Promise<string> {
+  const hash = createHash('sha256')
+  for await (const part of createReadStream(path)) hash.update(part)
+  return hash.digest('hex')
+}
+
+async function describeFiles(output: string, base: string | undefined): Promise<void> {
+  const librariesIn = (dist: string): Component[] =>
+    JSON.parse(readFileSync(join(ROOT, dist, BOM_FILE), 'utf8')).components
+  const contents: Record<string, Component[]> = {
+    [FILES.package]: librariesIn('dist'),
+    [FILES.client]: librariesIn('dist-client/dist'),
+    [FILES.chart]: [],
+    [FILES.image]: [{ type: 'container', name: base ?? LOCAL_BASE }, ...librariesIn('dist')],
+  }
+  const files: Component[] = []
+  const sums: string[] = []
+  const sum = async (name: string): Promise<string> => {
+    const digest = await sha256(join(output, name))
+    sums.push(`${digest}  ${name}\n`)
+    return digest
+  }
+  for (const [name, components] of Object.entries(contents))
+    files.push({ type: 'file', name, version, hashes: [{ alg: 'SHA-256', content: await sum(name) }], components })
+  writeFileSync(join(output, FILES.bom), renderBom({ type: 'application', name: 'kobe', version }, files))
+  await sum(FILES.bom)
+  writeFileSync(join(output, FILES.sums), sums.join(''))
+}
+
+try {
+  const { base, output, help } = parseArgs({ options: OPTIONS }).values
+  if (help) console.log(HELP)
+  else {
+    await requireOneVersion()
+    const folder = resolve(output)
+    mkdirSync(folder, { recursive: true })
+    // A run that fails must not leave the checksums of an earlier one.
+    for (const name of Object.values(FILES)) rmSync(join(folder, name), { force: true })
+    build(folder, base)
+    await describeFiles(folder, base)
+    console.log([`Kobe ${version} is in ${output}:`, ...Object.values(FILES)].join('\n  '))
+    if (base === undefined) console.log('The image has the base for tests. For one that you distribute, pass --base.')
+  }
+} catch (error) {
+  console.error(errorMessage(error))
+  process.exitCode = 1
+}

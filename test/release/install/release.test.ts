@@ -1,0 +1,91 @@
+/** `npm run release`, and the main job from each of its files. Needs the npm registry. */
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Component } from '../../../scripts/bundle/libraries.ts'
+import { KOBE_VERSION as VERSION } from '../../../src/version.ts'
+import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { shellOk } from '../../support/harness/shell.ts'
+import { needs } from '../../support/needs.ts'
+import { KUBECTL, ok, ROOT } from '../../support/run.ts'
+
+const TIMEOUT_MS = 1_200_000
+const [PACKAGE, CLIENT] = [`kobe-${VERSION}.tgz`, `kobe-client-${VERSION}.tgz`]
+const [CHART, IMAGE, BOM] = [`helm-chart-${VERSION}.tgz`, `kobe-image-${VERSION}.tar`, `kobe-${VERSION}.cdx.json`]
+const MAIN_JOB = `kobe with-lease --local -- sh -c 'kubectl create deployment web --image web && kubectl rollout status deployment web'`
+
+describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, () => {
+  let project: TestKobe
+  let folder: string
+  const read = (path: string) => JSON.parse(readFileSync(join(project.dir, path), 'utf8'))
+
+  beforeAll(async () => {
+    project = createTestKobe()
+    folder = join(project.dir, 'release')
+    await ok('npm', ['run', 'release', '--', '--output', folder], { cwd: ROOT, timeoutMs: TIMEOUT_MS })
+  }, TIMEOUT_MS)
+  afterAll(() => project.dispose())
+
+  test('has a checksum for every file', async () => {
+    const checked = (await shellOk(project, 'cd release; sha256sum --check SHA256SUMS')).match(/^\S+(?=: OK$)/gm)
+    expect(checked).toEqual([PACKAGE, CLIENT, CHART, IMAGE, BOM])
+    expect(readdirSync(folder).sort()).toEqual([...checked!, 'SHA256SUMS'].sort())
+  })
+
+  test('its bill of materials has the files, and their libraries in the locked versions', () => {
+    const files: Required<Component>[] = read(`release/${BOM}`).components
+    const sums = files.map(({ name, hashes }) => `${hashes[0]?.content}  ${name}\n`).join('')
+    expect(readFileSync(join(folder, 'SHA256SUMS'), 'utf8')).toContain(sums)
+    const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
+    const purl = (name: string) => `pkg:npm/${name}@${packages[`node_modules/${name}`].version}`
+    const holding = (name: string) =>
+      files
+        .filter(({ components }) => components.some((library) => library.purl === purl(name)))
+        .map((file) => file.name)
+    expect(holding('find-my-way')).toEqual([PACKAGE, IMAGE])
+    expect(holding('ssh2')).toEqual([PACKAGE, CLIENT, IMAGE])
+    expect(holding('vitest')).toEqual([])
+  })
+
+  test('the chart names the image of its version', async () => {
+    const manifests = await shellOk(
+      project,
+      `helm template kobe release/${CHART} --set image.repository=localhost/kobe`,
+    )
+    expect(manifests).toContain(`localhost/kobe:${VERSION}`)
+  })
+
+  test('the tarballs install without a registry, and the client leases from the package', async () => {
+    const install = `echo {} > package.json; npm install ./release/${PACKAGE} ./release/${CLIENT}`
+    await shellOk(project, install, {
+      npm_config_offline: 'true',
+      npm_config_audit: 'false',
+      npm_config_update_notifier: 'false',
+    })
+    expect(read('node_modules/kobe-client/package.json').version).toBe(VERSION)
+
+    const kobe = createTestKobe({ root: join(project.dir, 'node_modules', 'kobe') })
+    try {
+      expect(await kobe.cliOk('--version')).toBe(`${VERSION}\n`)
+      await kobe.up([])
+      const program = join(project.dir, 'lease.mjs')
+      await shellOk(project, `sed s,kobe/client,kobe-client, node_modules/kobe/examples/lease-cluster.mjs > ${program}`)
+      expect(await shellOk(kobe, `node ${program}`)).toContain('kube-system')
+    } finally {
+      await kobe.dispose()
+    }
+  })
+
+  test('the image runs the main job, as its user', async () => {
+    await shellOk(project, `mkdir image root; tar -xf release/${IMAGE} -C image`)
+    const [{ Config, Layers, RepoTags }] = read('image/manifest.json')
+    expect(RepoTags).toEqual([`localhost/kobe:${VERSION}`])
+    const { User, Env } = read(`image/${Config}`).config
+    await shellOk(project, `tar -xf image/${Layers[0]} -C root; chmod 755 root; mkdir -p root/proc root/dev`)
+    copyFileSync(KUBECTL, join(project.dir, 'root/usr/local/bin/kubectl'))
+    const mounts = 'mount -t proc proc root/proc; mount --rbind /dev root/dev'
+    const inside = `exec chroot --userspec=${User} root /bin/env -i ${Env.join(' ')} ${MAIN_JOB}`
+    const args = ['--mount', '--pid', '--fork', '--kill-child', 'sh', '-ec', `${mounts}; ${inside}`]
+    expect(await ok('unshare', args, { cwd: project.dir, timeoutMs: 300_000 })).toContain('successfully rolled out')
+  })
+})
