@@ -15,7 +15,7 @@ export interface Component {
   readonly components?: readonly Component[]
 }
 
-export interface Manifest {
+interface Manifest {
   readonly name: string
   readonly version: string
   readonly license?: string
@@ -23,7 +23,7 @@ export interface Manifest {
   readonly licenses?: readonly { readonly type: string }[]
 }
 
-export const readManifest = (folder: string): Manifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+const readManifest = (folder: string): Manifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
 /** It has no time and no serial number, so the same sources give the same text. */
 export function renderBom(component: Component, components: readonly Component[]): string {
