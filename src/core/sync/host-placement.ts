@@ -3,9 +3,10 @@ import type { Namespace } from '../../api/builtin/core.ts'
 import type { PodAffinity } from '../../api/builtin/generated/types.ts'
 import type { Affinity, Pod, PodAffinityTerm, PodSpec, SpreadConstraint, Toleration } from '../../api/builtin/pod.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
+import { controllerOf } from '../../api/resource.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { NO_EXECUTE, NOT_READY_TAINT, UNREACHABLE_TAINT } from '../placement/taints.ts'
+import { DAEMON_TOLERATIONS, NO_EXECUTE, NOT_READY_TAINT, UNREACHABLE_TAINT } from '../placement/taints.ts'
 import type { Findings } from './allow-list.ts'
 import { hostSelector } from './labels.ts'
 import type { Surroundings } from './plan.ts'
@@ -24,8 +25,11 @@ export function judgePlacement({ guest, settings: { policy } }: PlacementInput, 
     if (differs(nodeSelector?.[key], value)) dropped.push(`spec.nodeSelector.${key}`)
   }
   const pools = new Set(policy.tolerations?.map(canonicalJson))
-  const isKept = (one: Toleration): boolean => isAboutOutage(one) || pools.has(canonicalJson(one))
-  dropped.push(...tolerations.flatMap((one, index) => (isKept(one) ? [] : [`spec.tolerations[${index}]`])))
+  // The controller adds these to every pod of a DaemonSet, so a warning would name nothing that its user wrote.
+  const isAdded = ({ key }: Toleration): boolean =>
+    controllerOf(guest)?.kind === 'DaemonSet' && DAEMON_TOLERATIONS.some((one) => one.key === key)
+  const isSilent = (one: Toleration): boolean => isAboutOutage(one) || isAdded(one) || pools.has(canonicalJson(one))
+  dropped.push(...tolerations.flatMap((one, index) => (isSilent(one) ? [] : [`spec.tolerations[${index}]`])))
   if (differs(priorityClassName, policy.priorityClassName)) dropped.push('spec.priorityClassName')
   // A pod that asks for a sandbox must not run without it.
   if (differs(runtimeClassName, policy.runtimeClassName)) refused.push('spec.runtimeClassName (the pool sets it)')

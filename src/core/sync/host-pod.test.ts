@@ -5,6 +5,7 @@ import { guestPod, PLACE, SETTINGS, translate } from '../../../test/support/fixt
 import { meta } from '../../../test/support/fixtures/workloads.ts'
 import type { Pod, PodSpec } from '../../api/builtin/pod.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
+import { DAEMON_TOLERATIONS } from '../placement/taints.ts'
 import { fieldAnnotation } from './downward-api.ts'
 import { hostLabels } from './labels.ts'
 import { hostName, NAMESPACE_LABEL } from './names.ts'
@@ -85,6 +86,17 @@ describe('what a guest must never reach', () => {
     const { pod, dropped } = withPolicy({ tolerations, nodeSelector: { role: 'infra', disk: 'ssd' } }, policy)
     expect(pod.spec).toMatchObject({ tolerations: [outage, pools], nodeSelector: { role: 'guests', disk: 'ssd' } })
     expect(dropped).toEqual(['spec.nodeSelector.role', 'spec.tolerations[0]', 'spec.tolerations[1]'])
+  })
+
+  test("a daemon loses the tolerations that its controller adds in silence, and its user's with a warning", () => {
+    const ownerReferences = [
+      { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'agent', uid: 'agent', controller: true },
+    ]
+    const { pod, dropped } = translate(
+      guestPod({ tolerations: [{ key: 'gpu' }, ...DAEMON_TOLERATIONS] }, { ownerReferences }),
+    )
+    expect(dropped).toEqual(['spec.tolerations[0]'])
+    expect(JSON.stringify(pod.spec)).not.toContain('NoSchedule')
   })
 
   test('a node name becomes an affinity, so that it cannot pass by the scheduler', () => {

@@ -2,9 +2,9 @@
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { isFinished, type Pod } from '../../api/builtin/pod.ts'
 import { labelsMatch } from '../../api/label-selector.ts'
-import { isTolerated } from '../placement/taints.ts'
+import { isTolerated, UNSCHEDULABLE_TAINT } from '../placement/taints.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
-import { NOTHING, type Pair, type Plan, type Surroundings } from './plan.ts'
+import { NOTHING, type Pair, type Plan, type Surroundings, warning } from './plan.ts'
 import { wasScheduled } from './pod-status.ts'
 
 export interface ObservedNode extends Pair<Node>, Surroundings {
@@ -54,8 +54,17 @@ function planShown(guest: Node | undefined, host: Node, settings: Surroundings['
       { ...write, kind: 'Patch', object: guest, metadata: { labels }, spec },
       { ...write, kind: 'PatchStatus', object: guest, status },
     ],
+    notes: isCordonedInGuest(guest, host)
+      ? [warning('CordonUndone', 'The host cluster schedules the pods, so a cordon in this cluster has no effect.')]
+      : [],
   }
 }
+
+/** A cordon of the host comes with a taint, which no controller of the guest adds. */
+const isCordonedInGuest = ({ spec }: Node, host: Node): boolean =>
+  spec?.unschedulable === true &&
+  !host.spec?.unschedulable &&
+  !spec.taints?.some(({ key }) => key === UNSCHEDULABLE_TAINT)
 
 function nodeStatus(guest: Node | undefined, host: Node, { syncerHost, ports }: Surroundings['settings']): object {
   const { capacity, allocatable, conditions, addresses = [], nodeInfo = {} } = host.status ?? {}

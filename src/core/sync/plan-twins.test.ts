@@ -51,6 +51,15 @@ describe('a node', () => {
     expect(twin.status.addresses).toEqual([{ type: 'InternalDNS', address: 'localhost' }])
   })
 
+  test('says that a cordon of the guest is undone, but not that the host has ended its own', () => {
+    const host = node('n1', { labels: { pool: 'guests' } })
+    const reasons = (...keys: string[]) => {
+      const spec = { unschedulable: true, taints: keys.map((key) => ({ key, effect: 'NoSchedule' })) }
+      return plan({ ...shown, spec }, host).notes?.map(({ reason }) => reason)
+    }
+    expect([reasons(), reasons('node.kubernetes.io/unschedulable')]).toEqual([['CordonUndone'], []])
+  })
+
   test('is kept by a pod that runs on it, and not by one that only names it', () => {
     const named = guestPod({ nodeName: 'n1' })
     expect([nodeOf(named), nodeOf({ ...named, status: { startTime: 'earlier' } })]).toEqual([[], ['n1']])

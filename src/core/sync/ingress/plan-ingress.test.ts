@@ -3,7 +3,7 @@ import { actionLines, PLACE, twinMeta } from '../../../../test/support/fixtures/
 import { meta } from '../../../../test/support/fixtures/workloads.ts'
 import type { Service } from '../../../api/builtin/core.ts'
 import type { Ingress } from '../../../api/builtin/networking.ts'
-import { type ObservedIngress, planIngress } from './plan-ingress.ts'
+import { type ObservedIngress, planIngress, routesOf } from './plan-ingress.ts'
 
 const OWN = 'pool-a-0-0123456789ab.example.test'
 const settings = {
@@ -119,6 +119,20 @@ describe('the twin of an Ingress', () => {
   it('is removed in silence when a controller of the guest takes over', () => {
     const planned = plan(ingress({ ingressClassName: 'own' }), { host: twin, ownClasses: ['own'] })
     expect([actionLines(planned), planned.notes]).toEqual([['Delete host Ingress'], undefined])
+  })
+
+  it('takes its address with it then, but not one that this controller writes later', () => {
+    const guest = {
+      ...ingress({ ingressClassName: 'own' }),
+      status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } },
+    }
+    const lines = [twin, undefined].map((host) => actionLines(plan(guest, { host, ownClasses: ['own'] })))
+    expect(lines).toEqual([['PatchStatus guest Ingress', 'Delete host Ingress'], []])
+  })
+
+  it('has the same route with a slash at the end of a prefix', () => {
+    const rules = ['/x', '/x/'].map((path) => rule(OWN, { path }))
+    expect(routesOf(ingress({ rules }))).toEqual([`${OWN}/x`, `${OWN}/x`])
   })
 
   it('is left alone if somebody else created it', () => {

@@ -50,14 +50,19 @@ export const serviceNamesOf = (ingress: Ingress): string[] => [
 /** A controller sends the requests of a route to one backend, however many Ingresses claim it. */
 export const routesOf = ({ spec }: Ingress): string[] =>
   (spec?.rules ?? []).flatMap(({ host = '', http }) =>
-    (http?.paths ?? []).map(({ path = '/', pathType }) => `${host}${path}${pathType === 'Exact' ? ' (exact)' : ''}`),
+    (http?.paths ?? []).map(({ path = '/', pathType }) =>
+      pathType === 'Exact' ? `${host}${path} (exact)` : host + path.replace(/(?<=.)\/$/, ''),
+    ),
   )
 
 export function planIngress(observed: ObservedIngress): Plan {
   const { guest, host, services, backends, settings, ownClasses } = observed
   if (host !== undefined && guestOf(host) === undefined) return NOTHING
   const removal = [...removeFromHost(INGRESSES, host), ...backends.flatMap((one) => removeFromHost(SERVICES, one))]
-  if (guest === undefined || isDeleting(guest) || ownClasses.includes(classOf(guest))) return { actions: removal }
+  if (guest === undefined || isDeleting(guest)) return { actions: removal }
+  // The address goes first: without a twin, it cannot be told from one that the guest's own controller has written.
+  if (ownClasses.includes(classOf(guest)))
+    return { actions: [...(host ? planStatus(guest, undefined) : []), ...removal] }
   const refusals = refusalsOf(guest, services, settings)
   if (refusals.length > 0) {
     const note = warning('Refused', `This Ingress is not served. ${refusals.join(' ')}`)
