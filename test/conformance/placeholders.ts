@@ -90,6 +90,7 @@ export class Placeholders {
 
   #member(owner: Json, name: string, item: unknown): unknown {
     if (name === 'resourceVersion' && typeof item === 'string') return this.#version(owner, item)
+    if (name === 'managedFields' && Array.isArray(item)) return this.#walk(asWithinOneSecond(item), name)
     if (name === 'serverAddress') return '<address>'
     if (name === 'continue' && typeof item === 'string') return item === '' ? '' : '<continue>'
     return this.#walk(item, name)
@@ -149,6 +150,20 @@ function sortFindings(status: unknown): unknown {
   const sorted = causes.map((cause) => JSON.stringify(cause)).sort()
   const message = String(status['message']).replace(/is invalid: \[.*\]$/s, 'is invalid: [<causes>]')
   return { ...status, message, details: { ...status['details'], causes: sorted } }
+}
+
+/**
+ * Both servers sort managers by operation, by the second of their last write, and then by name. The order thus depends on when a
+ * second ends, so it is checked against the times, and then replaced with the order of writes within one second.
+ */
+function asWithinOneSecond(managers: readonly Json[]): unknown[] {
+  const sortedBy = (...fields: string[]): Json[] => {
+    const keyOf = (manager: Json): string => fields.map((field) => manager[field] ?? '').join('\0')
+    return managers.toSorted((left, right) => Number(keyOf(left) > keyOf(right)) - Number(keyOf(left) < keyOf(right)))
+  }
+  const names = ['manager', 'apiVersion', 'subresource']
+  const isSorted = sortedBy('operation', 'time', ...names).every((manager, index) => manager === managers[index])
+  return isSorted ? sortedBy('operation', ...names) : ['<not sorted>', ...managers]
 }
 
 function isGenerated(name: string, generateName: string): boolean {

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { compareScenario, readExpectedDifferences, surprises, type Verdict } from '../conformance/compare.ts'
 import { KNOWN_DIFFERENCES } from '../conformance/manifests/survey.ts'
 import { identify } from '../conformance/record.ts'
@@ -52,6 +52,16 @@ describe('answers as a real kube-apiserver gives them', () => {
     const agree = verdicts.filter(({ differences }) => differences.length === 0).length
     expect(agree / verdicts.length).toBeGreaterThanOrEqual(0.98)
   })
+})
+
+it('agrees on managed fields if a second ends between any two writes', async () => {
+  const slow = await startOurs()
+  onTestFinished(() => slow.stop())
+  let now = Date.now()
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => (now += 1000))
+  onTestFinished(() => clock.mockRestore())
+  const verdicts = await compareScenario(slow.endpoint, SCENARIOS.find(({ name }) => name === 'apply')!)
+  expect(surprises(verdicts, await readExpectedDifferences())).toEqual([])
 })
 
 describe('the expected differences', () => {
