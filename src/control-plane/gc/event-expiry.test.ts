@@ -42,6 +42,16 @@ describe('EventExpiry', () => {
     expect(core.store.collection('events').size).toBe(0)
   })
 
+  it('remembers each stored event once, however often it was written', () => {
+    const core = newCore()
+    const expiry = new EventExpiry(core)
+    expiry.start()
+    for (const key of ['a', 'b', 'a', 'a']) write(core, key)
+    expect(expiry.size).toBe(2)
+    core.store.remove('events', core.store.get('events', 'b')!)
+    expect(expiry.size).toBe(1)
+  })
+
   it('uses the timestamps of the events after a restart', () => {
     const core = newCore()
     write(core, 'old')

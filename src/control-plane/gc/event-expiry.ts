@@ -7,16 +7,10 @@ const LIFETIME_MS = 3_600_000
 const BATCH = 200
 const EVENTS = 'events'
 
-interface Expiring {
-  readonly key: string
-  readonly revision: number
-  readonly at: number
-}
-
 export class EventExpiry {
   readonly #core: Core
-  /** Ordered by expiry, because all events have the same TTL. */
-  #pending: Expiring[] = []
+  /** When each stored event expires. Ordered by that time, because all events have the same TTL. */
+  readonly #pending = new Map<string, number>()
   #timer: NodeJS.Timeout | undefined
   #stopped = false
 
@@ -24,14 +18,20 @@ export class EventExpiry {
     this.#core = core
   }
 
+  /** How many events wait to expire. */
+  get size(): number {
+    return this.#pending.size
+  }
+
   start(): void {
     const { store, now } = this.#core
-    for (const entry of store.collection(EVENTS).entries()) this.#add(entry, lastWritten(entry, now()))
-    this.#pending.sort((a, b) => a.at - b.at)
+    const stored = [...store.collection(EVENTS).entries()].map((entry) => ({ entry, at: lastWritten(entry, now()) }))
+    for (const { entry, at } of stored.sort((a, b) => a.at - b.at)) this.#add(entry, at)
     store.onEvent(({ type, resource, entry }) => {
-      if (resource === EVENTS && type !== 'DELETED') this.#add(entry, now())
+      if (resource !== EVENTS) return
+      this.#pending.delete(entry.key)
+      if (type !== 'DELETED') this.#add(entry, now())
     })
-    this.#schedule()
   }
 
   stop(): void {
@@ -40,30 +40,31 @@ export class EventExpiry {
   }
 
   #add(entry: Entry, writtenAt: number): void {
-    this.#pending.push({ key: entry.key, revision: entry.revision, at: writtenAt + LIFETIME_MS })
+    this.#pending.set(entry.key, writtenAt + LIFETIME_MS)
     this.#schedule()
   }
 
   #schedule(): void {
-    const next = this.#pending[0]
-    if (next === undefined || this.#timer !== undefined || this.#stopped) return
-    const delay = Math.max(0, next.at - this.#core.now())
-    this.#timer = setTimeout(() => this.#expire(), delay).unref()
+    if (this.#timer !== undefined || this.#stopped) return
+    const [next] = this.#pending.values()
+    if (next !== undefined) this.#timer = setTimeout(() => this.#expire(), Math.max(0, next - this.#core.now())).unref()
   }
 
   #expire(): void {
     this.#timer = undefined
     const now = this.#core.now()
-    const due = this.#pending.findIndex(({ at }) => at > now)
-    const expired = this.#pending.splice(0, due < 0 ? BATCH : Math.min(due, BATCH))
-    for (const { key, revision } of expired) this.#remove(key, revision)
+    let left = BATCH
+    for (const [key, at] of this.#pending) {
+      if (at > now || left-- === 0) break
+      this.#remove(key)
+    }
     this.#schedule()
   }
 
-  /** Skips an event that was written again, because it has a later entry in the queue. */
-  #remove(key: string, revision: number): void {
+  #remove(key: string): void {
+    this.#pending.delete(key)
     const entry = this.#core.store.get(EVENTS, key)
-    if (entry?.revision !== revision) return
+    if (entry === undefined) return
     try {
       this.#core.store.remove(EVENTS, entry)
     } catch (error) {
