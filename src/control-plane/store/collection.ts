@@ -6,6 +6,11 @@ import { partitionPoint, SortedEntries } from './sorted-entries.ts'
 /** Limits the history by size too, so that a thousand large objects cannot fill the memory. */
 const HISTORY_BYTES = 8 * 1024 * 1024
 const HISTORY_FLOOR = 16
+/**
+ * Without an age, the history of a quiet resource would grow for hours. A continue token is valid for this long, and
+ * kube-apiserver keeps this many events of any age.
+ */
+const HISTORY_AGE = { ms: 5 * 60_000, floor: 100 }
 
 export interface Page {
   readonly entries: Entry[]
@@ -30,6 +35,8 @@ export class Collection {
   readonly #entries = new Map<string, Entry>()
   readonly #maxEvents: number
   readonly #history: StoreEvent[] = []
+  /** When each event of the history happened, on the monotonic clock. */
+  readonly #times: number[] = []
   #historyBytes = 0
   #compacted: number
 
@@ -71,9 +78,11 @@ export class Collection {
   }
 
   #remember(event: StoreEvent): void {
+    const now = performance.now()
     this.#history.push(event)
+    this.#times.push(now)
     this.#historyBytes += event.entry.text.length
-    while (this.#overfull()) this.forgetOldest()
+    while (this.#overfull(now)) this.forgetOldest()
   }
 
   get historyBytes(): number {
@@ -83,12 +92,14 @@ export class Collection {
   forgetOldest(): void {
     const dropped = this.#history.shift()
     if (dropped === undefined) return
+    this.#times.shift()
     this.#historyBytes -= dropped.entry.text.length
     this.#compacted = dropped.entry.revision
   }
 
-  #overfull(): boolean {
+  #overfull(now: number): boolean {
     const kept = this.#history.length
+    if (kept > HISTORY_AGE.floor && now - (this.#times[0] ?? now) > HISTORY_AGE.ms) return true
     return kept > this.#maxEvents || (this.#historyBytes > HISTORY_BYTES && kept > HISTORY_FLOOR)
   }
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { atOnce } from '../turns.ts'
 import type { StoreEvent } from './entry.ts'
@@ -112,6 +112,24 @@ describe('Collection', () => {
     expect(collection.eventsAfter(6).map(({ entry }) => entry.revision)).toEqual([7, 8, 9, 10])
     expect(collection.eventsAfter(9)).toHaveLength(1)
     expect(collection.eventsAfter(10)).toHaveLength(0)
+  })
+
+  it('keeps the events of five minutes, and the last 100 of any age', () => {
+    vi.useFakeTimers()
+    onTestFinished(() => {
+      vi.useRealTimers()
+    })
+    const { store, put } = newStore(undefined, 1000)
+    const keptAfter = (writes: number, everyMs: number) => {
+      for (let n = 0; n < writes; n += 1) {
+        vi.advanceTimersByTime(everyMs)
+        put('a', n)
+      }
+      return store.collection('things').eventsAfter(0).length
+    }
+    expect(keptAfter(900, 1000)).toBe(301)
+    expect(keptAfter(1, 3_600_000)).toBe(100)
+    expect(store.collection('things').compacted).toBe(801)
   })
 
   it('compacts earlier when the events are large', () => {
