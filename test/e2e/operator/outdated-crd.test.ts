@@ -11,9 +11,11 @@ import { dropStatusField, upgradeCrds } from '../../support/fixtures/older-crd.t
 import { startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 test.concurrent.for([
-  { type: MANAGED_CLUSTERS, field: 'operation' },
-  { type: NODE_OPERATIONS, field: 'startedAt' },
-])('$type.kind without status.$field: a rollout pauses, and finishes after the upgrade', async ({ type, field }) => {
+  { type: MANAGED_CLUSTERS, field: 'operation', isEdited: false },
+  { type: MANAGED_CLUSTERS, field: 'operation', isEdited: true },
+  { type: NODE_OPERATIONS, field: 'startedAt', isEdited: false },
+])('$type.kind without status.$field, edited: $isEdited: a rollout waits for the upgrade', async (given) => {
+  const { type, field, isEdited } = given
   await using world = await startNodesWorld({ size: { control: 1, workers: 2, etcd: 0 } })
   await world.startOperator()
   await world.until('the cluster is Running', async () => (await world.cluster()).status?.state === 'Running')
@@ -28,8 +30,11 @@ test.concurrent.for([
     reason: 'CrdOutdated',
     message: expect.stringContaining(`status.${field}`),
   })
+  // After any later write, the guard does not restore the dropped field.
+  if (isEdited) await world.patchCluster({ nodeTimeout: '6m' })
   await upgradeCrds(world.client)
-  await world.until('the rollout succeeds', async () => (await world.operation('roll')).status?.phase === 'Succeeded')
+  expect((await world.ended('roll', 60_000)).status).toMatchObject({ phase: 'Succeeded' })
+  expect((await world.cluster()).status?.lastError).toBeUndefined()
   expect(await stalled()).toBeUndefined()
 })
 

@@ -12,7 +12,7 @@ import type { Settings } from '../provider-facts.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
 import { replaceRefusal } from '../replace/refusal.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { entryOf } from '../state/cluster-state.ts'
+import { entryOf, OPERATION_STATES } from '../state/cluster-state.ts'
 import { holderOf, setCluster, stateOf } from '../state/held-cluster.ts'
 import { RESTART_SETTINGS } from '../state/out-of-date.ts'
 import { fitStatus } from '../state/outcome.ts'
@@ -54,19 +54,33 @@ export function planClaim(observed: NodesObserved, now: number): Step {
     return over(ended.phase, NodeReason.Released, 'it has ended')
   const stopped = cancellation(observed, 'before it took the cluster')
   if (isCancelled(observed)) return over(stopped.phase, stopped.reason, stopped.message)
-  // The scanner is about to move it to Running or Alert. This is just when someone retries after a repair.
-  if (stateOf(cluster) === 'Recovering' && missingData(observed) === undefined)
-    return waitForData('the cluster is recovering', now)
+  const passing = passingState(observed)
+  if (passing !== undefined) return waitForData(passing, now)
   const refused = refusal(observed) ?? settingsRefusal(observed)
   if (refused !== undefined) return refuse(observed, refused)
   const held = waitOrRefuse(observed, now)
   if (held !== undefined) return held
-  if (!(operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)) {
+  if (!hasFinalizer(observed)) {
     const message = 'claiming the cluster'
     return { actions: [{ kind: 'AddFinalizer' }], phase: OperationPhase.Pending, reason: NodeReason.Entered, message }
   }
   return take(observed, now)
 }
+
+/** Describes a state that the scanner is about to move to Running or Alert, so that it is no reason to refuse. */
+function passingState(observed: NodesObserved): string | undefined {
+  const { operation, cluster } = observed
+  const state = stateOf(cluster)
+  // This is just when someone retries after a repair.
+  if (state === 'Recovering') return missingData(observed) === undefined ? 'the cluster is recovering' : undefined
+  // An outdated CRD keeps the state of a claim and drops its holder. The scanner waits for an operation that has started.
+  const hasTried = hasFinalizer(observed) && operation.status?.startedAt === undefined
+  const isOrphaned = holderOf(cluster) === undefined && OPERATION_STATES.has(state) && state !== 'Destroying'
+  return hasTried && isOrphaned ? `the cluster is ${state}, but no operation holds it` : undefined
+}
+
+const hasFinalizer = ({ operation }: NodesObserved): boolean =>
+  (operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
 
 /** Waits for what the provider has yet to answer, and refuses if it names an obstacle. */
 function waitOrRefuse(observed: NodesObserved, now: number): Step | undefined {

@@ -14,6 +14,7 @@ import {
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterInput, ManagedClusterStatus, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationInput } from '../../../api/v1alpha1/node-operation.ts'
+import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { planNodeOperation } from './plan-node-operation.ts'
 
@@ -110,6 +111,22 @@ describe('P1, P2: taking the cluster', () => {
     expect(status.phase).toBe('Failed')
     expect(status.message).toContain(message)
     expect(status.conditions?.find(({ type }) => type === 'Stalled')?.status).toBe('True')
+  })
+
+  it('waits for the scanner if an outdated CRD has kept the state of its claim without the holder', () => {
+    const { actions, status, requeueAfterMs } = enter({ cluster: aManagedCluster({}, { state: 'Updating' }) })
+    expect(actions).toEqual([])
+    expect(status.phase).toBe('Pending')
+    expect(requeueAfterMs).toBeGreaterThan(0)
+  })
+
+  it.each<[string, ClusterState, Partial<NodeOperationInput>]>([
+    ['it has not tried to claim it', 'Updating', { metadata: { name: 'roll', finalizers: [] } }],
+    ['the scanner waits for it in turn', 'Updating', { status: { startedAt: holder.startedAt } }],
+    ['the scanner never leaves that state', 'Destroying', {}],
+  ])('is refused by a state that nobody holds if %s', (_name, state, over) => {
+    const { status } = enter({ cluster: aManagedCluster({}, { state }), operation: aNodeOperation({}, over) })
+    expect(status).toMatchObject({ phase: 'Failed', message: expect.stringContaining(`the cluster is ${state}`) })
   })
 
   it('a provider that cannot be asked about the settings is waited for, before the cluster is taken', () => {
