@@ -46,12 +46,18 @@ export function createController<T extends KubeObject>(
   const reconcile = guard(async (key, signal) => {
     const ref = splitKey(key)
     const subject = subjects.get(ref.namespace, ref.name)
-    return await (subject === undefined ? spec.forget?.(key) : spec.reconcile(subject, key, signal))
+    if (subject !== undefined) return await spec.reconcile(subject, key, signal)
+    // Every released lease would otherwise keep a timer until the time at which it would have expired.
+    loop.cancelDelay(key)
+    return await spec.forget?.(key)
   })
   const sources = (controller: Controller) => [
     ...(spec.filtersSubjects ? [] : [enqueueOnChange(subjects, controller)]),
     ...(spec.sources?.(controller) ?? []),
   ]
   const metrics = controllerMetrics?.(name)
-  return new ReconcileLoop(omitUndefined({ name, concurrency, clock, log, random, metrics, reconcile, sources }))
+  const loop: ReconcileLoop = new ReconcileLoop(
+    omitUndefined({ name, concurrency, clock, log, random, metrics, reconcile, sources }),
+  )
+  return loop
 }

@@ -98,6 +98,11 @@ export class ReconcileLoop implements Controller {
     this.#queue.addAfter(key, ms)
   }
 
+  /** Drops the delayed reconcile of a key, if it has one. */
+  cancelDelay(key: string): void {
+    this.#queue.cancelDelay(key)
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     const { concurrency = DEFAULT_CONCURRENCY, sources } = this.#options
     const subscriptions = sources?.(this) ?? []

@@ -5,6 +5,7 @@
  * - add: ready now
  * - addFirst: ready now, ahead of ordinary keys
  * - addAfter: ready after a delay; the earliest delay wins
+ * - cancelDelay: drops what `addAfter` has scheduled
  * - addRateLimited: per-key backoff plus a global rate limit
  * - get, done: a worker takes and finishes a key
  * - forget: resets a key's backoff
@@ -17,6 +18,7 @@ export interface WorkQueue {
   add(key: string): void
   addFirst(key: string): void
   addAfter(key: string, ms: number): void
+  cancelDelay(key: string): void
   addRateLimited(key: string): void
   forget(key: string): void
   /** How often in a row `addRateLimited` was called for the key. */
@@ -121,6 +123,11 @@ class KeyedQueue implements WorkQueue {
       this.add(key)
     })
     this.#delayed.set(key, { due, cancel })
+  }
+
+  cancelDelay(key: string): void {
+    this.#delayed.get(key)?.cancel()
+    this.#delayed.delete(key)
   }
 
   addRateLimited(key: string): void {
