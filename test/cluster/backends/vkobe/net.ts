@@ -258,7 +258,9 @@ function copies(world: () => VkobeWorld, space: () => GuestNamespace): void {
     await space().kubectl(['cp', sent, 'client:/scratch/large'])
     expect(await space().exec('client', 'sha256sum', '/scratch/large')).toContain(digestOf(sent))
     // Kubernetes itself can drop the end of a large download, in any cluster: a ping resets a connection that is closing.
-    await space().kubectl(['cp', '--retries=5', 'client:/scratch/large', received])
+    // kubectl then reports an error and exits, also with `--retries`. A download that it calls a success must be whole.
+    const download = () => space().kubectl(['cp', 'client:/scratch/large', received])
+    await eventually('kubectl downloads the file', 45_000, download)
     expect(digestOf(received)).toBe(digestOf(sent))
   })
 }
