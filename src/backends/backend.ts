@@ -28,6 +28,8 @@ export interface MemberTarget {
   readonly creationManifest?: readonly ManifestEntry[] | undefined
   /** A lease holds it, so the backend should protect it from the host. */
   readonly leased?: boolean
+  /** For `ensure`: addons or bootstraps will follow, and no snapshot. A backend may let them go ahead of their workloads. */
+  readonly awaitsAddons?: boolean
   /** `Snapshots.restore` will follow. A backend may load the snapshot before the first start, which saves a restart. */
   readonly restoreFrom?: SnapshotRef | undefined
 }

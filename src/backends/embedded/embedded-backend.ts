@@ -176,6 +176,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     mustExist: target.provisioned !== undefined,
     simulatedNodes,
     strictWebhooks: strictWebhooks(target.backend),
+    awaitsAddons: target.awaitsAddons || undefined,
     copy: restoreFrom && { id: restoreFrom.uid, path: snapshotPath(membersDirOf(options), restoreFrom) },
   })
   const state = await launcher.ensure(spec)

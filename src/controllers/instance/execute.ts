@@ -16,6 +16,7 @@ import type { InstanceAction } from '../../core/instance/action.ts'
 import { instanceStatusChanged } from '../../core/instance/instance-status.ts'
 import type { DestroyEvidence } from '../../core/instance/observed.ts'
 import { foldProbe } from '../../core/instance/probe-schedule.ts'
+import { installsOf } from '../../core/instance/snapshot.ts'
 import { bindingToProve } from '../../core/instance/verified-teardown.ts'
 import type { Plan } from '../../core/plan.ts'
 import { refOf } from '../../kube/client/request-path.ts'
@@ -138,15 +139,15 @@ async function ensureMember(pass: InstancePass): Promise<void> {
 }
 
 /** A failure becomes evidence, so that it is shown on the instance and its pool instead of only in the log. */
-async function tryEnsure(
-  { deps, observed: { instance } }: InstancePass,
-  { backend, target }: ServedMember,
-): Promise<MemberState> {
+async function tryEnsure({ deps, observed }: InstancePass, { backend, target }: ServedMember): Promise<MemberState> {
+  const { instance } = observed
+  const { addons, bootstraps } = installsOf(observed)
+  const awaitsAddons = instance.status?.golden === undefined && addons.length + bootstraps.length > 0
   const provisioned = instance.status?.provisioned
     ? { kubeconfig: publishedKubeconfig(deps.caches.secrets, target) }
     : undefined
   try {
-    return await backend.ensure({ ...target, provisioned })
+    return await backend.ensure({ ...target, provisioned, awaitsAddons })
   } catch (error) {
     deps.log.error({ instance: target.name, err: error }, 'the backend failed; retrying')
     const message = `backend ${backend.type} failed: ${errorMessage(error)}`

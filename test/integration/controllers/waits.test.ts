@@ -47,3 +47,18 @@ test('so is each new step of a copy, however long the earlier ones took', async 
     expect(await world.says(message)).toBe(true)
   }
 })
+
+test('a backend may put addons ahead of their workloads, unless the member is saved next', async () => {
+  await using world = await startWorld()
+  const told = new Map<string | undefined, boolean | undefined>()
+  world.backend.ensure = async ({ name, awaitsAddons }) => {
+    told.set(name.split('-')[1], awaitsAddons)
+    return { state: 'Provisioning', message: 'starting' }
+  }
+  const addons = [{ name: 'one', manifest: '' }]
+  await world.makePool('empty', { size: 1 })
+  await world.makePool('fresh', { size: 1, addons })
+  await world.makePool('golden', { size: 0, maxClusters: 1, addons, snapshot: { enabled: true } })
+  await world.until('all three are ensured', () => told.size === 3)
+  expect(Object.fromEntries(told)).toEqual({ empty: false, fresh: true, golden: false })
+})

@@ -23,6 +23,8 @@ export interface LaunchSpec {
   readonly simulatedNodes?: number
   /** See `MemberRecord`. */
   readonly strictWebhooks?: true
+  /** See `MemberRecord`. */
+  readonly awaitsAddons?: true
   /** A new member starts with this copy, if the file exists. */
   readonly copy?: { readonly id: string; readonly path: string }
   /** Further names and addresses in the serving certificate, beside `host`, 127.0.0.1, ::1 and localhost. */

@@ -20,7 +20,7 @@ import {
 } from '../records/member-record.ts'
 import { memberNodes } from './member-nodes.ts'
 import { describeStartFailure } from './start-failure.ts'
-import { runWorkloadsOnDemand } from './workloads-on-demand.ts'
+import { type ObjectsState, runWorkloadsOnDemand } from './workloads-on-demand.ts'
 
 export interface MemberServer {
   readonly port: number
@@ -74,7 +74,7 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
   const onReplace = async (replace: () => Promise<void>) => {
     await workloads?.stop()
     await replace()
-    if (!isClosed) workloads = startWorkloads(options, record, controlPlane, true)
+    if (!isClosed) workloads = startWorkloads(options, record, controlPlane, 'atRest')
   }
   // The host runs as a member too, and its objects must not be replaced.
   const isHost = record.simulatedNodes === undefined
@@ -82,7 +82,8 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
     ...controlPlaneOptions(record, options),
     ...(!isHost && { onReplace }),
   })
-  let workloads = startWorkloads(options, record, controlPlane)
+  const isNew = record.awaitsAddons && !record.everReady
+  let workloads = startWorkloads(options, record, controlPlane, isNew ? 'beingFilled' : 'inUse')
   const close = async () => {
     isClosed = true
     await workloads?.stop()
@@ -96,7 +97,7 @@ function startWorkloads(
   { folder, onError }: MemberServerOptions,
   { simulatedNodes, version }: MemberRecord,
   controlPlane: ControlPlane,
-  isAtRest = false,
+  objects: ObjectsState,
 ) {
   if (simulatedNodes === undefined) return undefined
   const pki = pkiReader(folder)
@@ -111,7 +112,7 @@ function startWorkloads(
   const authority = () => ({ caCert: pki('caCert'), caKey: pki('caKey') })
   const { hasInitialObjects } = controlPlane
   const options = { kubeconfig, authority, simulatedNodes, hasInitialObjects, version, onError }
-  return runWorkloadsOnDemand(controlPlane, options, isAtRest)
+  return runWorkloadsOnDemand(controlPlane, options, objects)
 }
 
 const pkiReader = (folder: string) => (name: keyof typeof pkiFile) =>

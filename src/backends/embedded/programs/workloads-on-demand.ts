@@ -3,6 +3,7 @@ import { extname, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { ControlPlane } from '../../../control-plane/index.ts'
+import { type Clock, systemClock } from '../../../kube/clock.ts'
 import { bundleFolder, currentBundle } from '../processes/program-bundle.ts'
 import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
 
@@ -26,34 +27,57 @@ const FURTHER_TRIGGERS = [
 ]
 const RETRY_MS = 5_000
 const REST_MS = 1_000
+const PAUSE_MS = 100
+/** From the member's start. Later writes may be those of its holder, who does not expect to wait. */
+const FILLING_MS = 5_000
 
 /**
- * `isAtRest` is for the objects of a file. They rarely need anything, and the start would delay the holder's first reads, so it waits for
- * a write. The wait is limited, because the file may have been saved in the middle of a rollout.
+ * - `inUse`: the simulation starts at once.
+ * - `atRest` is for the objects of a file. They rarely need anything, and the start would delay the holder's first reads, so it waits
+ *   for a write. The wait is limited, because the file may have been saved in the middle of a rollout.
+ * - `beingFilled` is for addons. The simulation shares the server's thread and has several times their work, so it waits for a pause
+ *   in the writes. Whatever needs a workload to go on makes such a pause.
  */
+export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
+
 export function runWorkloadsOnDemand(
   controlPlane: ControlPlane,
   options: WorkloadsOptions,
-  isAtRest = false,
+  objects: ObjectsState = 'inUse',
 ): { stop(): Promise<void> } {
   const stopping = new AbortController()
   let running: Promise<void> | undefined
   const triggers =
     options.hasInitialObjects && options.simulatedNodes > 0 ? [...TRIGGERS, ...FURTHER_TRIGGERS] : TRIGGERS
-  const rested = isAtRest
-    ? Promise.race([
-        controlPlane.nextWrite(),
-        Promise.allSettled([delay(REST_MS, undefined, { signal: stopping.signal })]),
-      ])
-    : Promise.resolve()
+  const rested =
+    objects === 'atRest'
+      ? Promise.race([
+          controlPlane.nextWrite(),
+          Promise.allSettled([delay(REST_MS, undefined, { signal: stopping.signal })]),
+        ])
+      : Promise.resolve()
+  const filledAt = systemClock.monotonic() + FILLING_MS
   controlPlane.onFirstObject(triggers, () => {
-    running = rested.then(() => keepRunning(options, stopping.signal))
+    const due = objects === 'beingFilled' ? pauseInWrites(controlPlane, systemClock, filledAt) : rested
+    running = due.then(() => keepRunning(options, stopping.signal))
   })
   return {
     async stop() {
       stopping.abort()
       await running
     },
+  }
+}
+
+/** @internal */
+export async function pauseInWrites(
+  server: Pick<ControlPlane, 'nextWrite'>,
+  clock: Clock,
+  deadline: number,
+): Promise<void> {
+  for (let hasWritten = true; hasWritten && clock.monotonic() < deadline; ) {
+    const written = server.nextWrite().then(() => true)
+    hasWritten = await Promise.race([written, clock.after(PAUSE_MS).then(() => false)])
   }
 }
 

@@ -44,6 +44,8 @@ export interface MemberRecord {
   readonly simulatedNodes?: number
   /** A webhook behind a Service fails instead of being passed over. */
   readonly strictWebhooks?: true
+  /** Until `everReady`, its simulation lets the addons be applied first. */
+  readonly awaitsAddons?: true
   /** The addresses and CIDR ranges at which it may call webhooks. A running member reads it again for each call. */
   readonly webhookAllow?: readonly string[]
   /** Names the copy that its objects came from. Until `everReady`, each start loads that copy again. */
