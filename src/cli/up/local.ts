@@ -3,6 +3,7 @@
  * fastest way to start them, and leaves no process behind however this one ends.
  */
 
+import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
@@ -33,7 +34,7 @@ interface LocalKobe {
 const LOOPBACK = '127.0.0.1'
 const namespace = 'kobe-system'
 /** A member is created when a lease asks for one, so no time is spent on a replacement that nobody will use. */
-const ON_DEMAND = { minReady: 0, maxClusters: 10 }
+const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
 
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
 export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe) => Promise<T>): Promise<T> {
@@ -54,17 +55,19 @@ async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<
   const pki = await createPki({ hosts: [LOOPBACK] })
   onStop(() => cleanUpAfterKobe(context, pki.caCert))
   const tls = { cert: pki.servingCert, key: pki.servingKey, ca: pki.caCert }
+  // The operator opens some twenty connections, and a client certificate would make each of them dearer.
+  const admin = { token: randomBytes(32).toString('hex'), user: 'kobe-admin', groups: ['system:masters'] }
   const host = await startControlPlane({
     storage: { type: 'memory' },
     version: EMBEDDED_VERSION,
     tls,
     clientCa: pki.caCert,
+    tokens: [admin],
     initialObjects: storedCrds,
     onError: (err, message) => log.error({ err }, message),
   })
   onStop(() => host.close())
-  const admin = { caCert: pki.caCert, clientCert: pki.adminCert, clientKey: pki.adminKey }
-  const kubeconfig = renderKubeconfig({ name: 'host', server: host.url, ...admin })
+  const kubeconfig = renderKubeconfig({ name: 'host', server: host.url, caCert: pki.caCert, token: admin.token })
   const client = createKubeClient({ kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())
   const webhookAllow = readWebhookAllow(processEnv(), true)
@@ -81,7 +84,7 @@ async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<
   // Objects that are stored before the operator's caches start are known to its first request.
   await ensureNamespace(client, namespace)
   const token = await ensureLocalAdmin(client, namespace)
-  await ensureFirstPool(client, { namespace, storage: 'memory', version: EMBEDDED_VERSION, scaling: ON_DEMAND })
+  await ensureFirstPool(client, { namespace, storage: 'memory', version: EMBEDDED_VERSION, sizing: ON_DEMAND })
   const operator = await startOperator({
     client,
     backends: [backend],

@@ -85,17 +85,17 @@ interface FirstPoolOptions {
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
   /** Default: a fixed size of two. */
-  readonly scaling?: { readonly minReady: number; readonly maxClusters: number }
+  readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
 
 export async function ensureFirstPool(
   client: KubeClient,
-  { namespace, storage, version, scaling }: FirstPoolOptions,
+  { namespace, storage, version, sizing }: FirstPoolOptions,
 ): Promise<void> {
   const pool = withClusterPoolDefaults({
     metadata: { name: FIRST_POOL, namespace },
     spec: {
-      ...(scaling === undefined ? { size: 2 } : { scaling }),
+      ...(sizing ?? { size: 2 }),
       backend: { type: 'embedded', embedded: { isolation: 'process', storage } },
       cluster: { version },
     },

@@ -53,6 +53,13 @@ test('installs a chart on Ready nodes, and leaves no file behind', { timeout: 24
   }),
 )
 
+test('makes no member besides the one that it leases', { timeout: 240_000 }, () =>
+  inEmptyFolder(async (job) => {
+    const result = await shell(job, 'kobe with-lease --local -- kobe pools -o json')
+    expect(JSON.parse(result.stdout), result.stderr).toMatchObject([{ leased: 1, ready: 0, creating: 0 }])
+  }),
+)
+
 test('keeps two jobs apart, ignores any other Kobe, and returns the exit code', { timeout: 240_000 }, () =>
   inEmptyFolder(async (job) => {
     mkdirSync(job.stateDir)
