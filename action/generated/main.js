@@ -7,7 +7,6 @@ import { appendFileSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFile
 import { delimiter, dirname, join, resolve } from "node:path";
 import { setTimeout as setTimeout$1 } from "node:timers/promises";
 import tls from "node:tls";
-import { request } from "node:http";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 // \0rolldown/runtime.js
@@ -371,10 +370,10 @@ async function tlsOptions(url, ca, signal) {
 	};
 }
 async function openPlain(url, options, proxy) {
-	if (proxy === void 0) return request(url, options);
+	if (proxy === void 0) return nodeHttp.request(url, options);
 	if (proxy.protocol === "https:") {
 		const socket = await openTunnel(proxy, url, options.signal);
-		return request(url, {
+		return nodeHttp.request(url, {
 			...options,
 			createConnection: () => socket
 		});
@@ -384,7 +383,7 @@ async function openPlain(url, options, proxy) {
 		host: url.host,
 		...proxyHeaders(proxy)
 	};
-	return request(proxy.origin, {
+	return nodeHttp.request(proxy.origin, {
 		...options,
 		path: url.href,
 		headers
@@ -394,6 +393,7 @@ var systemTrust;
 var init_open_request = __esmMin((() => {
 	init_once();
 	init_config();
+	init_node_http();
 	init_proxy();
 	systemTrust = once$1(async () => {
 		const { systemCertificates } = await Promise.resolve().then(() => (init_system_ca(), system_ca_exports));

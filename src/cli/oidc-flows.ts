@@ -1,6 +1,5 @@
 /** The two interactive logins: the authorization code with PKCE, and the device code. */
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import * as oidc from 'openid-client'
 import { errorMessage } from '../base/error-message.ts'
 import { type Answer, createApi } from '../client/api.ts'
@@ -76,7 +75,8 @@ export function inBrowser({ output, signal, env }: CommandContext, offer: Offer)
 
 /** Requests without this login's state are ignored, so that another page cannot end the login. */
 async function awaitRedirect(state: string, signal: AbortSignal, onListening: () => void): Promise<URL> {
-  const server = createServer((request, response) => {
+  // Not imported, for the reason in net/node-http.ts.
+  const server = process.getBuiltinModule('node:http').createServer((request, response) => {
     const url = URL.canParse(request.url ?? '', REDIRECT.href) ? new URL(request.url ?? '', REDIRECT) : REDIRECT
     const isOurs = url.pathname === REDIRECT.pathname && url.searchParams.get('state') === state
     response.writeHead(isOurs ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })

@@ -1,8 +1,9 @@
 /** Opens a request the way kubectl would: through the proxy of the environment, trusting the system's CAs. */
-import { type ClientRequest, request as httpRequest, type OutgoingHttpHeaders, type RequestOptions } from 'node:http'
+import type { ClientRequest, OutgoingHttpHeaders, RequestOptions } from 'node:http'
 import { isIP } from 'node:net'
 import { once } from '../base/once.ts'
 import { processEnv } from '../config.ts'
+import { nodeHttp } from '../net/node-http.ts'
 import { hostOf, openTunnel, proxyFor, proxyHeaders } from '../net/proxy.ts'
 
 export type OpenOptions = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders }
@@ -34,11 +35,11 @@ export async function tlsOptions(url: URL, ca: string | undefined, signal: Abort
 }
 
 async function openPlain(url: URL, options: OpenOptions, proxy: URL | undefined): Promise<ClientRequest> {
-  if (proxy === undefined) return httpRequest(url, options)
+  if (proxy === undefined) return nodeHttp.request(url, options)
   if (proxy.protocol === 'https:') {
     const socket = await openTunnel(proxy, url, options.signal)
-    return httpRequest(url, { ...options, createConnection: () => socket })
+    return nodeHttp.request(url, { ...options, createConnection: () => socket })
   }
   const headers = { ...options.headers, host: url.host, ...proxyHeaders(proxy) }
-  return httpRequest(proxy.origin, { ...options, path: url.href, headers })
+  return nodeHttp.request(proxy.origin, { ...options, path: url.href, headers })
 }

@@ -3,13 +3,14 @@
  * serve the routes of one app. kubectl sends no bearer token to an `http://` server, so `/connect` is always HTTPS.
  */
 
-import { createServer as createHttpServer, type RequestListener, type Server } from 'node:http'
+import type { RequestListener, Server } from 'node:http'
 import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { toError } from '../base/error-message.ts'
 import { readThroughStream } from '../base/read-through-stream.ts'
+import { nodeHttp } from '../net/node-http.ts'
 import { trackSockets } from '../net/track-sockets.ts'
 import { answerClientErrors, refuseLongUrl } from './server/client-error.ts'
 import type { ServingTls } from './serving-tls.ts'
@@ -76,7 +77,7 @@ export async function startHttp(
     await listen(secure, https)
     const running = { httpsUrl: urlOf('https', secure), setTls, close: () => closeAll(app, servers) }
     if (http === undefined) return running
-    const plain = createHttpServer(LIMITS, app.routing)
+    const plain = nodeHttp.createServer(LIMITS, app.routing)
     plain.headersTimeout = headersTimeoutMs
     servers.set(plain, trackSockets(plain))
     await listen(plain, http)

@@ -1,6 +1,7 @@
 /** Unparseable requests never reach a route; this gives them the standard error body. */
-import { type Server, type ServerResponse, STATUS_CODES } from 'node:http'
+import type { Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { nodeHttp } from '../../net/node-http.ts'
 import { ApiError, type ApiErrorReason, errorBody } from '../errors.ts'
 
 /** By the code of Node's parser; others are `bad_request`. */
@@ -37,7 +38,7 @@ function render(reason: ApiErrorReason): string {
   const error = new ApiError(reason, { field })
   const body = JSON.stringify(errorBody(error))
   return [
-    `HTTP/1.1 ${error.status} ${STATUS_CODES[error.status]}`,
+    `HTTP/1.1 ${error.status} ${nodeHttp.STATUS_CODES[error.status]}`,
     'content-type: application/json; charset=utf-8',
     `content-length: ${Buffer.byteLength(body)}`,
     'connection: close',

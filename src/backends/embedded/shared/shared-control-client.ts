@@ -1,6 +1,6 @@
 /** The launcher's side of `shared-protocol.ts`. */
-import { Agent, request } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { nodeHttp } from '../../../net/node-http.ts'
 import type { MemberRequest } from './shared-protocol.ts'
 
 interface SharedControlClient {
@@ -13,12 +13,12 @@ interface SharedControlClient {
 const defaultTimeoutMs = 10_000
 
 export function createSharedControlClient(timeoutMs = defaultTimeoutMs): SharedControlClient {
-  const agent = new Agent({ keepAlive: true, maxSockets: 8 })
+  const agent = new nodeHttp.Agent({ keepAlive: true, maxSockets: 8 })
   return {
     post: (socketPath, path, body) =>
       new Promise((resolve, reject) => {
         const options = { socketPath, path, method: 'POST', agent, signal: AbortSignal.timeout(timeoutMs) }
-        const sent = request(options, (response) => {
+        const sent = nodeHttp.request(options, (response) => {
           text(response).then(() => resolve(response.statusCode ?? 0), reject)
         })
         sent.on('error', reject)

@@ -1,8 +1,9 @@
 /** Serves the launcher's requests inside a shared process; see `shared-protocol.ts`. */
 
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { errorMessage } from '../../../base/error-message.ts'
+import { nodeHttp } from '../../../net/node-http.ts'
 import type { HostedMemberSet } from './hosted-members.ts'
 import { parseMemberRequest } from './shared-protocol.ts'
 
@@ -20,7 +21,7 @@ interface Answer {
 }
 
 export function createControlServer(options: ControlServerOptions): Server {
-  return createServer((request, response) => {
+  return nodeHttp.createServer((request, response) => {
     if (options.isEnding()) return send(response, { status: 503, body: { message: 'this process ends' } })
     const refuse = (error: unknown): Answer => {
       options.onError(error, `${request.method} ${request.url}`)
