@@ -71,17 +71,17 @@ interface Printed {
   readonly burst: Awaited<ReturnType<typeof measureBurst>>
 }
 
-/** These bounds are relative to commit 3a7d871. */
+/** They guard against regressions from commit c80f35c0. */
 const BOUNDS: Readonly<Record<string, Bound>> = {
-  cpuMsPerLease: { ratio: 0.6 },
+  cpuMsPerLease: { ratio: 1.1 },
   operatorCpuMsPerLease: {},
   hostCpuMsPerLease: {},
   cpuMsPerRelease: {},
   writesPerLease: { value: 6 },
   refused: { value: 0 },
   p50Ms: {},
-  p99Ms: { ratio: 0.5 },
-  burstMs: { ratio: 0.5 },
+  p99Ms: { ratio: 1.1 },
+  burstMs: { ratio: 1.1 },
 }
 
 function figuresOf(printed: unknown): Record<string, number> {

@@ -1,31 +1,33 @@
 /**
  * The time from nothing to the first answer of kubectl: with `kobe with-lease --local`, and with a real kube-apiserver and etcd.
- * The two are started in turn. It fails if Kobe's median is more than half of theirs.
+ * The two are started in turn. It fails if Kobe's median is more than a fifth of theirs. A baseline takes its turn too, and
+ * is only printed.
  *
- *   npm run bench -- local [runs] [--root <folder of an installed package>]
+ *   npm run bench -- local [runs] [--root <folder of an installed package>] [--baseline <commit>]
  */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startRealPair } from '../test/support/harness/real-pair.ts'
 import { KUBECTL, kubectl, ROOT } from '../test/support/run.ts'
+import { bundle, openBaseline } from './support/baseline.ts'
 import { summarize } from './support/statistics.ts'
 
-const LARGEST_RATIO = 0.5
+const LARGEST_RATIO = 0.2
 const QUESTION = ['get', 'namespace', 'kube-system', '-o', 'name']
 const ANSWER = 'namespace/kube-system'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { root: { type: 'string', default: ROOT } },
+  options: { root: { type: 'string', default: ROOT }, baseline: { type: 'string' } },
 })
 const runs = Number(positionals[0] ?? 5)
 /** Neither side gets a discovery cache. */
 const ARGS = [...QUESTION, '--cache-dir', '']
 
-async function timeKobe(): Promise<number> {
-  const args = [join(values.root, 'bin', 'kobe.js'), 'with-lease', '--local', '--quiet', '--', KUBECTL, ...ARGS]
+async function timeKobe(root: string): Promise<number> {
+  const args = [join(root, 'bin', 'kobe.js'), 'with-lease', '--local', '--quiet', '--', KUBECTL, ...ARGS]
   const before = performance.now()
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], timeout: 120_000 })
   let took: number | undefined
@@ -48,13 +50,26 @@ async function timeRealPair(): Promise<number> {
   }
 }
 
-// Both sides run as they do after their first use: Kobe with a warm compile cache, and all programs from the page cache.
-execFileSync(process.execPath, [join(ROOT, 'scripts', 'bundle', 'index.ts')], { stdio: 'inherit' })
-const rounds: { kobe: number; real: number }[] = []
-for (let run = 0; run <= runs; run += 1) rounds.push({ kobe: await timeKobe(), real: await timeRealPair() })
-const kobe = summarize(rounds.slice(1).map((round) => round.kobe))
-const real = summarize(rounds.slice(1).map((round) => round.real))
-const ratio = kobe.p50 / real.p50
-const figures = { kobe, kubeApiserverWithEtcd: real, ratio: Number(ratio.toFixed(2)), largestRatio: LARGEST_RATIO }
+using cleanup = new DisposableStack()
+const baseline =
+  values.baseline === undefined ? undefined : cleanup.adopt(openBaseline(values.baseline), (it) => it.remove())
+// All sides run as they do after their first use: Kobe with a warm compile cache, and all programs from the page cache.
+bundle(ROOT)
+if (baseline !== undefined) bundle(baseline.root)
+const times: Record<'kobe' | 'real' | 'earlier', number[]> = { kobe: [], real: [], earlier: [] }
+for (let run = 0; run <= runs; run += 1) {
+  if (baseline !== undefined) times.earlier.push(await timeKobe(baseline.root))
+  times.kobe.push(await timeKobe(values.root))
+  times.real.push(await timeRealPair())
+}
+const warm = (side: keyof typeof times) => summarize(times[side].slice(1))
+const ratioOf = (side: keyof typeof times): number => Number((warm(side).p50 / warm('real').p50).toFixed(3))
+const figures = {
+  kobe: warm('kobe'),
+  kubeApiserverWithEtcd: warm('real'),
+  ratio: ratioOf('kobe'),
+  largestRatio: LARGEST_RATIO,
+  baseline: baseline && { commit: baseline.commit, kobe: warm('earlier'), ratio: ratioOf('earlier') },
+}
 console.log(JSON.stringify({ bench: 'local', unit: 'ms', ...figures }, null, 2))
-process.exitCode = ratio <= LARGEST_RATIO ? 0 : 1
+process.exitCode = figures.ratio <= LARGEST_RATIO ? 0 : 1

@@ -2,9 +2,14 @@
  * Measures embedded members from their creation to Ready (empty, with addons, and restored from a snapshot with the same addons), and
  * forks from `POST /v1/leases` to the kubeconfig. Members are created one at a time, and the kinds take turns.
  * Then it times `kobe with-lease --local` with one call of kubectl, empty and with the same clusters from files.
+ *
+ *   npm run bench -- snapshot [runs] [--baseline <commit>] [--rounds 3]
+ *
+ * With a baseline, the two commits' own scripts take turns, and a fresh member may take 0.4 of the baseline's time.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { DEPLOYMENTS } from '../src/api/builtin/apps.ts'
 import { SECRETS } from '../src/api/builtin/core.ts'
 import type { ClusterPoolInput } from '../src/api/v1alpha1/cluster-pool.ts'
@@ -19,9 +24,31 @@ import { silentLog } from '../src/kube/log.ts'
 import { connect, manyAddons } from '../test/support/fixtures/snapshots.ts'
 import { createTestKobe } from '../test/support/harness/kobe.ts'
 import { eventually, KUBECTL } from '../test/support/run.ts'
-import { summarize } from './support/statistics.ts'
+import { compareWithBaseline } from './support/beside-baseline.ts'
+import { type Summary, summarize } from './support/statistics.ts'
 
-const RUNS = Number(process.argv[2] ?? 5)
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { baseline: { type: 'string' }, rounds: { type: 'string', default: '3' } },
+})
+if (values.baseline !== undefined) {
+  process.exit(
+    compareWithBaseline({
+      name: 'snapshot',
+      args: [positionals[0] ?? '3'],
+      baseline: values.baseline,
+      rounds: Number(values.rounds),
+      usesBundles: true,
+      figures(printed) {
+        const { freshToReady, restoredToReady } = printed as Record<'freshToReady' | 'restoredToReady', Summary>
+        return { freshToReadyMs: freshToReady.p50, restoredToReadyMs: restoredToReady.p50 }
+      },
+      bounds: { freshToReadyMs: { ratio: 0.4 }, restoredToReadyMs: {} },
+    }),
+  )
+}
+
+const RUNS = Number(positionals[0] ?? 5)
 const namespace = 'kobe-system'
 const snapshot = { enabled: true }
 const POOLS: Readonly<Record<string, Partial<ClusterPoolInput['spec']>>> = {

@@ -4,20 +4,18 @@
  *   npm run bench -- start [runs]
  *   npm run bench -- start [runs] --baseline <commit>
  *
- * The second form starts that commit and this checkout in turn, and fails if this one takes more than 0.7 of the time.
+ * The second form starts that commit and this checkout in turn, and fails if this one takes more than 1.1 times as long.
  */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { bundleFolder } from '../src/backends/embedded/processes/program-bundle.ts'
 import { createTestKobe, type TestKobe } from '../test/support/harness/kobe.ts'
+import { bundle } from './support/baseline.ts'
 import { compareWithBaseline } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
 
 const ROOT = join(import.meta.dirname, '..')
-const BOUND = { ratio: 0.7 }
 const TIMEOUT_MS = 120_000
 
 const { values, positionals } = parseArgs({
@@ -57,11 +55,10 @@ async function timeBothStarts(): Promise<{ empty: number; kept: number }> {
 
 async function measure() {
   // Either checkout runs as it does after its setup: from its bundles, and with a warm compile cache.
-  execFileSync(process.execPath, [join(values.root, 'scripts', 'bundle', 'index.ts')], { stdio: 'inherit' })
+  bundle(values.root)
   await timeBothStarts()
   const times: { empty: number; kept: number }[] = []
   for (let run = 0; run < runs; run += 1) times.push(await timeBothStarts())
-  if (values.root !== ROOT) rmSync(bundleFolder(values.root), { recursive: true, force: true })
   return { emptyState: summarize(times.map(({ empty }) => empty)), keptState: summarize(times.map(({ kept }) => kept)) }
 }
 
@@ -80,6 +77,5 @@ if (values.baseline === undefined) {
     rounds: runs,
     sharesScript: true,
     figures,
-    bounds: { emptyStateMs: BOUND, keptStateMs: BOUND },
   })
 }

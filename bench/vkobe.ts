@@ -2,10 +2,15 @@
  * vkobe members on the test cluster. For both control planes: their start and their memory. For the syncer: the start of a pod beside
  * that of the host's own pods, what it does while idle, and its processor time for 20 and for 200 pods. Last, many embedded members
  * at once. The arguments are the number of timed pod starts (0 leaves out the pods) and the number of those members.
+ *
+ *   npm run bench -- vkobe [starts] [members] [--baseline <commit>] [--rounds 1]
+ *
+ * With a baseline, the two commits' own scripts take turns, each on a cluster of its own, and `BOUNDS` decide the exit code.
  */
 import { randomInt } from 'node:crypto'
 import { loadavg } from 'node:os'
 import { setTimeout } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
 import { GIVEN_CLUSTER } from '../scripts/cluster/clusters.ts'
 import { NAMESPACES, SERVICES } from '../src/api/builtin/core.ts'
 import { PODS } from '../src/api/builtin/pod.ts'
@@ -13,11 +18,17 @@ import { createInformer } from '../src/kube/cache/informer.ts'
 import type { KubeClient } from '../src/kube/client/client.ts'
 import { ownName } from '../test/support/harness/given-cluster.ts'
 import { type ControlPlane, startVkobeWorld, type VkobeLease } from '../test/support/harness/vkobe/world.ts'
+import { compareWithBaseline } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
 import { type MemberStart, startMany, timeStart, workingSetOf } from './support/vkobe-members.ts'
 
-const STARTS = Number(process.argv[2] ?? 10)
-const MEMBERS = Number(process.argv[3] ?? 50)
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { baseline: { type: 'string' }, rounds: { type: 'string', default: '1' } },
+})
+const STARTS = Number(positionals[0] ?? 10)
+const MEMBERS = Number(positionals[1] ?? 50)
+const BOUNDS = { firstMemberMs: { ratio: 0.6 }, allMembersMs: { ratio: 0.6 }, syncerCpuMs: { ratio: 0.4 } }
 /** The kubelet looks once a second, which matters more for the shorter start. */
 const MEMBER_STARTS = { upstream: 1, embedded: 5 }
 const IDLE_MS = 60_000
@@ -27,6 +38,32 @@ const HOST_KINDS =
   /resource="(pods|secrets|configmaps|services|endpointslices|persistentvolumeclaims|poddisruptionbudgets)"/
 /** An API server renews a Lease of its own, and reviews are not stored. */
 const GUEST_KINDS = /resource="(?!leases|\w*reviews)\w+"/
+
+if (flags.baseline !== undefined) {
+  process.exit(
+    compareWithBaseline({
+      name: 'vkobe',
+      args: [String(STARTS), String(MEMBERS)],
+      baseline: flags.baseline,
+      rounds: Number(flags.rounds),
+      figures(printed) {
+        const { members, many, syncerCost } = printed as Printed
+        return {
+          firstMemberMs: members.embedded.createToReadyMs,
+          allMembersMs: many.allReadyMs,
+          ...(syncerCost && { syncerCpuMs: syncerCost.many.cpuMs }),
+        }
+      },
+      bounds: BOUNDS,
+    }),
+  )
+}
+
+interface Printed {
+  readonly members: { readonly embedded: MemberStart }
+  readonly many: Awaited<ReturnType<typeof startMany>>
+  readonly syncerCost?: Awaited<ReturnType<typeof measurePods>>['syncerCost']
+}
 
 const stop = new AbortController()
 const world = await startVkobeWorld()

@@ -1,8 +1,9 @@
-/** The sources of a commit, beside this checkout and with its packages. */
+/** The sources of a commit, beside this checkout and with its packages and tools. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { bundleFolder } from '../../src/backends/embedded/processes/program-bundle.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 
@@ -13,7 +14,7 @@ export interface Baseline {
   remove(): void
 }
 
-/** Throws if the commit does not exist or git is missing. It leaves nothing in the repository, even if the process is killed. */
+/** Throws if the commit does not exist or git is missing. */
 export function openBaseline(name: string): Baseline {
   const git = (...args: string[]) => execFileSync('git', args, { cwd: ROOT, stdio: ['ignore', 'pipe', 'inherit'] })
   const commit = git('rev-parse', '--verify', `${name}^{commit}`).toString().trim()
@@ -24,5 +25,15 @@ export function openBaseline(name: string): Baseline {
   git('archive', '--format=tar', '-o', archive, commit)
   execFileSync('tar', ['-xf', archive, '-C', root], { stdio: ['ignore', 'ignore', 'inherit'] })
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
-  return { root, commit, remove: () => rmSync(folder, { recursive: true, force: true }) }
+  mkdirSync(join(root, '.cache'))
+  symlinkSync(join(ROOT, '.cache', 'tools'), join(root, '.cache', 'tools'))
+  const remove = (): void => {
+    for (const path of [bundleFolder(root), folder]) rmSync(path, { recursive: true, force: true })
+  }
+  return { root, commit, remove }
+}
+
+/** Lets a checkout run as it does after its setup. */
+export function bundle(root: string): void {
+  execFileSync(process.execPath, [join(root, 'scripts', 'bundle', 'index.ts')], { stdio: ['ignore', 2, 2] })
 }

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { openBaseline } from './baseline.ts'
+import { bundle, openBaseline } from './baseline.ts'
 import { summarize } from './statistics.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
@@ -30,6 +30,8 @@ export interface BesideBaseline {
   readonly rounds: number
   /** Runs this checkout's script for both sides, with `--root <checkout>`. By default each checkout runs its own script. */
   readonly sharesScript?: boolean
+  /** Bundles both checkouts first. */
+  readonly usesBundles?: boolean
   /** Picks the figures from the JSON that the script prints. Lower is better. */
   figures(printed: unknown): Figures
   /** Bounds by figure. Other figures may be at most a tenth above the baseline. */
@@ -40,6 +42,7 @@ export interface BesideBaseline {
 export function compareWithBaseline(options: BesideBaseline): number {
   const baseline = openBaseline(options.baseline)
   try {
+    if (options.usesBundles) [baseline.root, ROOT].forEach(bundle)
     const earlier: Figures[] = []
     const present: Figures[] = []
     for (let round = 0; round < options.rounds; round += 1) {

@@ -40,12 +40,7 @@ export async function startSyncerNetwork(kind: HostKind, { policy = {}, resolver
   const servers = await Promise.all([kind.start(), kind.start()])
   const [guest, host] = [servers[0].client(), servers[1].client()]
   const dir = await mkdtemp(join(tmpdir(), 'kobe-syncer-network-'))
-  const pki = await createPki({ hosts: [] })
-  const tls = { certFile: join(dir, 'tls.crt'), keyFile: join(dir, 'tls.key'), caFile: join(dir, 'ca.crt') }
-  await writeFile(tls.certFile, pki.servingCert)
-  await writeFile(tls.keyFile, pki.servingKey)
-  await writeFile(tls.caFile, pki.caCert)
-  const settings = await settingsOf(host, tls, policy)
+  const { settings, pki } = await prepareSyncer(dir, host, policy)
   const writes: string[] = []
   const dns = (frame: Frame) => createDnsPart(frame, { resolvers, domain: 'host.test' }, '127.0.0.1')
   const { hostConnection = { server: 'unused:', trust: {}, credentials: async () => ({ headers: {} }) } } = rest
@@ -88,13 +83,19 @@ export async function startSyncerNetwork(kind: HostKind, { policy = {}, resolver
 
 export const twinRef = (name: string) => ({ namespace: HOST_NAMESPACE, name: hostName('default', name) })
 
-async function settingsOf(host: KubeClient, tls: SyncerSettings['tls'], policy: SyncPolicy): Promise<SyncerSettings> {
+/** Writes the syncer's certificate into the folder, and creates its namespace and Services on the host. */
+export async function prepareSyncer(dir: string, host: KubeClient, policy: SyncPolicy = {}) {
+  const pki = await createPki({ hosts: [] })
+  const tls = { certFile: join(dir, 'tls.crt'), keyFile: join(dir, 'tls.key'), caFile: join(dir, 'ca.crt') }
+  await writeFile(tls.certFile, pki.servingCert)
+  await writeFile(tls.keyFile, pki.servingKey)
+  await writeFile(tls.caFile, pki.caCert)
   await host.create(NAMESPACES, { metadata: { name: HOST_NAMESPACE } })
   const address = async (name: string): Promise<string> =>
     (await host.create(SERVICES, { metadata: { namespace: 'default', name }, spec: { ports: PORTS } })).spec
       ?.clusterIP ?? ''
   const [[kubelet, webhook], [dns, health]] = [await freePorts(), await freePorts()]
-  return {
+  const settings: SyncerSettings = {
     guestKubeconfig: '',
     hostNamespace: HOST_NAMESPACE,
     owner: 'owner',
@@ -105,6 +106,7 @@ async function settingsOf(host: KubeClient, tls: SyncerSettings['tls'], policy: 
     tls,
     policy,
   }
+  return { settings, pki }
 }
 
 function logWrites(client: KubeClient, writes: string[]): KubeClient {

@@ -3,25 +3,13 @@ import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest'
 import type { ClusterInstance } from '../../../../src/api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../../../src/api/v1alpha1/labels.ts'
-import { NAMESPACE } from '../../../support/harness/given-cluster.ts'
-import { K3S_TEST_MS, k3sTemplate } from '../../../support/harness/k3s-world.ts'
+import { K3S_TEST_MS } from '../../../support/harness/k3s-world.ts'
 import { needs } from '../../../support/needs.ts'
 import { say } from '../../../support/say.ts'
-import { addons, BOOTSTRAP_CONFIGS, BOOTSTRAPS } from './template.ts'
-import { KEYS, object, startVeleroWorld, VELERO_NAMESPACE, type VeleroWorld } from './world.ts'
+import { addons, BOOTSTRAP_CONFIGS, poolOf } from './template.ts'
+import { KEYS, startVeleroWorld, type VeleroWorld } from './world.ts'
 
 let world: VeleroWorld
-
-const SMALL = { requests: { cpu: '50m' } }
-/** The suite starts many members, and each controller adds to their start. */
-const CONTROLLERS = ['deployment', 'replicaset']
-
-function templateOf(type: string): object {
-  if (type === 'vkobe')
-    return { backend: { type, vkobe: { kcm: { controllers: CONTROLLERS } } }, cluster: { version: '1.34' } }
-  const { k3s, cluster } = k3sTemplate()
-  return { backend: { type, k3s }, cluster }
-}
 
 const nameOf = ({ metadata }: ClusterInstance): string => metadata.name
 const restored = (pool: string) => world.members(pool, 'Ready').filter(({ status }) => status?.restore)
@@ -114,20 +102,7 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image', 'velero'
 
       step('a Job of 60 s runs once, and later members are Ready without it', async (expect) => {
         await world.makeLocation(pool)
-        const spec = {
-          ...templateOf(pool),
-          size: 2,
-          resources: SMALL,
-          creatingTimeout: '20m',
-          upgradePolicy: { minReadyDuringUpgrade: 0, maxSurge: 0 },
-          addons: addons(60),
-          bootstraps: BOOTSTRAPS,
-          readinessGates: [{ type: 'DNSHealthy' }, { type: 'DeploymentReady', namespace: 'app', name: 'web' }],
-          snapshot: { enabled: true, veleroNamespace: VELERO_NAMESPACE, storageLocation: pool, goldenPrefix: 'gold' },
-        }
-        await world.apply(
-          object('kobe.kunobi.ninja/v1alpha1', 'ClusterPool', { name: pool, namespace: NAMESPACE }, { spec }),
-        )
+        await world.apply(poolOf(pool, 2))
         const saved = await golden(pool)
         await until(pool, 'two members are restored', () => restored(pool).length === 2)
 

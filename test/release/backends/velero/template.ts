@@ -2,7 +2,8 @@
 import { KOBE_IMAGE } from '../../../../scripts/image/checkout-image.ts'
 import { bootstrapCommand } from '../../../support/fixtures/bootstrap-script.ts'
 import { NAMESPACE } from '../../../support/harness/given-cluster.ts'
-import { object } from './world.ts'
+import { k3sTemplate } from '../../../support/harness/k3s-world.ts'
+import { object, VELERO_NAMESPACE } from './world.ts'
 
 const inApp = (name: string, more: object = {}) => ({ name, namespace: 'app', ...more })
 const labels = { app: 'web' }
@@ -109,4 +110,31 @@ export const BOOTSTRAP_CONFIGS = Object.entries(SCRIPTS).map(([name, script]) =>
 )
 
 /** As `slow` comes later, the golden member runs `password` too, and so has generated Secrets. */
-export const BOOTSTRAPS = [{ name: 'password', everyMember: true }, { name: 'slow' }]
+const BOOTSTRAPS = [{ name: 'password', everyMember: true }, { name: 'slow' }]
+
+const SMALL = { requests: { cpu: '50m' } }
+/** The suite starts many members, and each controller adds to their start. */
+const CONTROLLERS = ['deployment', 'replicaset']
+
+function templateOf(type: string): object {
+  if (type === 'vkobe')
+    return { backend: { type, vkobe: { kcm: { controllers: CONTROLLERS } } }, cluster: { version: '1.34' } }
+  const { k3s, cluster } = k3sTemplate()
+  return { backend: { type, k3s }, cluster }
+}
+
+/** The pool and its storage location are named after the backend. */
+export function poolOf(pool: string, size: number): object {
+  const spec = {
+    ...templateOf(pool),
+    size,
+    resources: SMALL,
+    creatingTimeout: '20m',
+    upgradePolicy: { minReadyDuringUpgrade: 0, maxSurge: 0 },
+    addons: addons(60),
+    bootstraps: BOOTSTRAPS,
+    readinessGates: [{ type: 'DNSHealthy' }, { type: 'DeploymentReady', namespace: 'app', name: 'web' }],
+    snapshot: { enabled: true, veleroNamespace: VELERO_NAMESPACE, storageLocation: pool, goldenPrefix: 'gold' },
+  }
+  return object('kobe.kunobi.ninja/v1alpha1', 'ClusterPool', { name: pool, namespace: NAMESPACE }, { spec })
+}
