@@ -1,12 +1,10 @@
 /** Generates a page for each group of commands, and the parts of docs/reference/cli.md that come from the command table. */
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { usageOf } from '../../src/cli/build-command.ts'
 import { COMMANDS } from '../../src/cli/command-table.ts'
 import type { CommandDefinition, CommandEntry, OptionDefinition } from '../../src/cli/define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from '../../src/cli/global-options.ts'
 import { EXIT_MEANINGS } from '../../src/cli/user-error.ts'
-import type { Generator } from './generated-files.ts'
+import { type Generator, withParts } from './generated-files.ts'
 
 const FILE = 'docs/reference/cli.md'
 const FOLDER = 'docs/reference/commands'
@@ -35,7 +33,6 @@ export const cliReference: Generator = {
   name: 'cli-reference',
   owns: [FOLDER],
   async run() {
-    const text = await readFile(join(import.meta.dirname, '..', '..', FILE), 'utf8')
     const parts: Readonly<Record<string, string>> = {
       commands: commandIndex(),
       'options of every command': optionTable([...TARGET_OPTIONS, ...OUTPUT_OPTIONS]),
@@ -43,17 +40,8 @@ export const cliReference: Generator = {
     }
     const commands = await loadCommands(COMMANDS, 'kobe')
     const pages = GROUPS.map((group) => [`${FOLDER}/${group.file}`, page(group, commands)] as const)
-    return new Map([[FILE, Object.entries(parts).reduce(replacePart, text)], ...pages])
+    return new Map([withParts(FILE, parts), ...pages])
   },
-}
-
-/** Between `<!-- generated: name -->` and `<!-- end -->`. */
-function replacePart(text: string, [name, content]: readonly [string, string]): string {
-  const start = `<!-- generated: ${name} -->`
-  const from = text.indexOf(start)
-  const to = text.indexOf('<!-- end -->', from)
-  if (from < 0 || to < 0) throw new Error(`${FILE} has no part "${name}"`)
-  return `${text.slice(0, from + start.length)}\n${content}\n${text.slice(to)}`
 }
 
 function commandIndex(): string {

@@ -7,6 +7,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { openApiFile } from '../generate-openapi.ts'
 import { actionBundle } from './action-bundle.ts'
+import { apiReference } from './api-reference.ts'
 import { builtinTypes } from './builtin-types.ts'
 import { catalogFiles } from './catalog-files.ts'
 import { chartTemplates } from './chart-templates.ts'
@@ -36,6 +37,7 @@ const GENERATORS: readonly Generator[] = [
   kindsReference,
   openApiFile,
   clientApi,
+  apiReference,
   catalogFiles,
   cliReference,
   metricsReference,

@@ -1,20 +1,7 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { API_ERRORS, ApiError, errorBody } from './errors.ts'
 
-const REFERENCE = new URL('../../docs/reference/errors.md', import.meta.url)
-
 describe('the table of errors', () => {
-  it('is the table of the reference', () => {
-    const rows = readFileSync(REFERENCE, 'utf8')
-      .split('\n')
-      .filter((line) => /^\| `[a-z_]+` \| \d{3} \|/.test(line))
-    const expected = Object.entries(API_ERRORS).map(
-      ([reason, { status, meaning }]) => `| \`${reason}\` | ${status} | ${meaning} |`,
-    )
-    expect(rows.sort()).toEqual(expected.sort())
-  })
-
   it('has client and server errors only, each with a sentence', () => {
     for (const { status, error, meaning } of Object.values(API_ERRORS)) {
       expect(status).toBeGreaterThanOrEqual(400)

@@ -1,7 +1,7 @@
 /**
  * All API errors, collected from each folder's `errors.ts`. The body is `{error, detail?, reason, field?}`: what happened,
- * why and what to do, the stable key in this table, and the offending part of the request. A test compares the table with
- * `docs/reference/errors.md`.
+ * why and what to do, the stable key in this table, and the offending part of the request. The table in
+ * `docs/reference/errors.md` is generated from this one.
  */
 
 import { omitUndefined } from '../base/omit-undefined.ts'
