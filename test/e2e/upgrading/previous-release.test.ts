@@ -14,6 +14,7 @@ import { commandsUnder } from '../install/support.ts'
 const RELEASES = [
   { commit: '2a887e5', simulates: false },
   { commit: '3a7d871', simulates: true },
+  { commit: 'c80f35c0', simulates: true },
 ]
 
 /** Waits until the cluster has either simulated a failing Job, or has said that nothing runs it. */
@@ -51,6 +52,8 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     }
     const { id, guest } = await leaseWithOldCli()
     await guest('create', 'configmap', 'work', '--from-literal=by=old')
+    const initialObjects = () => guest('get', 'nodes,storageclasses,endpoints', '-o=name')
+    const objectsBefore = await initialObjects()
     const hostKubeconfig = join(kobe.dir, 'old-host.kubeconfig')
     copyFileSync(kobe.hostKubeconfig, hostKubeconfig)
     const host = (...args: string[]) => kubectl(hostKubeconfig, ['-n', 'kobe-system', ...args], options)
@@ -87,7 +90,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     await kobe.cliOk('down')
     await kobe.up()
     await expectIntact('reopened', '4h')
-    expect(await guest('get', 'nodes,storageclasses,endpoints', '-o=name')).toBe('')
+    expect(await initialObjects()).toBe(objectsBefore)
     expect(await isSimulated(guest)).toBe(simulates)
     expect((await pool()).spec.backend.embedded?.workloads).toBe(simulates ? undefined : 'none')
 
