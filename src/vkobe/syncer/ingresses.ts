@@ -11,11 +11,12 @@ import {
 } from '../../core/sync/ingress/plan-ingress.ts'
 import { isSynced } from '../../core/sync/names.ts'
 import type { IngressSettings } from '../../core/sync/settings.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { keyOf, objectKey } from '../../kube/object-key.ts'
 import type { Frame, Part } from './frame.ts'
 import { keepInGuest } from './keep.ts'
-import { createPairController, guestKeys } from './pair-controller.ts'
+import { cachedPair, createPairController, guestKeys } from './pair-controller.ts'
 
 const ingressKeys = (backend: KubeObject): string[] =>
   backend.metadata.labels?.[BACKEND_LABEL] === undefined ? [] : guestKeys(backend)
@@ -38,10 +39,12 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
         services: (pair.guest ? serviceNamesOf(pair.guest) : []).flatMap((one) => services.get(namespace, one) ?? []),
         backends: backends.byIndex('ingress', keyOf(namespace, name)),
         ownClasses: classes.list().flatMap((one) => (isSynced(one) ? [] : one.metadata.name)),
-        rivals: pair.guest ? sharing(pair.guest).filter((one) => objectKey(one) !== keyOf(namespace, name)) : [],
+        rivals: (pair.guest ? sharing(pair.guest) : [])
+          .filter((one) => objectKey(one) !== keyOf(namespace, name))
+          .map((one) => cachedPair(frame, INGRESSES, refOf(one))),
       }),
     sources: (controller) => [
-      enqueueOnChange(ingresses, controller, (one) => sharing(one).map(objectKey)),
+      enqueueOnChange(host.cache(INGRESSES), controller, (one) => sharing(one).map(objectKey)),
       enqueueOnChange(services, controller, (one) => ingresses.byIndex('services', objectKey(one)).map(objectKey)),
       enqueueOnChange(backends, controller, ingressKeys),
       enqueueOnChange(classes, controller, () => ingresses.list().map(objectKey)),

@@ -109,9 +109,12 @@ describe('the twin of an Ingress', () => {
     expect(notes).toMatchObject([{ reason: 'ServiceMissing', message }])
   })
 
-  it('names another Ingress with the same route, unless a controller of the guest serves that', () => {
-    const rivals = ['public', 'own'].map((name) => ({ ...ingress({ ingressClassName: name }), metadata: meta(name) }))
-    expect(plan(ingress(), { rivals, ownClasses: ['own'] }).notes).toMatchObject([
+  it('names another Ingress with the same route, unless the host does not serve that', () => {
+    const rivals = [
+      { guest: { ...ingress(), metadata: meta('public') }, host: twin },
+      { guest: { ...ingress(), metadata: meta('refused') }, host: undefined },
+    ]
+    expect(plan(ingress(), { rivals }).notes).toMatchObject([
       { reason: 'RouteConflict', message: expect.stringContaining(`/public also claims ${OWN}/.`) },
     ])
   })

@@ -30,8 +30,8 @@ export interface ObservedIngress extends Pair<Ingress> {
   readonly backends: readonly Service[]
   /** The IngressClasses of controllers that run in the guest. */
   readonly ownClasses: readonly string[]
-  /** The guest's other Ingresses that have one of its routes. */
-  readonly rivals: readonly Ingress[]
+  /** The guest's other Ingresses that have one of its routes. Those without a twin get no requests. */
+  readonly rivals: readonly Pair<Ingress>[]
 }
 
 /** Label of a host Service that was created for an Ingress. */
@@ -147,7 +147,7 @@ function missingOf({ name, port }: IngressServiceBackend, services: readonly Ser
   return service.spec?.ports?.some(isNamed) ? [] : [`The Service ${name} has no port ${port?.name || port?.number}`]
 }
 
-function notesOf(guest: Ingress, { services, rivals, ownClasses }: ObservedIngress): Note[] {
+function notesOf(guest: Ingress, { services, rivals }: ObservedIngress): Note[] {
   const missing = pathsOf(guest).flatMap(({ backend: { service } }) => (service ? missingOf(service, services) : []))
   const conflictWith = (rival: Ingress): Note => {
     const shared = routesOf(rival).filter((route) => routesOf(guest).includes(route))
@@ -159,7 +159,7 @@ function notesOf(guest: Ingress, { services, rivals, ownClasses }: ObservedIngre
   }
   return [
     ...[...new Set(missing)].map((what) => warning('ServiceMissing', `${what}, so its paths do not answer.`)),
-    ...rivals.filter((rival) => !ownClasses.includes(classOf(rival))).map(conflictWith),
+    ...rivals.flatMap((rival) => (rival.guest && rival.host ? conflictWith(rival.guest) : [])),
     ...ignored(guest.spec?.tls?.some(({ secretName }) => secretName) ? ['spec.tls.secretName'] : []),
   ]
 }
