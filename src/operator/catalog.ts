@@ -35,6 +35,8 @@ export interface BackendContext extends ProviderContext {
   readonly stateDir: string
   /** Leaves out backends that keep their members in `stateDir`. */
   readonly stateless?: boolean
+  /** Members in `stateDir` keep running while Kobe is upgraded. */
+  readonly outlivesUpgrades?: boolean
   readonly compileCacheDir: string
   /** The operator runs in a pod of the host cluster. */
   readonly inCluster: boolean

@@ -55,6 +55,8 @@ interface EmbeddedBackendOptions {
   readonly webhookAllow?: readonly string[]
   /** Runs members inside this process, so that they end with it. Default false. */
   readonly inProcess?: boolean
+  /** Members keep running while Kobe is upgraded, so they need their own copy of its code. Default false. */
+  readonly outlivesUpgrades?: boolean
   readonly clock: Clock
   readonly log: Log
 }
@@ -81,6 +83,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     sharedDir: join(options.stateDir, 'shared'),
     compileCacheDir: options.compileCacheDir ?? join(options.stateDir, 'compile-cache'),
     nodeFlags: memberNodeFlags,
+    packageCopies: options.outlivesUpgrades ? resolve(options.stateDir, 'compile-cache', 'packages') : undefined,
   })
   const probe = createHealthProbe()
   const membersDir = membersDirOf(options)

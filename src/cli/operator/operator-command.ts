@@ -43,7 +43,15 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
     const tls = await (stateless === undefined
       ? openFileTls(options, openTlsFolder(stateDir, options, log), context)
       : openStatelessTls({ ...options, ...stateless, ...context, client }, log, signal))
-    backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, syncImage, log })
+    backends = await openBackends({
+      client,
+      namespace,
+      stateDir,
+      stateless: stateless !== undefined,
+      outlivesUpgrades: true,
+      syncImage,
+      log,
+    })
     const operator = await startOperator(
       omitUndefined({
         client,

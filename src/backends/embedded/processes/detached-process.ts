@@ -5,6 +5,7 @@ import { open } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readyDescriptor } from '../programs/own-process.ts'
+import { copyPackage, programIn } from './package-copy.ts'
 import { identify, isSameStart, type ProcessIdentity, startTimes } from './process-identity.ts'
 import { bundleFolder, currentBundle, type Program } from './program-bundle.ts'
 
@@ -16,6 +17,8 @@ export interface DetachedProcessOptions {
   readonly nodeFlags?: readonly string[]
   /** The folder of the bundles, which are used while they are current. Defaults to where setup writes them. */
   readonly bundleFolder?: string
+  /** Where an installed package is copied to, for processes to run from. Default: they run from the package itself. */
+  readonly packageCopies?: string | undefined
   /** How often adopted processes are polled, in milliseconds. Defaults to 1000. */
   readonly pollEveryMs?: number
 }
@@ -42,6 +45,7 @@ const root = join(import.meta.dirname, '..', '..', '..', '..')
 export function createDetachedProcesses(options: DetachedProcessOptions = {}): DetachedProcesses {
   const children = new Map<number, ChildProcess>()
   const adopted = new Map<number, { readonly startTime: string; readonly onExit: () => void }>()
+  const programPath = programFinder(options)
   let polling = false
   const poll = async () => {
     const alive = await startTimes([...adopted.keys()])
@@ -62,7 +66,7 @@ export function createDetachedProcesses(options: DetachedProcessOptions = {}): D
   timer.unref()
   return {
     async spawn(request) {
-      const child = await startChild(request, options, children)
+      const child = await startChild(await programPath(request.program), request, options, children)
       const pid = child.pid ?? 0
       // If the process has already exited, returns an identity that matches no process.
       return (await identify(pid)) ?? { pid, startTime: 'ended' }
@@ -80,13 +84,14 @@ export function createDetachedProcesses(options: DetachedProcessOptions = {}): D
 }
 
 async function startChild(
+  path: string,
   request: SpawnRequest,
   options: DetachedProcessOptions,
   children: Map<number, ChildProcess>,
 ): Promise<ChildProcess> {
   const log = await open(request.logPath, 'a', 0o600)
   try {
-    const child = spawn(options.nodePath ?? process.execPath, commandLine(request, options), {
+    const child = spawn(options.nodePath ?? process.execPath, [...(options.nodeFlags ?? []), path, ...request.args], {
       detached: true,
       cwd: dirname(request.logPath),
       // The environment is not inherited, because it may hold secrets and the operator's settings.
@@ -102,15 +107,22 @@ async function startChild(
   }
 }
 
-function commandLine(request: SpawnRequest, options: DetachedProcessOptions): string[] {
-  return [...(options.nodeFlags ?? []), programPath(request.program, options), ...request.args]
-}
-
 /** A checkout runs bundles or sources. The published package runs the compiled files. */
-function programPath(program: Program, options: DetachedProcessOptions): string {
-  if (!import.meta.url.endsWith('.ts')) return fileURLToPath(new URL(`../programs/${program}.js`, import.meta.url))
-  const bundle = currentBundle(options.bundleFolder ?? bundleFolder(root), program)
-  return bundle ?? fileURLToPath(new URL(`../programs/${program}.ts`, import.meta.url))
+function programFinder(options: DetachedProcessOptions): (program: Program) => Promise<string> {
+  let copy: Promise<string> | undefined
+  return async (program) => {
+    if (import.meta.url.endsWith('.ts')) {
+      const bundle = currentBundle(options.bundleFolder ?? bundleFolder(root), program)
+      return bundle ?? fileURLToPath(new URL(`../programs/${program}.ts`, import.meta.url))
+    }
+    if (options.packageCopies === undefined) return programIn(root, program)
+    copy ??= copyPackage(root, options.packageCopies).catch((error: unknown) => {
+      // The next start tries again, for example after the disk was full.
+      copy = undefined
+      throw error
+    })
+    return programIn(await copy, program)
+  }
 }
 
 function keepTrack(child: ChildProcess, request: SpawnRequest, children: Map<number, ChildProcess>): void {

@@ -117,7 +117,7 @@ export async function signalProcess(identity: ProcessIdentity, signal: NodeJS.Si
 }
 
 /**
- * Finds a living process by a word of its command line. A parent that is killed between starting a child and writing down
+ * Finds a living process by one of its arguments. A parent that is killed between starting a child and writing down
  * its PID leaves a child that only this can find.
  */
 export async function findByArgument(argument: string): Promise<ProcessIdentity | undefined> {
@@ -133,6 +133,6 @@ function findInProc(argument: string): number | undefined {
 
 async function findWithPs(argument: string): Promise<number | undefined> {
   const output = await psOutput(['-axww', '-o', 'pid=,args='])
-  const line = output.split('\n').find((text) => text.trim().split(/\s+/).slice(1).includes(argument))
+  const line = output.split('\n').find((text) => `${text.trim()} `.includes(` ${argument} `))
   return line === undefined ? undefined : Number(line.trim().split(/\s+/)[0])
 }
