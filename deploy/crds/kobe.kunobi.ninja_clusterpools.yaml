@@ -725,7 +725,7 @@ spec:
                           enum:
                             - skip
                             - fail
-                          description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is passed over, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`."
+                          description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`."
                   x-kubernetes-validations:
                     - rule: self.type != 'capi' || has(self.capi)
                       message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"

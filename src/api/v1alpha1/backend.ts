@@ -57,7 +57,7 @@ const EmbeddedSchema = object(
     unservedWebhooks: optional(
       choice(
         ['skip', 'fail'],
-        'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is passed over, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`.',
+        'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`.',
       ),
     ),
   },

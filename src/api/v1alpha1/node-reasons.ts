@@ -135,7 +135,7 @@ export const NodeReason = {
   NotRestarted: 'NotRestarted',
   /** It is the only schedulable worker, and `allowLastWorker` is not set. */
   LastWorker: 'LastWorker',
-  /** The node is annotated `do-not-disrupt`. */
+  /** The node, or a pod on it, is annotated `do-not-disrupt`. */
   DoNotDisrupt: 'DoNotDisrupt',
   /** The drain did not finish, and `onTimeout` is `Skip`. */
   DrainSkipped: 'DrainSkipped',

@@ -70,7 +70,7 @@ const RestartsSchema = object('Restarts that nodes request, as after a kernel up
 
 export const PolicySchema = object('When operations start and may proceed.', {
   freeze: optional(
-    object('While set, nothing new starts; work in progress finishes.', {
+    object('While set, nothing new starts except a scale-up; work in progress finishes.', {
       reason: name('Reason for the freeze.', { maxLength: 1024 }),
     }),
   ),

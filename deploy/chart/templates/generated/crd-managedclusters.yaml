@@ -1189,7 +1189,7 @@ spec:
                   type: object
                   properties:
                     freeze:
-                      description: While set, nothing new starts; work in progress finishes.
+                      description: While set, nothing new starts except a scale-up; work in progress finishes.
                       type: object
                       properties:
                         reason:

@@ -7,7 +7,7 @@ import { UserError } from '../../user-error.ts'
 export const freezeCommand = defineCommand({
   details: [
     'Nodes in progress finish; nothing new starts until `kobe node unfreeze`. It applies to every operation on the',
-    'cluster, and holds the later waves of its fleet.',
+    'cluster except a scale-up, and holds the later waves of its fleet.',
   ].join('\n'),
   examples: [['kobe node freeze prod-1 --reason "latency is up"', 'pause, and tell others why']],
   args: [CLUSTER_ARGUMENT],
