@@ -135,18 +135,18 @@ describe.runIf(needs('kubectl', 'kubernetes', 'cs'))(
     })
 
     test.runIf(needs('cluster'))(
-      "D3: CloudStack's drain timeout ends a drain that a budget blocks",
+      "CloudStack's drain timeout ends a drain that a budget blocks",
       async () => {
-        const overrides = JSON.stringify({ spec: { nodeName: 'node1', terminationGracePeriodSeconds: 1 } })
+        const overrides = JSON.stringify({ spec: { nodeName: 'node3', terminationGracePeriodSeconds: 1 } })
         await real!.kubectl(['run', 'db', '--image=busybox:1.35', `--overrides=${overrides}`, '--', 'sleep', '3600'])
         await real!.kubectl(['create', 'pdb', 'db', '--selector=run=db', '--min-available=1'])
         await real!.kubectl(['wait', 'pod/db', '--for=condition=Ready', '--timeout=60s'])
         await world.host('patch', 'managedcluster', 'prod', '--type=merge', '-p', '{"spec":{"drain":{"force":true}}}')
         await world.configure({ configuration: { 'cloud.kubernetes.cluster.node.drain.timeout': 2 } })
-        expect(await update(`${map('noderootdisksizes', { worker: 80 })} rollout=true`)).toMatchObject(
-          failure(530, /node1.*default\/db/),
+        expect(await update(`${map('noderootdisksizes', { worker: 60 })} rollout=true`)).toMatchObject(
+          failure(530, /node3.*default\/db/),
         )
-        expect([stopped(), await world.cordoned()]).toEqual([[], []])
+        expect([stopped(), await world.cordoned()]).toEqual([['node1', 'node2'], []])
         await real!.kubectl(['delete', 'pdb', 'db'])
         await world.configure({ configuration: null })
       },
