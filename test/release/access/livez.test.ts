@@ -18,6 +18,8 @@ const JSON_TYPE = { 'content-type': 'application/json' }
 const VALID: Readonly<Record<string, object>> = {
   'post /v1/leases': { pool: 'shared' },
   'patch /v1/leases/{id}': { extend_ttl: '1m' },
+  // The lease ends after this time, and the last test still needs it.
+  'post /v1/leases/{id}/keep': { ttl: '1h' },
   'post /v1/quarantine/{name}/release': { reason: 'gone' },
   'post /v1/clusters': {
     name: 'another',
@@ -32,6 +34,9 @@ const VALID: Readonly<Record<string, object>> = {
   'post /v1/clusters/{name}/rotate/plan': {},
   'post /v1/clusters/{name}/freeze': {},
   'post /v1/operations': { cluster: 'demo', type: 'Rollout' },
+  'post /oidc/token': { refreshToken: 'token' },
+  'post /oidc/revoke': { refreshToken: 'token' },
+  'post /v1/login/links/redeem': { code: 'code' },
 }
 
 const CLOUDSTACK_USER = `
