@@ -7,7 +7,7 @@
  * With a baseline, the two commits take turns, each on a cluster of its own.
  */
 import { globSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { provideTool } from '../scripts/assets/tools.ts'
 import { poolOf } from '../test/release/backends/velero/template.ts'
@@ -30,18 +30,24 @@ const { values, positionals } = parseArgs({
 const runs = Number(positionals[0] ?? 3)
 const backends = values.backends.split(',')
 
-/** Each commit's own suite knows how to build its image and start its operator. */
-async function openSuite() {
-  const [file] = globSync(join(values.root, 'test/release/**/velero/world.ts'))
-  if (file === undefined) throw new Error(`${values.root} has no suite for Velero`)
-  const world: typeof import('../test/release/backends/velero/world.ts') = await import(file)
-  const template: typeof import('../test/release/backends/velero/template.ts') = await import(
-    join(dirname(file), 'template.ts')
-  )
-  return { ...world, ...template }
+/** Finds a module of the measured commit's tests, whose folders may differ. */
+function testFile(ending: string): string {
+  const [file] = globSync(join(values.root, 'test/**', ending))
+  if (file === undefined) throw new Error(`the tests of ${values.root} have no ${ending}`)
+  return file
 }
 
-async function measurePool(world: VeleroWorld, pool: string): Promise<Record<string, number>> {
+/** Each commit's own suite knows how to build its image and start its operator, and what its image of k3s is called. */
+async function openSuite() {
+  const world: typeof import('../test/release/backends/velero/world.ts') = await import(testFile('velero/world.ts'))
+  const template: typeof import('../test/release/backends/velero/template.ts') = await import(
+    testFile('velero/template.ts')
+  )
+  const { k3sTemplate }: typeof import('../test/support/harness/k3s-world.ts') = await import(testFile('k3s-world.ts'))
+  return { ...world, ...template, k3sTemplate }
+}
+
+async function measurePool(world: VeleroWorld, pool: string, manifest: object): Promise<Record<string, number>> {
   const until = (what: string, condition: () => boolean) =>
     world.until(`${pool}: ${what}`, async () => {
       const { snapshot } = (await world.pool(pool)).status ?? {}
@@ -54,7 +60,7 @@ async function measurePool(world: VeleroWorld, pool: string): Promise<Record<str
   }
   const readyAfter = (phase: string) => world.members(pool, phase)[0]?.status?.readyAfterMillis ?? Number.NaN
   await world.makeLocation(pool)
-  await world.apply(poolOf(pool, 0))
+  await world.apply(manifest)
   await until('the snapshot is saved', isIdle)
   const freshMs = readyAfter('Snapshot')
   const restored: number[] = []
@@ -76,12 +82,12 @@ async function measure(): Promise<Record<string, number>> {
     const problem = provideTool(tool)
     if (problem !== undefined) throw new Error(`the tool ${tool} is missing: ${problem}`)
   }
-  const { startVeleroWorld, BOOTSTRAP_CONFIGS } = await openSuite()
+  const { startVeleroWorld, BOOTSTRAP_CONFIGS, k3sTemplate } = await openSuite()
   await using cleanup = new AsyncDisposableStack()
   const world = cleanup.adopt(await startVeleroWorld(), (started) => started.dispose())
   await world.apply(...BOOTSTRAP_CONFIGS)
   const figures: Record<string, number> = {}
-  for (const pool of backends) Object.assign(figures, await measurePool(world, pool))
+  for (const pool of backends) Object.assign(figures, await measurePool(world, pool, poolOf(pool, 0, k3sTemplate)))
   return figures
 }
 

@@ -116,17 +116,17 @@ const SMALL = { requests: { cpu: '50m' } }
 /** The suite starts many members, and each controller adds to their start. */
 const CONTROLLERS = ['deployment', 'replicaset']
 
-function templateOf(type: string): object {
+function templateOf(type: string, ofK3s: typeof k3sTemplate): object {
   if (type === 'vkobe')
     return { backend: { type, vkobe: { kcm: { controllers: CONTROLLERS } } }, cluster: { version: '1.34' } }
-  const { k3s, cluster } = k3sTemplate()
+  const { k3s, cluster } = ofK3s()
   return { backend: { type, k3s }, cluster }
 }
 
 /** The pool and its storage location are named after the backend. */
-export function poolOf(pool: string, size: number): object {
+export function poolOf(pool: string, size: number, ofK3s = k3sTemplate): object {
   const spec = {
-    ...templateOf(pool),
+    ...templateOf(pool, ofK3s),
     size,
     resources: SMALL,
     creatingTimeout: '20m',
