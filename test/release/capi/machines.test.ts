@@ -81,6 +81,7 @@ function clusterNamed(name: string) {
     async register(size: number, create: string): Promise<void> {
       await eventually('the nodes have joined', 180_000, async () => (await nodes()).length === size)
       writeFileSync(join(kobe.dir, `${name}.yaml`), guest().kubeconfig)
+      await inGuest('wait nodes --all --for=condition=Ready')
       await inGuest('create deployment web --image web:1 --replicas 4')
       await inGuest('create pdb web --selector app=web --max-unavailable 1')
       await succeed(create)

@@ -74,6 +74,6 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi name
     expect(JSON.stringify(status)).toContain('was deleted from the host')
     await world.kobe.cliOk('release', old.id)
     await remove('moving')
-    expect(await world.objects('pool-moving-')).toEqual([])
+    await expect.poll(() => world.objects('pool-moving-'), { timeout: 60_000 }).toEqual([])
   })
 })
