@@ -15,7 +15,7 @@ const ROOT = join(import.meta.dirname, '..')
 const FILES = {
   package: `kobe-${version}.tgz`,
   client: `kobe-client-${version}.tgz`,
-  // Helm would name it like the package, and the manual installs whatever matches `kobe-*.tgz`.
+  // Helm would name it like the package.
   chart: `helm-chart-${version}.tgz`,
   image: `kobe-image-${version}.tar`,
   bom: `kobe-${version}.cdx.json`,

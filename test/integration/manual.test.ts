@@ -46,7 +46,10 @@ function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
   const name = page.replace('docs/guides/', '')
   if (block.language === '' && RUN_IN_ORDER.includes(page)) return true
   if (name in RUN_WHOLE) return readFromRoot(RUN_WHOLE[name]!).includes(page)
-  const source = (RUN_BY_SECTION[name] ?? []).map(readFromRoot).join('\n')
+  const source = (RUN_BY_SECTION[name] ?? [])
+    .map(readFromRoot)
+    .join('\n')
+    .replace(/\$\{KOBE_VERSION}/g, KOBE_VERSION)
   if (commandsIn(block).every((command) => source.includes(command))) return true
   const quoted = [...source.matchAll(/'([A-Z\d][^'\n]+)'/g)].map(([, text]) => text!)
   return isFirstOfSection && source.includes(basename(name)) && quoted.some((text) => block.heading.startsWith(text))
@@ -102,7 +105,11 @@ test('the reference names every variable that the source reads', () => {
   expect(read.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
 })
 
-test('the Helm guide builds and runs the image of this version', () => {
-  const tags = readFromRoot('docs/guides/helm.md').match(/(?<=\$KOBE_IMAGE:)[\d.]+/g)
+test('the manual names the image and the files of this version', () => {
+  const text = pages('README.md', 'docs/guides/*.md').map(readFromRoot).join('\n')
+  // With a wildcard, npm installs the oldest of the tarballs in the folder.
+  const tags = text.match(
+    /(?<=\$KOBE_IMAGE:|localhost\/kobe:)[\d.]+|(?<=(?:kobe|client|image|chart)-)[\d.*]+(?=\.t(?:gz|ar))/g,
+  )
   expect(new Set(tags)).toEqual(new Set([KOBE_VERSION]))
 })

@@ -21,7 +21,7 @@ test.runIf(needs('kubectl'))('a restored state directory serves the kubeconfig o
   await inLease('create configmap before')
 
   await shellOk(kobe, step('Back up the state directory'))
-  expect(statSync(join(kobe.dir, 'kobe-backup.tgz')).mode & 0o077).toBe(0)
+  expect(statSync(join(kobe.dir, 'kobe-state.tar.gz')).mode & 0o077).toBe(0)
   await inLease('create configmap after')
   await kobe.cliOk('down')
   rmSync(kobe.stateDir, { recursive: true })

@@ -3,13 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { KOBE_VERSION } from '../../../src/version.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { pipelineOf } from '../../support/harness/manual.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 
 /** test/release/install/package.test.ts runs this command; here `kobe` is on the PATH already. */
-const INSTALL = 'npm install --global ./kobe-*.tgz'
+const INSTALL = `npm install --global ./kobe-${KOBE_VERSION}.tgz`
 /** Other tests run beside these, so the default ports may be taken. */
 const onFreePorts = (script: string) => script.replace(/^kobe up\b/, '$& --http-port 0 --https-port 0')
 

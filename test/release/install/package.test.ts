@@ -3,6 +3,7 @@ import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ensureNode } from '../../../scripts/assets/node.ts'
+import { KOBE_VERSION } from '../../../src/version.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { shell, shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
@@ -66,7 +67,7 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
 
   /** Installs the client in a project of its own, and leases from the Kobe that runs in `project`. */
   async function clientAloneLeases(project: TestKobe, env: Record<string, string>): Promise<void> {
-    const install = `mkdir alone; cd alone; echo {} > package.json; cp ${source.dir}/kobe/*.tgz .; npm install ./kobe-client-*.tgz`
+    const install = `mkdir alone; cd alone; echo {} > package.json; cp ${source.dir}/kobe/*.tgz .; npm install ./kobe-client-${KOBE_VERSION}.tgz`
     await shellOk(project, `${install}; sed s,kobe/client,kobe-client, ../lease-cluster.mjs > lease.mjs`, {
       ...env,
       ...NPM,
@@ -92,7 +93,7 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
 
   test('the tarball installs globally', async () => {
     const project = emptyProject()
-    await shellOk(source, 'npm install --global ./kobe-*.tgz', {
+    await shellOk(source, `npm install --global ./kobe-${KOBE_VERSION}.tgz`, {
       ...on(24, project),
       ...NPM,
       npm_config_prefix: project.dir,
