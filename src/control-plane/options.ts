@@ -11,7 +11,7 @@ export interface ControlPlaneOptions {
   readonly port?: number
   /** What `/version` reports, such as `v1.36.3`. Default: the version that the built-in schemas were generated from. */
   readonly version?: string
-  /** `sqlite`: one file, WAL; every acknowledged write survives a kill. `memory`: nothing is kept. */
+  /** With `{ type: 'sqlite', path }`, every acknowledged write survives a kill. `{ type: 'memory' }` keeps nothing. */
   readonly storage: { readonly type: 'memory' } | SqliteStorage
   /** Size of all stored objects, as JSON, beyond which clients cannot add to them. Default: no limit. */
   readonly storageLimitBytes?: number

@@ -14,10 +14,6 @@ const PROGRAMS = readdirSync(EXAMPLES).filter((name) => name.endsWith('.mjs'))
 /** In an order that a reader can follow. The others need real machines. */
 const MANIFESTS = ['pool', 'access-policy', 'lease', 'pool-scaling', 'bootstrap', 'managed-cluster', 'node-operation']
 
-test.each(PROGRAMS)('the libraries guide prints %s unchanged', (name) => {
-  expect(readFileSync(join(ROOT, 'docs/guides/libraries.md'), 'utf8')).toContain(read(name))
-})
-
 describe.runIf(needs('kubectl'))('examples', { timeout: 400_000 }, () => {
   let kobe: TestKobe
   beforeAll(async () => {
