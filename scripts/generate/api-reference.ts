@@ -1,4 +1,4 @@
-/** The references of what programs call: the routes and errors of the HTTP API, the libraries, the action and the demo's annotations. */
+/** The references of what programs call: the routes and errors of the HTTP API, the libraries, the action and the simulation's annotations. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'yaml'
@@ -59,7 +59,11 @@ export const apiReference: Generator = {
         options: optionsTable({ 'client/retry': 'RetryOptions', 'client/api': 'CallOptions' }),
       }),
       withParts('docs/reference/simulated-nodes.md', {
-        machines: annotationsTable('src/providers/simulated/script.ts'),
+        nodes: annotationsTable('src/simulation/annotations.ts', 'NODE_ANNOTATIONS'),
+        machines: annotationsTable('src/providers/simulated/script.ts', 'CLOUD_ANNOTATIONS'),
+      }),
+      withParts('docs/guides/embedded-clusters.md', {
+        pods: annotationsTable('src/simulation/annotations.ts', 'POD_ANNOTATIONS'),
       }),
       withParts('docs/guides/libraries.md', examplePrograms()),
     ]),
@@ -139,8 +143,8 @@ function actionTables(): string {
 const examplePrograms = (): Record<string, string> =>
   Object.fromEntries(globSync('examples/*.mjs', { cwd: ROOT }).map((path) => [path, `\`\`\`js\n${read(path)}\`\`\``]))
 
-function annotationsTable(file: string): string {
-  const entries = read(file).matchAll(/\/\*\* (.+) \*\/\n.*PREFIX}\/([\w-]+)/g)
+function annotationsTable(file: string, constant: string): string {
+  const entries = bodyOf(file, `const ${constant}`).matchAll(/\/\*\* (.+) \*\/\n.*PREFIX}\/([\w-]+)/g)
   return table(
     ['annotation', 'value and effect'],
     [...entries].map(([, comment = '', name = '']) => [code(name), comment]),
@@ -159,10 +163,15 @@ function optionsTable(types: Readonly<Record<string, string>>): string {
   )
 }
 
-/** Lists the fields that have a doc comment. @throws Error if the interface is missing. */
+/** Lists the fields that have a doc comment. */
 function optionsOf(file: string, type: string): Row[] {
-  const body = new RegExp(`^export interface ${type} [^{]*\\{$(.*?)^\\}`, 'ms').exec(read(file))?.[1]
-  if (body === undefined) throw new Error(`${file} has no interface ${type}`)
-  const fields = body.matchAll(/\/\*\*(.+?)\*\/\s+readonly (\w+)/gs)
+  const fields = bodyOf(file, `interface ${type}`).matchAll(/\/\*\*(.+?)\*\/\s+readonly (\w+)/gs)
   return [...fields].map(([, comment = '', name = '']) => [code(name), comment.replace(/\n +\*/g, '').trim()])
+}
+
+/** @throws Error if the file does not export that declaration */
+function bodyOf(file: string, declaration: string): string {
+  const body = new RegExp(`^export ${declaration} [^{]*\\{$(.*?)^\\}`, 'ms').exec(read(file))?.[1]
+  if (body === undefined) throw new Error(`${file} has no ${declaration}`)
+  return body
 }

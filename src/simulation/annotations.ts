@@ -11,13 +11,13 @@ export const NODE_ANNOTATIONS = {
   kubelet: `${PREFIX}/kubelet`,
   /** `on` (default) or `off`. */
   power: `${PREFIX}/power`,
-  /** The duration from power-on until the kubelet runs. */
+  /** The duration from power-on until the kubelet runs. Default 2s. */
   bootDelay: `${PREFIX}/boot-delay`,
-  /** The duration from the kubelet's start until the node is Ready. */
+  /** The duration from the kubelet's start until the node is Ready. Default 500ms. */
   readyDelay: `${PREFIX}/ready-delay`,
   /** `true`: the kubelet runs, and the node never becomes Ready. */
   neverReady: `${PREFIX}/never-ready`,
-  /** Names of static pods, separated by commas. */
+  /** Names, separated by commas. Each gets a mirror pod in kube-system. */
   staticPods: `${PREFIX}/static-pods`,
   /** Written by the simulation: `running`, `stopped` or `booting`. */
   machine: `${PREFIX}/machine`,
@@ -26,23 +26,23 @@ export const NODE_ANNOTATIONS = {
 } as const
 
 export const POD_ANNOTATIONS = {
-  /** From the pod's start on its node until its containers run. Duration. */
+  /** The duration until the containers run, and that of each init container. Default 500ms. */
   startDelay: `${PREFIX}/start-delay`,
-  /** `true`: its image cannot be pulled. */
+  /** `true`: its image cannot be pulled, so it waits in `ImagePullBackOff`. */
   noImage: `${PREFIX}/no-image`,
-  /** From running to Ready. Duration. */
+  /** The duration from running to Ready. Default 300ms. */
   readyDelay: `${PREFIX}/ready-delay`,
-  /** The duration from deletion until the containers have stopped, at most the grace period. */
+  /** The duration from deletion until the containers have stopped, at most the grace period. Default 300ms. */
   stopDelay: `${PREFIX}/stop-delay`,
   /** `true`: the containers run and never become ready. */
   neverReady: `${PREFIX}/never-ready`,
   /** `true`: the containers only end when the grace period is over. */
   ignoreTermination: `${PREFIX}/ignore-termination`,
-  /** The containers exit with code 0 after this duration. */
+  /** The containers exit with code 0 after this duration. Default 1s, unless the restart policy is Always. */
   runFor: `${PREFIX}/run-for`,
   /** The containers exit with code 1 after this duration. */
   crashAfter: `${PREFIX}/crash-after`,
-  /** Overrides the exit code. */
+  /** Another exit code, from 0 to 255. */
   exitCode: `${PREFIX}/exit-code`,
 } as const
 
