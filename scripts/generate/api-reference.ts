@@ -117,7 +117,7 @@ function inputsOf({ parameters = [], requestBody }: Operation): Row[] {
 }
 
 /** A field that may be null is described in its first alternative. */
-function meaningOf({ description, anyOf, enum: values }: Schema): string {
+function meaningOf({ description, anyOf, enum: values }: Omit<Schema, 'required'>): string {
   if (description === undefined) return anyOf?.[0] === undefined ? '' : meaningOf(anyOf[0])
   return values === undefined ? description : `${description} One of ${values.map((value) => code(value)).join(', ')}.`
 }
