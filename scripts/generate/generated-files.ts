@@ -1,6 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
+export const ROOT = join(import.meta.dirname, '..', '..')
+
+export const readFromRoot = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
+
 /** A generator's output: the full content of each file, by path from the repository root. */
 export type GeneratedFiles = ReadonlyMap<string, string>
 
@@ -13,7 +17,7 @@ export interface Generator {
 
 /** Returns the path and content of a hand-written page, with each part between `<!-- generated: name -->` and `<!-- end -->` replaced. */
 export function withParts(path: string, parts: Readonly<Record<string, string>>): [string, string] {
-  let text = readFileSync(join(import.meta.dirname, '..', '..', path), 'utf8')
+  let text = readFromRoot(path)
   for (const [name, content] of Object.entries(parts)) {
     const start = `<!-- generated: ${name} -->`
     const from = text.indexOf(start)
