@@ -12,9 +12,13 @@ import { eventually, kubectl, NODE, ok, start } from '../../support/run.ts'
 import { commandsUnder } from '../install/support.ts'
 
 const RELEASES = [
-  { commit: '2a887e5', simulates: false },
-  { commit: '3a7d871', simulates: true },
-  { commit: 'c80f35c0', simulates: true },
+  { commit: '2a887e5', simulates: false, initialObjects: '' },
+  { commit: '3a7d871', simulates: true, initialObjects: '' },
+  {
+    commit: 'c80f35c0',
+    simulates: true,
+    initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',
+  },
 ]
 
 /** Waits until the cluster has either simulated a failing Job, or has said that nothing runs it. */
@@ -31,7 +35,7 @@ async function isSimulated(guest: (...args: string[]) => Promise<string>): Promi
 test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
   'a state folder and kubeconfigs made by $commit keep working, and no pool rolls',
   { timeout: 400_000 },
-  async ({ commit, simulates }) => {
+  async ({ commit, simulates, initialObjects }) => {
     const release = openBaseline(commit)
     const kobe = createTestKobe()
     onTestFinished(() => kobe.dispose().finally(release.remove))
@@ -52,8 +56,6 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     }
     const { id, guest } = await leaseWithOldCli()
     await guest('create', 'configmap', 'work', '--from-literal=by=old')
-    const initialObjects = () => guest('get', 'nodes,storageclasses,endpoints', '-o=name')
-    const objectsBefore = await initialObjects()
     const hostKubeconfig = join(kobe.dir, 'old-host.kubeconfig')
     copyFileSync(kobe.hostKubeconfig, hostKubeconfig)
     const host = (...args: string[]) => kubectl(hostKubeconfig, ['-n', 'kobe-system', ...args], options)
@@ -90,7 +92,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     await kobe.cliOk('down')
     await kobe.up()
     await expectIntact('reopened', '4h')
-    expect(await initialObjects()).toBe(objectsBefore)
+    expect(await guest('get', 'nodes,storageclasses,endpoints', '-o=name')).toBe(initialObjects)
     expect(await isSimulated(guest)).toBe(simulates)
     expect((await pool()).spec.backend.embedded?.workloads).toBe(simulates ? undefined : 'none')
 
