@@ -1,7 +1,7 @@
 /** The members of `kobe operator` keep running while a new release is installed over the one that started them. */
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFailed, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { EMBEDDED_VERSION } from '../../../src/backends/embedded/git-version.ts'
 import { ensureFirstPool, ensureLocalAdmin, ensureNamespace } from '../../../src/cli/up/seed.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
@@ -9,8 +9,8 @@ import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually, kubectl, NODE, ok, start } from '../../support/run.ts'
-import { say } from '../../support/say.ts'
+import { eventually, kubectl, NODE, ok } from '../../support/run.ts'
+import { startOperatorOf } from './operator.ts'
 
 const namespace = 'kobe-system'
 
@@ -30,14 +30,9 @@ test.runIf(needs('kubectl'))('a leased member loads code after its package is go
   /** Returns the function that stops it. */
   async function startOperator(root: string) {
     const flags = ['--kubeconfig=host.yaml', '--state-dir=.kobe', `--http-port=${http}`, `--https-port=${https}`]
-    const operator = start(NODE, [join(root, 'bin', 'kobe.js'), 'operator', ...flags], options)
-    const stop = async () => {
-      operator.child.kill()
-      await operator.exited
-    }
+    const { output, stop } = startOperatorOf(root, flags, options)
     cleanup.defer(stop)
-    onTestFailed(() => say(operator.output()))
-    await eventually('the operator serves', 90_000, async () => operator.output().includes('"serving"'))
+    await eventually('the operator serves', 90_000, async () => output().includes('"serving"'))
     return stop
   }
 

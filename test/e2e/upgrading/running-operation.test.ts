@@ -2,15 +2,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFailed, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { openBaseline } from '../../../bench/support/baseline.ts'
 import { startNodeLaws } from '../../support/checks/node-laws.ts'
 import { holdDrain, podOf } from '../../support/fixtures/demo-workloads.ts'
 import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
 import { needs } from '../../support/needs.ts'
-import { kubectl, NODE, ROOT, start } from '../../support/run.ts'
-import { say } from '../../support/say.ts'
+import { kubectl, ROOT } from '../../support/run.ts'
+import { startOperatorOf } from './operator.ts'
 
 const RELEASE = 'c80f35c0'
 
@@ -29,12 +29,7 @@ async function installRelease(cleanup: AsyncDisposableStack) {
   /** Returns the function that stops it. */
   function startOperator(root: string) {
     const flags = ['--kubeconfig', 'operator.yaml', '--http-port', '0', '--https-port', '0']
-    const operator = start(NODE, [join(root, 'bin', 'kobe.js'), 'operator', ...flags], { cwd: dir })
-    const stop = async () => {
-      operator.child.kill()
-      await operator.exited
-    }
-    onTestFailed(() => say(operator.output()))
+    const { stop } = startOperatorOf(root, flags, { cwd: dir })
     cleanup.defer(stop)
     return stop
   }
