@@ -1,5 +1,5 @@
 /** The members of `kobe operator` keep running while a new release is installed over the one that started them. */
-import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { EMBEDDED_VERSION } from '../../../src/backends/embedded/git-version.ts'
@@ -28,8 +28,8 @@ test.runIf(needs('kubectl'))('a leased member loads code after its package is go
   const [http, https] = await freePorts()
 
   /** Returns the function that stops it. */
-  async function startOperator(root: string) {
-    const flags = ['--kubeconfig=host.yaml', '--state-dir=.kobe', `--http-port=${http}`, `--https-port=${https}`]
+  async function startOperator(root: string, state = '.kobe') {
+    const flags = ['--kubeconfig=host.yaml', `--state-dir=${state}`, `--http-port=${http}`, `--https-port=${https}`]
     const { output, stop } = startOperatorOf(root, flags, options)
     cleanup.defer(stop)
     await eventually('the operator serves', 90_000, async () => output().includes('"serving"'))
@@ -49,7 +49,8 @@ test.runIf(needs('kubectl'))('a leased member loads code after its package is go
   await stopEarlier()
 
   rmSync(earlier, { recursive: true })
-  const stopLater = await startOperator(later)
+  symlinkSync(user.stateDir, join(user.dir, 'link'))
+  const stopLater = await startOperator(later, 'link')
   const copies = () => readdirSync(join(user.stateDir, 'compile-cache', 'packages'))
   // The first member of the new release is the occasion on which unused copies are removed.
   await kobe('lease ci-small')
@@ -64,4 +65,9 @@ test.runIf(needs('kubectl'))('a leased member loads code after its package is go
   await startOperator(later)
   await eventually('the member is resumed', 60_000, () => guest('get deployment/web'))
   expect(copies()).toHaveLength(1)
+
+  rmSync(join(user.stateDir, 'compile-cache', 'packages'), { recursive: true })
+  // The pool has two members, so the third lease needs a new one.
+  for (let count = 0; count < 3; count += 1) await kobe('lease ci-small --wait-timeout 1m')
+  expect(await guest('explain pod')).toContain('FIELDS')
 })

@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readyDescriptor } from '../programs/own-process.ts'
-import { copyPackage, programIn } from './package-copy.ts'
+import { packageCopier, programIn } from './package-copy.ts'
 import { identify, isSameStart, type ProcessIdentity, startTimes } from './process-identity.ts'
 import { bundleFolder, currentBundle, type Program } from './program-bundle.ts'
 
@@ -109,19 +109,13 @@ async function startChild(
 
 /** A checkout runs bundles or sources. The published package runs the compiled files. */
 function programFinder(options: DetachedProcessOptions): (program: Program) => Promise<string> {
-  let copy: Promise<string> | undefined
+  const copy = options.packageCopies === undefined ? undefined : packageCopier(root, options.packageCopies)
   return async (program) => {
     if (import.meta.url.endsWith('.ts')) {
       const bundle = currentBundle(options.bundleFolder ?? bundleFolder(root), program)
       return bundle ?? fileURLToPath(new URL(`../programs/${program}.ts`, import.meta.url))
     }
-    if (options.packageCopies === undefined) return programIn(root, program)
-    copy ??= copyPackage(root, options.packageCopies).catch((error: unknown) => {
-      // The next start tries again, for example after the disk was full.
-      copy = undefined
-      throw error
-    })
-    return programIn(await copy, program)
+    return programIn((await copy?.()) ?? root, program)
   }
 }
 

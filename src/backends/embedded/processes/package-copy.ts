@@ -3,7 +3,7 @@
  * so that they keep working when a new release is installed over it.
  */
 import { existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { findByArgument } from './process-identity.ts'
 import { PROGRAMS, type Program } from './program-bundle.ts'
@@ -11,9 +11,21 @@ import { PROGRAMS, type Program } from './program-bundle.ts'
 export const programIn = (root: string, program: Program): string =>
   join(root, 'dist', 'backends', 'embedded', 'programs', `${program}.js`)
 
-/** Returns the root of a copy in `folder`. Copies that no process runs are removed first, since a crash may have damaged them. */
-export async function copyPackage(root: string, folder: string): Promise<string> {
-  await mkdir(folder, { recursive: true, mode: 0o700 })
+/** The returned function yields the root of a copy in `folder`. It copies again after a failure, or if somebody deleted the copy. */
+export function packageCopier(root: string, folder: string): () => Promise<string> {
+  const copy = (): Promise<string> => copyPackage(root, folder)
+  let latest: Promise<string> | undefined
+  return () => {
+    latest = latest?.then((path) => (existsSync(path) ? path : copy()), copy) ?? copy()
+    return latest
+  }
+}
+
+/** Copies that no process runs are removed first, since a crash may have damaged them. */
+async function copyPackage(root: string, place: string): Promise<string> {
+  await mkdir(place, { recursive: true, mode: 0o700 })
+  // Processes are found by the text of their path, and the next operator may come through another symbolic link.
+  const folder = await realpath(place)
   for (const name of await readdir(folder)) {
     const users = await Promise.all(PROGRAMS.map((program) => findByArgument(programIn(join(folder, name), program))))
     if (!users.some(Boolean)) await rm(join(folder, name), { recursive: true, force: true })
