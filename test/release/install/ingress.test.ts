@@ -63,9 +63,9 @@ describe.runIf(needs('kubectl', 'k3s', 'cluster', 'image'))('Kobe behind an Ingr
       expect(await lease.kubectl(['exec', 'box', '--', 'hostname'], { env })).toBe('box\n')
     }
     await world.kobe.cliOk('release', lease.id)
-    await eventually('the bundle is in the bucket', 120_000, async () => {
+    await eventually('the bundle and its index entry are in the bucket', 120_000, async () => {
       const { Contents = [] } = await minio.s3.listObjectsV2({ Bucket: BUCKET })
-      return Contents.length === 1
+      return Contents.length === 2
     })
     await world.kobe.cliOk('diagnostics', lease.id)
     await world.clear()
