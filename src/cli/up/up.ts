@@ -21,6 +21,7 @@ import { listenError } from '../operator/listen-error.ts'
 import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { acquireRunLock } from './run-lock.ts'
+import { requireSameHost } from './same-host.ts'
 import { ensureNamespace } from './seed.ts'
 import { seedAndServe } from './serve.ts'
 import { readSettings } from './settings.ts'
@@ -67,6 +68,9 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     () => lock.release(),
   )
 
+  const settings = readSettings(dir.settingsFile)
+  await requireSameHost(given, settings)
+
   const { log, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
   const tlsContext = createTlsContext(clock, (message) => {
     log.warn({}, message)
@@ -74,7 +78,6 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
   })
   const tls = await openFileTls(options, dir.tls, tlsContext)
 
-  const settings = readSettings(dir.settingsFile)
   const storage = storageOf(options, settings, dir)
   output.progress('starting the host API')
   const host = await startHostFor(given, settings, storage)

@@ -1,5 +1,5 @@
 /** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { renderAdminKubeconfig } from '../../../src/backends/embedded/launcher.ts'
@@ -84,6 +84,18 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
   test('one Ctrl-C stops everything', async () => {
     expect(await interrupt(up)).toBe(0)
     expect(up.output()).toContain('Everything is stopped.')
+  })
+
+  test('a start without the host that knows the clusters is refused, and they are kept', async () => {
+    const refusal = (cause: string) => ({ code: 6, stderr: expect.stringMatching(`would destroy[^]*${cause}`) })
+    expect(await kobe.cli('up', '--host-kubeconfig', kobe.hostKubeconfig)).toMatchObject(refusal('embedded host'))
+    const [folder, away] = [join(kobe.stateDir, 'host'), join(kobe.dir, 'away')]
+    renameSync(folder, away)
+    expect(await kobe.cli('up', '--detach')).toMatchObject(refusal('is missing'))
+    renameSync(away, folder)
+    up = await kobe.up()
+    await eventually('the cluster has its data', 30_000, () => guest('get configmap kept'))
+    await interrupt(up)
   })
 
   test('one Ctrl-C also ends an operator that is still waiting for its first lists', async () => {
