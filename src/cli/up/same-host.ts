@@ -18,14 +18,14 @@ export async function requireSameHost(
   const refusal = (why: string, fix: string): UserError =>
     new UserError(`this start would destroy the ${plural(members.length, 'cluster')} in ${dir.members}`, {
       why,
-      fix: `${fix}. To discard the clusters, run \`kobe down --purge --state-dir ${shellQuoted(dir.path)}\``,
+      fix: `${fix}. To discard the clusters and their kubeconfigs, run \`kobe down --purge --state-dir ${shellQuoted(dir.path)}\``,
       exitCode: EXIT.unavailable,
     })
   const embedded = await openMemberFolder(dir.host).readRecord()
   if (options.hostKubeconfig === undefined && embedded === undefined)
     throw refusal(
       `their pools and leases are stored in the host API, and ${dir.host} is missing or incomplete`,
-      'restore that folder from a backup, or pass the --host-kubeconfig that Kobe ran with',
+      'restore the whole state directory from a backup, or pass the --host-kubeconfig that Kobe ran with',
     )
   // The settings have the port of the host that the last start used.
   if (options.hostKubeconfig !== undefined && embedded !== undefined && embedded.port === settings.hostPort)
