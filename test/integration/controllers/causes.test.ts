@@ -79,7 +79,12 @@ const CAUSES: Cause[] = [
   {
     reason: 'UnmanagedMember',
     text: 'no backend k0s',
-    after: setStatus({ createdWith: { backend: { type: 'k0s' } } }),
+    // As in a rollback, a new operator finds the member. The earlier one may hold a fresh probe of it, and would hand it out.
+    async after(world) {
+      await world.operator().crash()
+      await setStatus({ createdWith: { backend: { type: 'k0s' } } })(world)
+      await world.start()
+    },
   },
 ]
 
