@@ -21,7 +21,7 @@ import { listenError } from '../operator/listen-error.ts'
 import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { acquireRunLock } from './run-lock.ts'
-import { requireSameHost } from './same-host.ts'
+import { requireEmbeddedHost, requireSameGivenHost } from './same-host.ts'
 import { ensureNamespace } from './seed.ts'
 import { seedAndServe } from './serve.ts'
 import { readSettings } from './settings.ts'
@@ -69,7 +69,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
   )
 
   const settings = readSettings(dir.settingsFile)
-  await requireSameHost(given, settings)
+  await requireEmbeddedHost(given, settings)
 
   const { log, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
   const tlsContext = createTlsContext(clock, (message) => {
@@ -88,7 +88,6 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     flush()
   })
   if (host.damaged.length > 0) output.note(damageNote(host.damaged, dir.hostKubeconfig))
-  writePrivate(dir.hostKubeconfig, host.kubeconfig)
 
   const client = createKubeClient({ kubeconfig: host.kubeconfig, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())
@@ -102,6 +101,8 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     syncImage: options.syncImage,
   })
   onStop(backends.stopLocalMembers, backends.close)
+  await requireSameGivenHost(given, backends)
+  writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
 
   const ports = {

@@ -3,7 +3,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend } from '../../backends/backend.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
-import { destroyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
+import { destroyOrphans, hasOnlyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
 import { sweepGuestNamespaces } from '../../backends/vkobe/guest-namespace.ts'
 import { processEnv, readEnvironment, readWebhookAllow } from '../../config.ts'
 import { IN_CLUSTER_SERVER, inClusterServer } from '../../kube/client/in-cluster.ts'
@@ -21,6 +21,8 @@ export interface OpenBackends {
   migrate(installCrds: () => Promise<void>): Promise<void>
   /** Removes members on this machine, and namespaces of guests, whose ClusterInstance is gone. */
   destroyOrphans(): Promise<void>
+  /** Whether there are members on this machine and `destroyOrphans` would remove all of them. */
+  hasOnlyOrphans(): Promise<boolean>
   /** Whether a member on this machine is not serving yet, although its status from before a restart says Ready. */
   isResuming(instance: ClusterInstance): Promise<boolean>
   /** Stops the members on this machine and keeps their data. */
@@ -65,6 +67,7 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
         ),
       )
     },
+    hasOnlyOrphans: async () => embedded !== undefined && (await hasOnlyOrphans({ ...options, backend: embedded })),
     async isResuming({ metadata, status }) {
       // A leased member may stay stopped for good, for example while its lease is damaged.
       if (status?.phase !== InstancePhase.Ready) return false

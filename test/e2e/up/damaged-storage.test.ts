@@ -30,6 +30,13 @@ function interrupt({ child, exited }: Running): Promise<number> {
   return exited
 }
 
+async function startEmptyHost(dir: string) {
+  const server = await startTestServer()
+  const kubeconfig = join(dir, 'empty.kubeconfig')
+  writeFileSync(kubeconfig, renderAdminKubeconfig('empty', { url: server.controlPlane.url, pki: server.pki }))
+  return { kubeconfig, [Symbol.asyncDispose]: () => server.close() }
+}
+
 describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged bytes', () => {
   let kobe: TestKobe
   let up: Running
@@ -88,10 +95,16 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
 
   test('a start without the host that knows the clusters is refused, and they are kept', async () => {
     const refusal = (cause: string) => ({ code: 6, stderr: expect.stringMatching(`would destroy[^]*${cause}`) })
-    expect(await kobe.cli('up', '--host-kubeconfig', kobe.hostKubeconfig)).toMatchObject(refusal('embedded host'))
+    await using empty = await startEmptyHost(kobe.dir)
+    const onOtherHost = () => kobe.cli('up', '--host-kubeconfig', empty.kubeconfig)
+    expect(await onOtherHost()).toMatchObject(refusal('no ClusterInstance'))
     const [folder, away] = [join(kobe.stateDir, 'host'), join(kobe.dir, 'away')]
     renameSync(folder, away)
     expect(await kobe.cli('up', '--detach')).toMatchObject(refusal('is missing'))
+    // Another Kobe's members have the same names.
+    const other = createTestKobe({ hostKubeconfig: empty.kubeconfig })
+    await other.up().then(interrupt).finally(other.dispose)
+    expect(await onOtherHost()).toMatchObject(refusal('no ClusterInstance'))
     renameSync(away, folder)
     up = await kobe.up()
     await eventually('the cluster has its data', 30_000, () => guest('get configmap kept'))
@@ -99,14 +112,12 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
   })
 
   test('one Ctrl-C also ends an operator that is still waiting for its first lists', async () => {
-    const empty = await startTestServer()
-    const file = join(kobe.dir, 'empty.kubeconfig')
-    writeFileSync(file, renderAdminKubeconfig('empty', { url: empty.controlPlane.url, pki: empty.pki }))
+    await using empty = await startEmptyHost(kobe.dir)
     const args = [
       'operator',
       '--no-install-crds',
       '--kubeconfig',
-      file,
+      empty.kubeconfig,
       '--http-port',
       '0',
       '--https-port',
@@ -120,7 +131,6 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
       expect(await interrupt(operator), operator.output()).toBe(130)
     } finally {
       operator.child.kill('SIGKILL')
-      await empty.close()
     }
   })
 })

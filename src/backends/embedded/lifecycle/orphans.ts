@@ -36,6 +36,19 @@ export async function destroyOrphans({ backend, client, namespace, log }: Orphan
   return orphans
 }
 
+/** Whether there are members and the host knows none of them. A host that Kobe never used does not have the CRD. */
+export async function hasOnlyOrphans({ backend, client }: OrphanSweep): Promise<boolean> {
+  const uids = new Set((await backend.members()).map(({ uid }) => uid))
+  if (uids.size === 0) return false
+  try {
+    const { items } = await client.list(CLUSTER_INSTANCES)
+    return !items.some(({ metadata }) => uids.has(metadata.uid))
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return true
+    throw error
+  }
+}
+
 /** A damaged instance is missing from lists, but its cluster may still be in use. */
 async function isUnreadable(client: KubeClient, ref: { name: string; namespace: string }): Promise<boolean> {
   try {
