@@ -2,6 +2,8 @@
  * `kobe up`: runs the host API, the operator and a first pool on one machine until Ctrl-C. The host and the members are
  * separate processes, which the next start adopts after a crash.
  */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { writePrivate } from '../../client/save-file.ts'
 import { processEnv, readChartSettings } from '../../config.ts'
@@ -13,6 +15,7 @@ import { openBackends } from '../../operator/start/backends.ts'
 import { createOperatorLog } from '../../operator/start/operator-log.ts'
 import { readServing } from '../../operator/start/serving-config.ts'
 import { gitWarning, openStateDir, removeStateDir } from '../../operator/start/state-dir.ts'
+import { CA_FILE } from '../../operator/tls/authority/authority.ts'
 import { openFileTls } from '../../operator/tls/listener-tls.ts'
 import { createTlsContext } from '../../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../../version.ts'
@@ -76,6 +79,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     log.warn({}, message)
     output.note(message)
   })
+  if (settings.seeded && options.tlsCert === undefined && !hasCertificates(dir.tls)) tlsContext.warn(newCaNote(dir.tls))
   const tls = await openFileTls(options, dir.tls, tlsContext)
 
   const storage = storageOf(options, settings, dir)
@@ -145,6 +149,13 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     { host, settings, storage, client, operator, backends, loginLinks },
   )
 }
+
+/** The first release had a serving certificate and no CA. */
+const hasCertificates = (dir: string): boolean => [CA_FILE, 'serving.crt'].some((name) => existsSync(join(dir, name)))
+
+const newCaNote = (dir: string): string =>
+  `Kobe has run here before, but ${dir} has no CA, so it creates a new one. Existing kubeconfigs and clients do not trust it. ` +
+  `Stop Kobe and restore that folder from a backup, or fetch the kubeconfigs again and give clients the new ${CA_FILE}.`
 
 function damageNote(damaged: readonly string[], kubeconfig: string): string[] {
   return [

@@ -1,5 +1,5 @@
 /** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
-import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { renderAdminKubeconfig } from '../../../src/backends/embedded/launcher.ts'
@@ -108,6 +108,20 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     renameSync(away, folder)
     up = await kobe.up()
     await eventually('the cluster has its data', 30_000, () => guest('get configmap kept'))
+    await interrupt(up)
+  })
+
+  test('a lost CA is reported, and the kubeconfigs work again once it is restored', async () => {
+    const [folder, away] = [join(kobe.stateDir, 'tls'), join(kobe.dir, 'away')]
+    renameSync(folder, away)
+    up = await kobe.up()
+    expect(up.output()).toContain('has no CA')
+    await interrupt(up)
+    rmSync(folder, { recursive: true })
+    renameSync(away, folder)
+    up = await kobe.up()
+    expect(up.output()).not.toContain('has no CA')
+    await eventually('the kubeconfig works', 30_000, () => guest('get configmap kept'))
     await interrupt(up)
   })
 
