@@ -73,7 +73,7 @@ function renew(path: string, scan: Scan): WholeFile {
 function missing(path: string): StoreError {
   return new StoreError(
     'Corrupt',
-    `The storage file ${path} is missing or empty, though objects were stored in it. Put a copy of it back; or remove its folder to start with an empty store, which gives up what was in it.`,
+    `The storage file ${path} is missing or empty, though objects were stored in it. Restore it from a backup.`,
   )
 }
 
