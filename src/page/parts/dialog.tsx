@@ -1,15 +1,15 @@
 /** Actions that ask before they act. A refusal is shown in the dialog, and what the user typed stays. */
 import { signal } from '@preact/signals'
-import type { ComponentChildren } from 'preact'
+import { type ComponentChildren, Fragment } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { Notice } from './layout.tsx'
 import { announce } from './toast.tsx'
 
 /** The open dialog. It is kept here because the row that opened it may disappear at any time. */
-const opened = signal<ComponentChildren>(null)
+const opened = signal<{ readonly dialog: ComponentChildren } | null>(null)
 
-export const OpenDialog = () => <>{opened.value}</>
+export const OpenDialog = () => <Fragment key={opened.value}>{opened.value?.dialog}</Fragment>
 
 export function closeDialog(): void {
   opened.value = null
@@ -20,7 +20,7 @@ export const Action = (props: { label: string; primary?: boolean; dialog: Compon
     type="button"
     class={props.primary ? 'primary' : undefined}
     onClick={() => {
-      opened.value = props.dialog
+      opened.value = { dialog: props.dialog }
     }}
   >
     {props.label}
@@ -84,8 +84,13 @@ export function Dialog(props: DialogProps) {
   const close = () => dialog.current?.close()
   const { isBusy, problem, handlers } = useSubmit(props, close)
   useLayoutEffect(() => dialog.current?.showModal(), [])
+  const [opening] = useState(opened.peek())
+  // The browser sends this event later, when a click may already have opened the next dialog.
+  const onClose = (): void => {
+    if (opened.peek() === opening) closeDialog()
+  }
   return (
-    <dialog ref={dialog} class={props.wide ? 'wide' : undefined} aria-labelledby="dialog-title" onClose={closeDialog}>
+    <dialog ref={dialog} class={props.wide ? 'wide' : undefined} aria-labelledby="dialog-title" onClose={onClose}>
       <form {...handlers}>
         <h2 id="dialog-title">{props.title}</h2>
         {props.children}

@@ -243,6 +243,19 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
   })
 
+  test('keeps a dialog that opens before the browser reports that the last one closed', async () => {
+    await tab.press('Roll nodes')
+    await tab.page.getByRole('dialog').waitFor()
+    await tab.page.evaluate(`new Promise((resolve) => {
+      const dialog = document.querySelector('dialog')
+      dialog.addEventListener('close', () => resolve())
+      dialog.close()
+      Array.from(document.querySelectorAll('button')).find((it) => it.textContent === 'Roll nodes').click()
+    })`)
+    expect(await tab.page.getByRole('dialog').count()).toBe(1)
+    await tab.answer({}, 'Close')
+  })
+
   test('cancels a rollout', async () => {
     await stage.machinesTake('10m')
     await tab.press('Roll nodes')
