@@ -3,6 +3,7 @@
  * submitting it again. A job only tells that a VM is busy or why a request failed: success is read from the VM.
  */
 import { backoffMs } from '../../base/backoff.ts'
+import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import type { MachineState, ProviderError } from '../provider.ts'
 import type { CloudStackClient, Params } from './client.ts'
 import { ACCOUNT_ERROR, absentOn, CloudStackError, INTERNAL_ERROR, PARAM_ERROR } from './errors.ts'
@@ -36,6 +37,8 @@ export const pendingJobId = (object?: { readonly jobid?: string; readonly jobsta
 export class Jobs {
   /** IDs of the VMs that this process is destroying, until they have left their cluster. */
   readonly terminating = new Set<string>()
+  /** By cluster ID. CloudStack fails a request to unlink or expunge a VM that a concurrent call has expunged. */
+  readonly removals = createKeyedQueue()
   readonly #byVm = new Map<string, Job>()
   readonly #submitting = new Map<string, Promise<Job>>()
 

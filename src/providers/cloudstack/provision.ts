@@ -131,15 +131,18 @@ export async function terminate(cloud: CloudStackClient, jobs: Jobs, id: string)
   await requireExpunge(cloud)
   const [instance] = await readInstances(cloud, jobs, cluster, id)
   if (instance?.machine.state === 'Terminating') return instance.machine
+  // A concurrent call may see the VM destroyed before CloudStack has answered this one.
+  jobs.terminating.add(id)
   if (instance !== undefined) {
-    const job = await jobs.submit(cloud, id, 'destroyVirtualMachine', { id })
-    jobs.terminating.add(id)
+    const job = await jobs.submit(cloud, id, 'destroyVirtualMachine', { id }).catch((error: unknown) => {
+      jobs.terminating.delete(id)
+      throw error
+    })
     if (!(await jobs.finish(cloud, id, jobDeadline(cloud)))) return withJob(instance, job)
     cluster = await readCluster(cloud)
     const [survivor] = await readInstances(cloud, jobs, cluster, id)
     if (survivor !== undefined) return survivor.machine
   }
-  jobs.terminating.add(id)
   await finishTerminations(cloud, jobs, cluster)
   return undefined
 }
@@ -153,7 +156,18 @@ export async function finishTerminations(
   jobs: Jobs,
   cluster: KubernetesCluster,
 ): Promise<void> {
-  const destroyed = cluster.virtualmachines.filter((vm) => !exists(vm)).map(({ id }) => id)
+  await jobs.removals.run(cluster.id, async () => {
+    if (destroyedIds(cluster).some((id) => jobs.terminating.has(id))) await removeDestroyed(cloud, jobs)
+  })
+}
+
+const destroyedIds = ({ virtualmachines }: KubernetesCluster): string[] =>
+  virtualmachines.filter((vm) => !exists(vm)).map(({ id }) => id)
+
+async function removeDestroyed(cloud: CloudStackClient, jobs: Jobs): Promise<void> {
+  // The caller's copy may still list VMs that the previous call removed.
+  const cluster = await readCluster(cloud)
+  const destroyed = destroyedIds(cluster)
   // Each is tried once, so that a refusal cannot keep the machines from being listed.
   const own = destroyed.filter((id) => jobs.terminating.delete(id))
   if (own.length === 0) return

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { type Clock, systemClock } from '../../../../src/kube/clock.ts'
 import type { MachineRequest, MachineSettings, Provider } from '../../../../src/providers/provider.ts'
-import type { TestCluster, TestVm } from '../../../support/fakes/cloudstack-server/cloud.ts'
+import { ApiFailure, type TestCluster, type TestVm } from '../../../support/fakes/cloudstack-server/cloud.ts'
 import { startFixture, testCleanup } from '../../../support/fakes/cloudstack-server/provider-fixture.ts'
 
 async function setUp(
@@ -167,6 +167,34 @@ describe('a terminated VM', () => {
     expect(await provider.listMachines(target())).toEqual([])
     await cloud.idle()
     expect([cluster.vms, [...cloud.vms.values()]]).toEqual([[], [other]])
+  })
+
+  test('is expunged if another one is removed before CloudStack has answered', async () => {
+    const { cloud, cluster, provider, target, vm } = await setUp()
+    const other = cloud.addVm(cluster, 'other')
+    cloud.beforeNextResponse.set('destroyVirtualMachine', () => provider.terminate(target(), other.id))
+    await provider.terminate(target(), vm.id)
+    await cloud.idle()
+    expect([cluster.vms, cloud.vms.size]).toEqual([[], 0])
+  })
+
+  test('is unlinked and expunged once when several are removed at the same time', async () => {
+    const { cloud, cluster, provider, target, vm, writes } = await setUp()
+    const vms = [vm, ...['a', 'b', 'c', 'd'].map((name) => cloud.addVm(cluster, name))]
+    await Promise.all(vms.map(({ id }) => provider.terminate(target(), id)))
+    await cloud.idle()
+    expect([cluster.vms, cloud.vms.size]).toEqual([[], 0])
+    expect(writes()).toHaveLength(3 * vms.length)
+  })
+
+  test('whose request was refused is not expunged when somebody destroys it later', async () => {
+    const { cloud, provider, target, vm } = await setUp()
+    cloud.beforeNextResponse.set('destroyVirtualMachine', () => Promise.reject(new ApiFailure(431, 'it is protected')))
+    cloud.holdJobs()
+    await expect(provider.terminate(target(), vm.id)).rejects.toThrow('it is protected')
+    vm.state = 'Destroyed'
+    await provider.listMachines(target())
+    expect(cloud.requests).not.toContain('expungeVirtualMachine old')
   })
 
   test('that survived its job is not expunged when somebody destroys it later', async () => {

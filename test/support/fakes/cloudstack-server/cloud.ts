@@ -122,6 +122,8 @@ export class Cloud {
   readonly failNext = new Map<string, ApiFailure | string>()
   /** Commands whose next request takes effect, but gets no response. */
   readonly dropNext = new Set<string>()
+  /** What happens between the next request for a command taking effect and its response being sent. */
+  readonly beforeNextResponse = new Map<string, () => Promise<unknown>>()
   throttled = false
   pageSize = 500
   /** If true, only the cluster API can change the affinity groups of CloudManaged nodes, as in CloudStack 4.23 and later. */

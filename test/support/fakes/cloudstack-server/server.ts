@@ -41,6 +41,9 @@ export async function startCloudStack(cleanup: AsyncDisposableStack): Promise<{ 
         .end(JSON.stringify({ [key]: body }, omitEmptyLists))
     try {
       const body = execute(request.method!, received, params)
+      const meanwhile = cloud.beforeNextResponse.get(command)
+      cloud.beforeNextResponse.delete(command)
+      await meanwhile?.()
       return cloud.dropNext.delete(command) ? response.destroy() : send(200, body)
     } catch (error) {
       if (error instanceof ApiFailure) return send(error.body.errorcode, error.body)
