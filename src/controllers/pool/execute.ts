@@ -2,7 +2,7 @@
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
-import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
+import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
@@ -62,42 +62,44 @@ async function carryOut(pass: PoolPass, action: PoolAction, pool: ClusterPool): 
 type Create = Extract<PoolAction, { kind: 'CreateInstance' }>
 
 async function createInstance(pass: PoolPass, action: Create): Promise<void> {
+  const created = await createObject(pass, action.name)
+  if (created !== undefined) await ignoreLostRace(() => stamp(pass, created, action))
+}
+
+async function createObject(pass: PoolPass, name: string): Promise<ClusterInstance | undefined> {
   const { deps, expectations, observed } = pass
   const owner = objectKey(observed.pool)
-  const instance = renderInstance(observed.pool, action.name)
-  const expected = { kind: CLUSTER_INSTANCES.kind, namespace: instance.metadata.namespace, name: action.name }
+  const instance = renderInstance(observed.pool, name)
+  const expected = { kind: CLUSTER_INSTANCES.kind, namespace: instance.metadata.namespace, name }
   expectations.expectCreated(owner, expected)
   let created: ClusterInstance
   try {
     created = await deps.client.create(CLUSTER_INSTANCES, instance)
   } catch (error) {
     // An earlier response was lost. The member will soon be in the cache, and the pass that sees it stamps it.
-    if (isKubeError(error, 'AlreadyExists')) return
+    if (isKubeError(error, 'AlreadyExists')) return undefined
     // Any other error means that nothing was created. After these two the create is retried.
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(owner, expected)
     // Without the member's name, which differs with every attempt.
     if (isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'ServerError'))
-      deps.createRefusals.set(owner, error.message.replaceAll(action.name, '...'))
+      deps.createRefusals.set(owner, error.message.replaceAll(name, '...'))
     throw error
   }
   deps.createRefusals.delete(owner)
   expectations.settled(owner, CLUSTER_INSTANCES.kind, created)
-  await ignoreLostRace(() => stamp(pass, created, action))
+  return created
 }
 
 /**
  * Retries creates whose responses were lost. Names are fixed, so this is idempotent. Without it the pool would stall until
- * the expectation times out.
+ * the expectation times out. The pass that sees the member stamps it, because only a plan knows its origin.
  */
 async function repeatLostCreates(pass: PoolPass): Promise<void> {
   const { expectations, observed } = pass
   const { pool, specHash } = observed
   if (pool.metadata.deletionTimestamp !== undefined || specHash.state !== 'known') return
   for (const { name, uid, change } of expectations.pending(objectKey(pool))) {
-    if (change !== 'created' || uid !== undefined) continue
-    const index = instanceIndex(pool.metadata.name, name) ?? 0
-    const { hash, version } = specHash
-    await createInstance(pass, { kind: 'CreateInstance', name, index, specHash: hash, specHashVersion: version })
+    if (change === 'created' && uid === undefined) await createObject(pass, name)
   }
 }
 
@@ -111,7 +113,7 @@ async function stampInstance(pass: PoolPass, action: Stamp): Promise<void> {
 async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create | Stamp): Promise<void> {
   const { deps, observed, now } = pass
   const facts: InstanceStamp = omitUndefined({
-    origin: action.kind === 'CreateInstance' ? action.origin : undefined,
+    origin: action.origin,
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
     specHashSources: observed.specHash.state === 'known' ? observed.specHash.sources : undefined,

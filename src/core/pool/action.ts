@@ -28,7 +28,7 @@ export type PoolAction =
       readonly kind: 'CreateInstance'
       readonly name: string
       readonly index: number
-      /** Part of its stamp. A member whose stamp is lost becomes an ordinary fresh one. */
+      /** Part of its stamp. */
       readonly origin?: Origin
       readonly specHash: string
       readonly specHashVersion: number
@@ -54,6 +54,8 @@ export type PoolAction =
       readonly name: string
       readonly uid: string
       readonly resourceVersion: string
+      /** Only for a new member, whose first stamp was lost. */
+      readonly origin?: Origin
       readonly specHash: string
       readonly specHashVersion: number
     }

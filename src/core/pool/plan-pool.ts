@@ -36,6 +36,7 @@ import { scaleUpRule } from './rules/rule-6-scale-up.ts'
 import { scaleDownRule } from './rules/rule-7-scale-down.ts'
 import { goldenRule } from './snapshots/golden-rule.ts'
 import { specChangedNotes } from './spec-change.ts'
+import { stamps } from './stamps.ts'
 import { poolStatus } from './status.ts'
 import { demandEnds } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
@@ -121,23 +122,4 @@ function stuckRecycling({ by, options, now }: PoolFacts): Note[] {
       const message = `Recycling for longer than ${options.creatingTimeoutMs / 1000} s: its resources have not been deleted yet`
       return memberNote(member, { reason: Reason.RecyclingStuck, message, level: 'Warning' })
     })
-}
-
-function stamps({ observed, members }: PoolFacts): PoolAction[] {
-  const { specHash } = observed
-  if (specHash.state !== 'known') return []
-  return members
-    .filter(
-      (member) =>
-        member.needsStamp &&
-        (member.unmanaged !== undefined || (member.bucket !== 'recycling' && member.bucket !== 'quarantined')),
-    )
-    .map(({ name, uid, resourceVersion }) => ({
-      kind: 'StampInstance',
-      name,
-      uid,
-      resourceVersion,
-      specHash: specHash.hash,
-      specHashVersion: specHash.version,
-    }))
 }

@@ -80,11 +80,11 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
   ]
 }
 
-function creates(facts: PoolFacts, draft: Draft, count: number): PoolAction[] {
-  const { usable } = facts.snapshots
-  const from = usable && { from: { name: usable.name, uid: usable.uid }, settings: usable.settings }
-  return createMembers(facts, draft, count, from && { restore: from })
-}
+const creates = (facts: PoolFacts, draft: Draft, count: number): PoolAction[] =>
+  createMembers(facts, draft, count, restoredOrigin(facts))
+
+export const restoredOrigin = ({ snapshots: { usable } }: PoolFacts): Origin | undefined =>
+  usable && { restore: { from: { name: usable.name, uid: usable.uid }, settings: usable.settings } }
 
 export function createMembers(facts: PoolFacts, draft: Draft, count: number, origin: Origin | undefined): PoolAction[] {
   const { pool, specHash } = facts.observed

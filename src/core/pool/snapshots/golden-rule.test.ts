@@ -48,11 +48,39 @@ function plan(instances: ClusterInstance[], { spec, status, leases = 0, request,
   const planned = planPool(observed, now)
   const actions = planned.actions.map((action) => {
     if (action.kind === 'RecycleInstance') return `recycle ${action.uid} ${action.cause}`
-    const origin = action.kind === 'CreateInstance' ? action.origin : undefined
+    const origin = 'origin' in action ? action.origin : undefined
     return origin?.golden ? 'golden' : (origin?.restore?.from.uid ?? 'fresh')
   })
   return { ...planned, actions, notice: planned.status.conditions?.find(({ type }) => type === 'Notice') }
 }
+
+describe('a member whose first status was not written', () => {
+  const bare = (n: number) => {
+    const { status: _lost, ...instance } = anInstance({ n, createdAt: T0 })
+    return instance
+  }
+  const given = { spec: { size: 1 }, status: plan([]).status }
+
+  test('is restored from the snapshot', () => {
+    expect(plan([saved(), bare(2)], given).actions).toEqual(['uid-1'])
+  })
+
+  test('becomes the one golden member that the pool needs', () => {
+    expect(plan([bare(1)], given).actions).toEqual(['golden'])
+    expect(plan([bare(1), bare(2)], given).actions).toEqual(['golden', 'fresh'])
+  })
+
+  test('is made fresh if a lease waits for it, or if there is no room for another', () => {
+    expect(plan([bare(1)], { ...given, leases: 1 }).actions).toEqual(['fresh', 'golden'])
+    expect(plan([bare(1)], { ...given, spec: { size: 1, maxClusters: 1 } }).actions).toEqual(['fresh'])
+  })
+
+  test('is told apart from a member that may have a cluster already', () => {
+    const started = anInstance({ n: 2, createdAt: T0, specHashVersion: 99 })
+    expect(plan([saved(), started], given).actions).toEqual(['fresh'])
+    expect(plan([bare(1)], { spec: given.spec }).actions).toEqual(['fresh', 'golden'])
+  })
+})
 
 describe('the golden member', () => {
   test('comes first, and the others are restored from it', () => {

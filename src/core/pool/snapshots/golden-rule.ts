@@ -3,11 +3,12 @@
  * creates one when the current template needs a snapshot and there is spare room.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import type { Origin } from '../../instance/instance-status.ts'
 import { type Draft, memberNote, type PoolFacts, type PoolRule, type RuleOutcome } from '../facts.ts'
 import { recycle } from '../recycle.ts'
 import { createMembers } from '../rules/rule-6-scale-up.ts'
 import { type Golden, isCurrent, isStaying } from './gather.ts'
-import { hasSpareRoom, missingMembers, placesTaken, unservedLeases } from './room.ts'
+import { createsGolden, hasSpareRoom, missingMembers, placesTaken, unservedLeases } from './room.ts'
 
 export const goldenRule: PoolRule = {
   name: 'golden',
@@ -70,15 +71,22 @@ export function needsGolden({ snapshots, now }: PoolFacts): boolean {
   return settings.refreshOn !== 'Manual' && now >= (usable?.renewAt ?? 0)
 }
 
-function createGolden(facts: PoolFacts, draft: Draft): RuleOutcome {
+/** Returns undefined unless a golden member is needed and may be created now. */
+export function goldenOrigin(facts: PoolFacts, draft: Draft): Origin | undefined {
   const { snapshots, failures, unsupported, options, now } = facts
   const { settings } = snapshots
   // A template whose members fail would make a golden member fail too.
   const mayTry =
     failures.consecutive === 0 && unsupported.length === 0 && now >= (snapshots.failures.nextAttemptAt ?? 0)
-  if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, draft)) return {}
-  if (placesTaken(facts, draft) + missingMembers(facts, draft) >= options.ceiling) return {}
-  const actions = createMembers(facts, draft, 1, { golden: { settings } })
+  if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, draft)) return undefined
+  const isFull = placesTaken(facts, draft) + missingMembers(facts, draft) >= options.ceiling
+  return isFull || createsGolden(draft) ? undefined : { golden: { settings } }
+}
+
+function createGolden(facts: PoolFacts, draft: Draft): RuleOutcome {
+  const origin = goldenOrigin(facts, draft)
+  if (origin === undefined) return {}
+  const actions = createMembers(facts, draft, 1, origin)
   const message = 'Creating a golden member for a snapshot of the template'
   return { actions, notes: actions.map(() => ({ reason: Reason.SnapshotSaving, message, level: 'Info' })) }
 }

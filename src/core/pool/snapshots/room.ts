@@ -3,8 +3,8 @@ import { type Draft, type PoolFacts, remaining } from '../facts.ts'
 import { placesOf } from '../member.ts'
 import { targetOf } from '../target.ts'
 
-const createsGolden = ({ actions }: Draft): boolean =>
-  actions.some((action) => action.kind === 'CreateInstance' && action.origin?.golden !== undefined)
+export const createsGolden = ({ actions }: Draft): boolean =>
+  actions.some((action) => 'origin' in action && action.origin?.golden !== undefined)
 
 /** Members that hold a place, and the golden members that have a cluster. */
 export const placesTaken = ({ members, snapshots, options }: PoolFacts, draft: Draft): number =>

@@ -6,6 +6,7 @@ import { CONFIG_MAPS, NAMESPACES, SECRETS } from '../../../../src/api/builtin/co
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../../src/api/v1alpha1/resources.ts'
 import { createApi, type KobeApi } from '../../../../src/client/api.ts'
 import { leaseWith } from '../../../../src/client/lease-cluster.ts'
+import { renderInstance } from '../../../../src/core/pool/render-instance.ts'
 import type { KubeClient } from '../../../../src/kube/client/client.ts'
 import { connect, manifestOf, manyAddons } from '../../../support/fixtures/snapshots.ts'
 import { createTestKobe } from '../../../support/harness/kobe.ts'
@@ -115,6 +116,17 @@ describe.runIf(needs('kubectl'))('snapshots and forks of embedded members', () =
     const secrets = (await one.list(SECRETS)).items.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
     expect(secrets).toEqual(['addon-0/app', 'addon-0/token', 'addon-1/app'])
     expect(await kubectl(first.kubeconfigPath, ['get', 'widgets.addon-1.example.com', '-A'])).toContain('app')
+  })
+
+  test('a member is restored though the operator that created it did not write its status', async () => {
+    // The pool removes the oldest surplus member, so this one has to be the newest.
+    await expect.poll(origins, POLL).toEqual(['Ready pool-app-1', 'Ready pool-app-1', 'Snapshot fresh'])
+    const member = { name: 'pool-app-50', namespace }
+    const pool = await host.get(CLUSTER_POOLS, { name: 'app', namespace })
+    await host.create(CLUSTER_INSTANCES, renderInstance(pool, member.name))
+    const stamp = async () => (await host.get(CLUSTER_INSTANCES, member)).status
+    await expect.poll(stamp, POLL).toMatchObject({ phase: 'Ready' })
+    expect((await stamp())?.restore).toMatchObject({ from: { name: 'pool-app-1' }, restoredAt: expect.any(String) })
   })
 
   test('a changed addon makes a new snapshot and removes the old one', async () => {

@@ -1,0 +1,43 @@
+/** Stamps the members that have no stamp, or one of another algorithm. */
+import type { Origin } from '../instance/instance-status.ts'
+import type { PoolAction } from './action.ts'
+import { EMPTY_DRAFT, type PoolFacts } from './facts.ts'
+import type { Member } from './member.ts'
+import { restoredOrigin } from './rules/rule-6-scale-up.ts'
+import { goldenOrigin } from './snapshots/golden-rule.ts'
+
+export function stamps(facts: PoolFacts): PoolAction[] {
+  const { specHash, pool } = facts.observed
+  if (specHash.state !== 'known') return []
+  const unstamped = facts.members.filter(
+    (member) =>
+      member.needsStamp &&
+      (member.unmanaged !== undefined || (member.bucket !== 'recycling' && member.bucket !== 'quarantined')),
+  )
+  // A pool writes its status before it creates a member. If both have none, they came from a backup, and the member is not new.
+  const origins = unstamped.length > 0 && pool.status?.currentSpecHash ? lostOrigins(facts, unstamped) : undefined
+  return unstamped.map(({ name, uid, resourceVersion }) => {
+    const origin = origins?.get(uid)
+    return {
+      kind: 'StampInstance',
+      name,
+      uid,
+      resourceVersion,
+      specHash: specHash.hash,
+      specHashVersion: specHash.version,
+      ...(origin && { origin }),
+    }
+  })
+}
+
+/**
+ * A member's origin is part of its first status, which is a second write after its creation. If that write was lost, nothing is
+ * provisioned yet, so the origin is chosen again. A member that a lease may be waiting for does not become golden.
+ */
+function lostOrigins(facts: PoolFacts, unstamped: readonly Member[]): Map<string, Origin | undefined> {
+  const bare = facts.observed.instances.filter(({ status }) => status?.createdWith === undefined)
+  const uids = new Set(bare.map(({ metadata }) => metadata.uid))
+  const golden = facts.queueDepth === 0 ? goldenOrigin(facts, EMPTY_DRAFT) : undefined
+  const created = unstamped.filter(({ uid, bucket }) => bucket === 'creating' && uids.has(uid))
+  return new Map(created.map(({ uid }, at) => [uid, (at === 0 && golden) || restoredOrigin(facts)]))
+}
