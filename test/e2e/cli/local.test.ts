@@ -55,8 +55,11 @@ test('installs a chart on Ready nodes, and leaves no file behind', { timeout: 24
 
 test('makes no member besides the one that it leases', { timeout: 240_000 }, () =>
   inEmptyFolder(async (job) => {
-    const result = await shell(job, 'kobe with-lease --local -- kobe pools -o json')
-    expect(JSON.parse(result.stdout), result.stderr).toMatchObject([{ leased: 1, ready: 0, creating: 0 }])
+    // The counts of `kobe pools` may lag behind the lease. A spare member is either still planned or already listed.
+    const script = 'kobe plan pool ci-small -o json && echo , && kobe explain pool ci-small -o json'
+    const { stdout, stderr } = await shell(job, `kobe with-lease --local -- sh -c '${script}'`)
+    const onlyMember = { members: [{ name: 'pool-ci-small-1' }] }
+    expect(JSON.parse(`[${stdout}]`), stderr).toMatchObject([{ actions: [] }, onlyMember])
   }),
 )
 
