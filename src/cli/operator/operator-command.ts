@@ -9,12 +9,13 @@ import { replicaIdentity } from '../../operator/replica-identity.ts'
 import { type OpenBackends, openBackends } from '../../operator/start/backends.ts'
 import { createOperatorLog } from '../../operator/start/operator-log.ts'
 import { readServing } from '../../operator/start/serving-config.ts'
-import { gitWarning, openStateDir } from '../../operator/start/state-dir.ts'
+import { gitWarning, openStateDir, stateDirAt } from '../../operator/start/state-dir.ts'
 import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'
 import { type ListenerOptions, openFileTls } from '../../operator/tls/listener-tls.ts'
 import type { StatelessFlags } from '../../operator/tls/stateless/exposure.ts'
 import { openStatelessTls } from '../../operator/tls/stateless/stateless-tls.ts'
 import { createTlsContext, refreshTls, type TlsSource } from '../../operator/tls/tls-refresh.ts'
+import { otherHostError } from '../up/same-host.ts'
 import { connectHost, type HostOptions } from './connect-host.ts'
 import { listenError } from './listen-error.ts'
 
@@ -52,6 +53,12 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
       syncImage,
       log,
     })
+    // The current context of a kubeconfig can change between two starts. The host of a pod cannot.
+    if (options.kubeconfig !== undefined && (await backends.hasOnlyOrphans())) {
+      const why = `the host ${client.server} has no ClusterInstance for any of them`
+      const fix = 'use the kubeconfig and context that the operator ran with, or choose another --state-dir'
+      throw otherHostError(stateDirAt(stateDir), why, fix)
+    }
     const operator = await startOperator(
       omitUndefined({
         client,

@@ -14,7 +14,7 @@ export async function requireEmbeddedHost({ options, dir }: Start, settings: UpS
   if (options.hostKubeconfig !== undefined || settings.storage === 'memory' || !existsSync(dir.members)) return
   if (!readdirSync(dir.members, { withFileTypes: true }).some((entry) => entry.isDirectory())) return
   if ((await openMemberFolder(dir.host).readRecord()) !== undefined) return
-  throw refusal(
+  throw otherHostError(
     dir,
     `their pools and leases are stored in the host API, and ${dir.host} is missing or incomplete`,
     'restore the whole state directory from a backup, or pass the --host-kubeconfig that Kobe ran with',
@@ -24,14 +24,14 @@ export async function requireEmbeddedHost({ options, dir }: Start, settings: UpS
 /** Throws if the host of `--host-kubeconfig` knows none of the members, for example after a change of the current context. */
 export async function requireSameGivenHost({ options, dir }: Start, backends: OpenBackends): Promise<void> {
   if (options.hostKubeconfig === undefined || options.memory || !(await backends.hasOnlyOrphans())) return
-  throw refusal(
+  throw otherHostError(
     dir,
     `the host in the current context of ${options.hostKubeconfig} has no ClusterInstance for any of them`,
     'start with the host that Kobe ran with (no --host-kubeconfig for the embedded one), or choose another --state-dir',
   )
 }
 
-function refusal(dir: Start['dir'], why: string, fix: string): UserError {
+export function otherHostError(dir: Start['dir'], why: string, fix: string): UserError {
   return new UserError(`this start would destroy the clusters in ${dir.members}`, {
     why,
     fix: `${fix}. To discard the clusters and their kubeconfigs, run \`kobe down --purge --state-dir ${shellQuoted(dir.path)}\``,

@@ -105,6 +105,7 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     const other = createTestKobe({ hostKubeconfig: empty.kubeconfig })
     await other.up().then(interrupt).finally(other.dispose)
     expect(await onOtherHost()).toMatchObject(refusal('no ClusterInstance'))
+    expect(await kobe.cli('operator', '--kubeconfig', empty.kubeconfig)).toMatchObject(refusal('no ClusterInstance'))
     renameSync(away, folder)
     up = await kobe.up()
     await eventually('the cluster has its data', 30_000, () => guest('get configmap kept'))
