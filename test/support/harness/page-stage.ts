@@ -30,10 +30,12 @@ export async function startPageStage(cleanup: AsyncDisposableStack) {
   const api = apiOf(token)
   const merge = (body: object) => ({ type: 'merge', body }) as const
   const warm = (name: string, size: number) =>
-    until(
-      `${name} has ${size} Ready members`,
-      async () => (await api.call('getPool', { params: { name } })).ready >= size,
-    )
+    until(`${name} has ${size} Ready members`, async () => {
+      // The pool's count may still include a member that was just leased.
+      const { members } = await api.call('explainPool', { params: { name } })
+      const { ready } = await api.call('getPool', { params: { name } })
+      return Math.min(ready, members.filter(({ phase }) => phase === 'Ready').length) >= size
+    })
   return {
     kobe,
     running,
