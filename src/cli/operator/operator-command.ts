@@ -55,7 +55,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
     })
     // The current context of a kubeconfig can change between two starts. The host of a pod cannot.
     if (options.kubeconfig !== undefined && (await backends.hasOnlyOrphans())) {
-      const why = `the host ${client.server} has no ClusterInstance for any of them`
+      const why = `the host ${client.server} has no ClusterInstance with the UID of any of them`
       const fix = 'use the kubeconfig and context that the operator ran with, or choose another --state-dir'
       throw otherHostError(stateDirAt(stateDir), why, fix)
     }

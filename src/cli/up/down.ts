@@ -52,7 +52,7 @@ function describe(stopped: boolean, left: number, isRemoved: boolean): string {
   const what = stopped
     ? 'Stopped'
     : left > 0
-      ? `Stopped ${plural(left, 'process', 'processes')} left by a crash`
+      ? `Stopped ${plural(left, 'process', 'processes')} left by an earlier run`
       : 'Nothing was running'
   return isRemoved ? `${what}; the state is removed.` : `${what}; the state is kept.`
 }

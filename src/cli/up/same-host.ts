@@ -26,7 +26,7 @@ export async function requireSameGivenHost({ options, dir }: Start, backends: Op
   if (options.hostKubeconfig === undefined || options.memory || !(await backends.hasOnlyOrphans())) return
   throw otherHostError(
     dir,
-    `the host in the current context of ${options.hostKubeconfig} has no ClusterInstance for any of them`,
+    `the host in the current context of ${options.hostKubeconfig} has no ClusterInstance with the UID of any of them`,
     'start with the host that Kobe ran with (no --host-kubeconfig for the embedded one), or choose another --state-dir',
   )
 }
@@ -34,7 +34,7 @@ export async function requireSameGivenHost({ options, dir }: Start, backends: Op
 export function otherHostError(dir: Start['dir'], why: string, fix: string): UserError {
   return new UserError(`this start would destroy the clusters in ${dir.members}`, {
     why,
-    fix: `${fix}. To discard the clusters and their kubeconfigs, run \`kobe down --purge --state-dir ${shellQuoted(dir.path)}\``,
+    fix: `${fix}. To discard the clusters, their kubeconfigs and the CA that clients trust, run \`kobe down --purge --state-dir ${shellQuoted(dir.path)}\``,
     exitCode: EXIT.unavailable,
   })
 }

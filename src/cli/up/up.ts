@@ -104,8 +104,10 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     webhookAllow: webhookAllowFor(options),
     syncImage: options.syncImage,
   })
-  onStop(backends.stopLocalMembers, backends.close)
+  onStop(backends.close)
   await requireSameGivenHost(given, backends)
+  // A refused start leaves the members running, because those in memory would lose their data.
+  onStop(backends.stopLocalMembers)
   writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
 

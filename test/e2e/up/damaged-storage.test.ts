@@ -2,8 +2,10 @@
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { renderAdminKubeconfig } from '../../../src/backends/embedded/launcher.ts'
 import { startTestServer } from '../../integration/control-plane/harness.ts'
+import { connect } from '../../support/fixtures/snapshots.ts'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/harness/kobe.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, NODE, ROOT, type Running, start } from '../../support/run.ts'
@@ -110,6 +112,20 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     up = await kobe.up()
     await eventually('the cluster has its data', 30_000, () => guest('get configmap kept'))
     await interrupt(up)
+  })
+
+  test('a refused start does not stop the clusters that are running', async () => {
+    await using empty = await startEmptyHost(kobe.dir)
+    up = await kobe.up()
+    await eventually('the cluster answers', 30_000, () => guest('get configmap kept'))
+    const member = await host('get', 'clusterlease', healthy.id, '-o=jsonpath={.status.clusterName}')
+    const direct = atob(await host('get', 'secret', `${member}-kubeconfig`, '-o=jsonpath={.data.kubeconfig}'))
+    using cluster = connect(direct)
+    up.child.kill('SIGKILL')
+    await up.exited
+    expect((await kobe.cli('up', '--host-kubeconfig', empty.kubeconfig)).stderr).toContain('would destroy')
+    expect(await cluster.get(CONFIG_MAPS, { name: 'kept', namespace: 'default' })).toMatchObject({ data: { a: 'b' } })
+    await kobe.cliOk('down')
   })
 
   test('a lost CA is reported, and the kubeconfigs work again once it is restored', async () => {
