@@ -1,10 +1,10 @@
 /** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
 
 import { existsSync } from 'node:fs'
-import { isAlive, signalProcess } from '../../backends/embedded/processes/process-identity.ts'
+import { isAlive, type ProcessIdentity, signalProcess } from '../../backends/embedded/processes/process-identity.ts'
 import { plural } from '../../base/plural.ts'
 import { systemClock } from '../../kube/clock.ts'
-import { refuseForeignEntries, removeStateDir, stateDirAt } from '../../operator/start/state-dir.ts'
+import { refuseForeignEntries, removeStateDir, type StateDir, stateDirAt } from '../../operator/start/state-dir.ts'
 import { isKobeState } from '../../operator/start/state-owner.ts'
 import type { Output } from '../output.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -28,22 +28,26 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   const running = await runningProcess(dir.lockFile)
   if (running !== undefined) {
     output.progress(`stopping process ${running.pid}`)
-    await signalProcess(running, 'SIGTERM')
-    const deadline = systemClock.monotonic() + STOP_TIMEOUT_MS
-    while (await isAlive(running)) {
-      if (systemClock.monotonic() > deadline) {
-        throw new UserError(`process ${running.pid} did not stop within ${STOP_TIMEOUT_MS / 1000} s`, {
-          fix: `check ${dir.operatorLog}; it is safe to \`kill -9 ${running.pid}\` and run \`kobe down\` again`,
-          exitCode: EXIT.timeout,
-        })
-      }
-      await systemClock.after(50)
-    }
+    await stop(running, dir)
   }
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
   output.line(describe(running !== undefined, left, !isKobeState(dir.path)))
+}
+
+async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {
+  await signalProcess(running, 'SIGTERM')
+  const deadline = systemClock.monotonic() + STOP_TIMEOUT_MS
+  while (await isAlive(running)) {
+    if (systemClock.monotonic() > deadline) {
+      throw new UserError(`process ${running.pid} did not stop within ${STOP_TIMEOUT_MS / 1000} s`, {
+        fix: `check ${dir.operatorLog}; it is safe to \`kill -9 ${running.pid}\` and run \`kobe down\` again`,
+        exitCode: EXIT.timeout,
+      })
+    }
+    await systemClock.after(50)
+  }
 }
 
 const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
