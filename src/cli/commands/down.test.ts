@@ -52,3 +52,13 @@ test.each(['cfg', '.config/kobe/state.json'])('a damaged %s is only a warning', 
   expect(await bench.kobe('down', '--purge')).toMatchObject({ code: 0, stderr: expect.stringContaining('warning: ') })
   expect(existsSync(join(bench.dir, '.kobe'))).toBe(false)
 })
+
+test.each([
+  [['members'], true],
+  [['members', 'host'], false],
+  [[], false],
+])('a purge of %j warns of another host: %s', async (folders, warns) => {
+  for (const name of folders) mkdirSync(join(bench.dir, '.kobe', name))
+  const { code, stderr } = await bench.kobe('down', '--purge')
+  expect([code, stderr.includes('another host')]).toEqual([0, warns])
+})

@@ -12,7 +12,8 @@ export const downCommand = defineCommand({
   details: [
     'Finds the Kobe that runs in this folder or in a parent folder, and also stops processes left over from a crash. Keeps the',
     'state unless you pass --purge, which never applies to a parent folder. When the state is deleted, also that of',
-    '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs.',
+    '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs. Nothing is deleted on the host',
+    'of `kobe up --host-kubeconfig`: delete the leases and pools there first, while Kobe runs.',
   ].join('\n'),
   examples: [
     ['kobe down', 'stop and keep the state'],
@@ -20,7 +21,7 @@ export const downCommand = defineCommand({
   ],
   options: [
     { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
-    { flags: '--purge', description: 'also delete the state, including all clusters, leases and keys' },
+    { flags: '--purge', description: 'also delete the state, including its clusters, leases and keys' },
   ],
   async run(context, input) {
     requireServerRuntime('down')

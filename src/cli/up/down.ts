@@ -12,6 +12,9 @@ import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
 
 const STOP_TIMEOUT_MS = 30_000
+const LEFT_ON_HOST =
+  'warning: this state had no embedded host. If Kobe used another host, its pools and leases are still there, and k3s, vkobe and ' +
+  'capi members keep running. To remove them, start Kobe on that host again and delete its ClusterLeases and ClusterPools.'
 
 interface DownOptions {
   readonly stateDir: string
@@ -25,6 +28,8 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
     output.line(`Nothing is running here: ${stateDir} ${absence(stateDir)}`)
     return
   }
+  // Read before the stop, because a Kobe that runs in memory deletes its own state.
+  const hasNoHost = !existsSync(dir.host) && [dir.hostKubeconfig, dir.members].some(existsSync)
   const running = await runningProcess(dir.lockFile)
   if (running !== undefined) {
     output.progress(`stopping process ${running.pid}`)
@@ -34,6 +39,7 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   if (purge) removeStateDir(dir)
   output.progressDone()
   output.line(describe(running !== undefined, left, !isKobeState(dir.path)))
+  if (hasNoHost && !isKobeState(dir.path)) output.note(LEFT_ON_HOST)
 }
 
 async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {
