@@ -21,9 +21,10 @@ describe.runIf(needs('kubectl'))('kobe down --purge', () => {
     expect(await kobe.cli('down')).toMatchObject({ code: 0, stderr: expect.not.stringContaining('warning') })
     expect(await kobe.cli('down', '--purge')).toMatchObject({
       code: 0,
-      stderr: expect.stringContaining('its pools and leases are still there'),
+      stderr: expect.stringContaining('pools and leases are still there'),
     })
-    expect(await objects()).toContain(id)
+    expect(await host('get', 'kobe', '-A')).toContain(id)
+    await host('get', 'accesspolicy/local-admin', 'secret/kobe-local-admin')
 
     await kobe.up()
     await host('delete', 'clusterleases,clusterpools', '--all')
