@@ -62,3 +62,12 @@ test.each([
   const { code, stderr } = await bench.kobe('down', '--purge')
   expect([code, stderr.includes('another host')]).toEqual([0, warns])
 })
+
+test.each([
+  ['{"storage": "memory"}', 'were in memory and are gone'],
+  ['{"storage": "sqlite"}', 'the state is kept'],
+  ['{', 'the state is kept'],
+])('after a crash with the settings %s, it reports "%s"', async (settings, report) => {
+  writeFileSync(join(bench.dir, '.kobe', 'settings.json'), settings)
+  expect(await bench.kobe('down')).toMatchObject({ code: 0, stdout: expect.stringContaining(report) })
+})

@@ -10,6 +10,7 @@ import type { Output } from '../output.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
+import { readSettings } from './settings.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 const LEFT_ON_HOST =
@@ -40,7 +41,7 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
-  output.line(describe(running !== undefined, left, !isKobeState(dir.path)))
+  output.line(describe(running !== undefined, left, dir))
   if (hasNoHost && !isKobeState(dir.path)) output.note(LEFT_ON_HOST)
 }
 
@@ -60,11 +61,23 @@ async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {
 
 const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
 
-function describe(stopped: boolean, left: number, isRemoved: boolean): string {
+function describe(stopped: boolean, left: number, dir: StateDir): string {
   const what = stopped
     ? 'Stopped'
     : left > 0
       ? `Stopped ${plural(left, 'process', 'processes')} left by an earlier run`
       : 'Nothing was running'
-  return isRemoved ? `${what}; the state is removed.` : `${what}; the state is kept.`
+  if (!isKobeState(dir.path)) return `${what}; the state is removed.`
+  if (ranInMemory(dir))
+    return `${what}; embedded clusters were in memory and are gone. --purge removes the logs and keys.`
+  return `${what}; the state is kept.`
+}
+
+function ranInMemory(dir: StateDir): boolean {
+  try {
+    return readSettings(dir.settingsFile).storage === 'memory'
+  } catch {
+    // The stop has succeeded, and the next start reports the damaged file.
+    return false
+  }
 }
