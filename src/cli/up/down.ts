@@ -16,7 +16,7 @@ const STOP_TIMEOUT_MS = 30_000
 const LEFT_ON_HOST =
   'warning: this state had no embedded host, and this command neither checks nor changes another host. Unless you deleted them, ' +
   'pools and leases are still there, and k3s, vkobe and capi members keep running. To list them, run `kubectl get kobe -A` on that ' +
-  'host. Delete the ClusterLeases and ClusterPools while Kobe runs there. The CRDs also stay, as do the AccessPolicy local-admin and ' +
+  'host. Start Kobe there again before you delete the leases and pools. The CRDs also stay, as do the AccessPolicy local-admin and ' +
   'the admin token in the Secret kobe-local-admin, if `kobe up` created them.'
 
 interface DownOptions {
