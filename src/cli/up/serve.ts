@@ -39,7 +39,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
       dir.clientFile,
       `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca }, null, 2)}\n`,
     )
-  const seedsPool = options.firstPool && served.settings.seeded !== true
+  const seedsPool = options.firstPool && isNewHost(served)
   if (seedsPool) {
     await ensureFirstPool(client, { namespace: options.namespace, storage: served.storage, version: EMBEDDED_VERSION })
   }
@@ -95,6 +95,11 @@ async function announceAndWait(
     up.lock.markStarted(defaultPoolProblem(pools))
   }
   await untilInterrupted(context.signal, operator)
+}
+
+/** After a crash, the settings can outlive a host that ran in memory. */
+function isNewHost({ settings, storage, host }: RunningServices): boolean {
+  return settings.seeded !== true || (storage === 'memory' && !host.adopted)
 }
 
 function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServices): void {

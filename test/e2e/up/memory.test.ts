@@ -26,6 +26,15 @@ describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
     expect((await run('pgrep', ['-f', kobe.dir])).stdout).toBe('')
   })
 
+  test('creates the default pool again when the host was lost too', async () => {
+    const first = await kobe.up(['--memory'])
+    first.child.kill('SIGKILL')
+    await first.exited
+    expect(await kobe.cliOk('down')).toContain('were in memory and are gone')
+    await kobe.up(['--memory'])
+    await kobe.cliOk('lease', 'ci-small')
+  })
+
   test('does not turn a kept state into a forgetful one', async () => {
     const kept = await kobe.up()
     kept.child.kill('SIGINT')
