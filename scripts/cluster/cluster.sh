@@ -162,7 +162,8 @@ boot_node() {
   fi
   launch "$1"
   in_control ip link delete "$1" 2>/dev/null || true
-  in_control ip link add "$1" type veth peer name eth0 netns "$(first "$1")"
+  # A node keeps its MAC address across boots, as a real machine does. Its neighbours could miss a change and keep sending to the old one.
+  in_control ip link add "$1" type veth peer name eth0 address "$(printf '02:00:00:00:01:%02x' "${1#node}")" netns "$(first "$1")"
   in_control ip link set "$1" master nodes up
   in_control ip route replace "$net.${1#node}.0/24" via "$net.0.$((10 + ${1#node}))"
 }

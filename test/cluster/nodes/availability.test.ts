@@ -160,12 +160,15 @@ describe.runIf(needs('kubectl', 'cluster'))('services on real workers', { timeou
 
     test('no request fails while every worker is restarted and the operator is killed', async () => {
       expect(services.nodesOf('together')).toHaveLength(1)
+      const addresses = workers().map(world.machines.macAddress)
       await expectNoFailedRequest(async () => {
         await restart()
         await killWhen('a slow replica is missing', () => services.unsettled().includes('slow'))
         await expectSuccess()
       })
       expect({ boots: boots(), mostCordoned }).toEqual({ boots: [2, 2, 2], mostCordoned: 1 })
+      // A new address would fail requests only in the rare runs where the client keeps its old ARP entry.
+      expect(workers().map(world.machines.macAddress)).toEqual(addresses)
     })
 
     test('no request fails while every worker is replaced and the operator is killed', async () => {

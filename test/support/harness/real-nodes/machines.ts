@@ -62,6 +62,7 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
     runFile,
     /** The path of the node's network namespace. */
     network: (node: string) => `/proc/${read(node, 'pid')}/ns/net`,
+    macAddress: (node: string) => readFileSync(`/proc/${read(node, 'pid')}/root/sys/class/net/eth0/address`, 'utf8'),
     /** Every boot ID so far, as the machine itself recorded them. */
     boots: (node: string) => read(node, 'var/log/boots').split('\n'),
     /** The image of a machine that the webhook created. */

@@ -52,7 +52,8 @@ async function callNextNode(turn: number): Promise<string> {
   const backends = candidates().filter(hasJoined)
   const node = backends[turn % backends.length]
   const [answer] = await Promise.all([node && request(addressOf(node), port), admitNodes()])
-  return answer ?? 'the load balancer has no node'
+  if (node === undefined) return 'the load balancer has no node'
+  return answer === '200' ? answer : `${node.metadata.name}: ${answer}`
 }
 
 async function call(service: (typeof counts)[number]): Promise<void> {
