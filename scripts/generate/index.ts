@@ -17,7 +17,7 @@ import { clientApi } from './client-api.ts'
 import { crdFiles } from './crd-files.ts'
 import { dashboards } from './dashboards.ts'
 import { firstDifference } from './first-difference.ts'
-import type { Generator } from './generated-files.ts'
+import { type Generator, ROOT } from './generated-files.ts'
 import { kindsReference } from './kinds-reference.ts'
 import { lintSchemas } from './lint-schema.ts'
 import { metricsReference } from './metrics-reference.ts'
@@ -42,9 +42,9 @@ const GENERATORS: readonly Generator[] = [
   cliReference,
   metricsReference,
   reasonsReference,
+  // The bundle contains generated files, so it comes last.
+  actionBundle,
 ]
-
-const ROOT = join(import.meta.dirname, '..', '..')
 
 interface Change {
   readonly path: string
@@ -58,14 +58,11 @@ const findings = lintSchemas()
 if (findings.length > 0) {
   for (const finding of findings) console.error(`schema: ${finding}`)
   process.exitCode = 1
+} else if (process.argv.includes('--check')) {
+  await check((await Promise.all(GENERATORS.map(changesOf))).flat())
 } else {
-  const changes = (await Promise.all(GENERATORS.map(changesOf))).flat()
-  if (process.argv.includes('--check')) await check([...changes, ...(await changesOf(actionBundle))])
-  else {
-    await apply(changes)
-    // The bundle contains generated files, so it is made after they are written.
-    await apply(await changesOf(actionBundle))
-  }
+  // Several generators may write parts of one page, so each must read what the previous one wrote.
+  for (const generator of GENERATORS) await apply(await changesOf(generator))
 }
 
 async function changesOf(generator: Generator): Promise<Change[]> {

@@ -1,7 +1,6 @@
 import { globSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readFromRoot } from './generated-files.ts'
+import { ROOT, readFromRoot } from './generated-files.ts'
 import { versionFiles, withVersion } from './version-files.ts'
 
 const page = (version: string) => `
@@ -17,7 +16,7 @@ test.each([
 })
 
 test('every page that names a file or an image of the release gets the version', async () => {
-  const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: join(import.meta.dirname, '..', '..') })
+  const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: ROOT })
   const versioned = pages.filter((path) => withVersion(readFromRoot(path), 'other') !== readFromRoot(path))
   const written = [...(await versionFiles.run()).keys()].filter((path) => path.endsWith('.md'))
   expect(written.sort()).toEqual(versioned.sort())
