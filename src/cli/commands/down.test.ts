@@ -64,7 +64,7 @@ test.each([
 })
 
 test.each([
-  ['{"storage": "memory"}', 'were in memory and are gone'],
+  ['{"storage": "memory"}', 'that were in memory are gone'],
   ['{"storage": "sqlite"}', 'the state is kept'],
   ['{', 'the state is kept'],
 ])('after a crash with the settings %s, it reports "%s"', async (settings, report) => {

@@ -69,7 +69,7 @@ function describe(stopped: boolean, left: number, dir: StateDir): string {
       : 'Nothing was running'
   if (!isKobeState(dir.path)) return `${what}; the state is removed.`
   if (ranInMemory(dir))
-    return `${what}; embedded clusters were in memory and are gone. --purge removes the logs and keys.`
+    return `${what}; embedded clusters that were in memory are gone. --purge removes the rest of the state.`
   return `${what}; the state is kept.`
 }
 

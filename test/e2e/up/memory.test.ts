@@ -30,7 +30,7 @@ describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
     const first = await kobe.up(['--memory'])
     first.child.kill('SIGKILL')
     await first.exited
-    expect(await kobe.cliOk('down')).toContain('were in memory and are gone')
+    expect(await kobe.cliOk('down')).toContain('that were in memory are gone')
     await kobe.up(['--memory'])
     await kobe.cliOk('lease', 'ci-small')
   })
