@@ -130,9 +130,11 @@ async function startApiServer({ assets, dir, etcdUrl, running }: ApiServerInput,
     ...flags,
   ])
   running.push(server)
-  // The server makes its own certificate on its first start.
-  const caPem = await answers('kube-apiserver', server, () => readFile(join(dir, 'certs', 'apiserver.crt'), 'utf8'))
-  await answers('kube-apiserver', server, async () => (await statusOf(`${url}/readyz`, token, caPem)) === 200)
+  // The server creates its certificate file before it fills it, so each attempt reads the file again.
+  const caPem = await answers('kube-apiserver', server, async () => {
+    const pem = await readFile(join(dir, 'certs', 'apiserver.crt'), 'utf8')
+    return (await statusOf(`${url}/readyz`, token, pem)) === 200 && pem
+  })
   const kubeconfigPath = join(dir, 'kubeconfig')
   await writeFile(kubeconfigPath, renderKubeconfig(url, token, caPem), { mode: 0o600 })
   return { kubeconfigPath, url, token, caPem }
@@ -166,7 +168,7 @@ async function startControllerManager(input: ControllerManagerInput): Promise<vo
 }
 
 /** Polls until `check` returns a value. If the program exits, it fails at once with the program's output. */
-async function answers<T>(name: string, program: Running, check: () => Promise<T>): Promise<T> {
+async function answers<T>(name: string, program: Running, check: () => Promise<T | false>): Promise<T> {
   const died = program.exited.then((code) => {
     throw new Error(`${name} ended with exit code ${code}:\n${program.output().slice(-4000)}`)
   })
