@@ -2,13 +2,13 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chownSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import postgres from 'postgres'
 import { findInitdb } from '../../../scripts/assets/tools.ts'
 import { createPki } from '../../../src/pki/index.ts'
 import { eventually } from '../run.ts'
+import { freePorts } from './real-pair.ts'
 
 const INITDB = findInitdb()
 const NOBODY = 65_534
@@ -43,10 +43,7 @@ export async function startPostgres({ tls = false, rules = [] as readonly string
     writeFileSync(join(dir, 'data', name), text, { mode: 0o600 })
     if (user !== undefined) chownSync(join(dir, 'data', name), user.uid, user.gid)
   }
-  const probe = createServer().listen(0, '127.0.0.1')
-  await once(probe, 'listening')
-  const { port } = probe.address() as AddressInfo
-  await once(probe.close(), 'close')
+  const [port] = await freePorts()
   const args = ['-D', 'data', '-F', '-k', dir, '-h', '127.0.0.1', '-p', String(port), '-c', `ssl=${tls}`]
   const server = spawn(join(dirname(INITDB), 'postgres'), args, { ...user, cwd: dir, stdio: 'ignore' })
   const exited = once(server, 'exit')

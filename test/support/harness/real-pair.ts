@@ -6,7 +6,7 @@ import { createHash, generateKeyPairSync, randomBytes, randomInt } from 'node:cr
 import { createReadStream } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { get } from 'node:https'
-import { createServer } from 'node:net'
+import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -190,22 +190,28 @@ async function end(program: Running): Promise<void> {
 }
 
 /**
- * Returns two free ports, for programs that need explicit ones. They lie below the range from which the kernel assigns ports, so no other
- * test can be given one of them before the program has started.
+ * Returns two free ports, for programs that need explicit ones. They lie below the range from which the kernel assigns ports. This process
+ * listens on the next port until it exits, as a lock, so no other test is given the pair while the program starts or restarts.
  */
 export async function freePorts(): Promise<[number, number]> {
   for (let attempt = 0; attempt < 100; attempt += 1) {
-    const port = randomInt(20_000, 29_999)
-    if ((await isFree(port)) && (await isFree(port + 1))) return [port, port + 1]
+    const port = 20_000 + 3 * randomInt(3333)
+    const lock = (await listenOn(port + 2))?.unref()
+    if (lock !== undefined && (await isFree(port)) && (await isFree(port + 1))) return [port, port + 1]
   }
   throw new Error('no free port on 127.0.0.1')
 }
 
-const isFree = (port: number): Promise<boolean> =>
+const listenOn = (port: number): Promise<Server | undefined> =>
   new Promise((resolve) => {
-    const server = createServer().on('error', () => resolve(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
+    const server = createServer().on('error', () => resolve(undefined))
+    server.listen(port, '127.0.0.1', () => resolve(server))
   })
+
+async function isFree(port: number): Promise<boolean> {
+  await using server = await listenOn(port)
+  return server !== undefined
+}
 
 function renderKubeconfig(server: string, token: string, caPem: string): string {
   const ca = Buffer.from(caPem).toString('base64')
