@@ -22,7 +22,7 @@ import { CHART, deployChart, NAMESPACE } from '../test/support/harness/helm.ts'
 import { ctr, ensureImages } from '../test/support/harness/images.ts'
 import { machineAddress, startRealCluster } from '../test/support/harness/real-cluster.ts'
 import { eventually, kubectl, ROOT } from '../test/support/run.ts'
-import { playMembers } from './support/played-members.ts'
+import { startFakeMembers } from './support/fake-members.ts'
 
 const MEMBERS = Number(process.argv[2] ?? 100)
 const ROUNDS = Number(process.argv[3] ?? 5)
@@ -40,7 +40,7 @@ await deployChart(host.kubeconfigPath, 'replicaCount=1')
 await host.kubectl(['-n', NAMESPACE, 'rollout', 'status', 'deployment/kobe'])
 // Keeps the kubelet away from the members' pods.
 await host.kubectl(['cordon', 'node1'])
-cleanup.defer(await playMembers(client, 'kobe-members', await machineAddress(host)))
+cleanup.defer(await startFakeMembers(client, 'kobe-members', await machineAddress(host)))
 const [operator] = (await client.list(PODS, { namespace: NAMESPACE })).items
 const admin = await client.get(SECRETS, { namespace: NAMESPACE, name: 'kobe-admin' })
 const { token, ca_data: ca } = JSON.parse(secretText(admin, 'config.json')!).targets.kobe

@@ -19,8 +19,8 @@ import { EMBEDDED_HOST } from '../test/support/harness/host-under-test.ts'
 import { HOST_NAMESPACE, PORTS, prepareSyncer } from '../test/support/harness/syncer-network.ts'
 import { NODE, ROOT, start, until } from '../test/support/run.ts'
 import { compareWithBaseline } from './support/beside-baseline.ts'
+import { ENDING, type KubeletStep, NODE_NAME, STARTING } from './support/fake-kubelet.ts'
 import { cpuTime, memoryOf } from './support/member-start.ts'
-import { ENDING, type KubeletStep, NODE_NAME, STARTING } from './support/played-kubelet.ts'
 
 /** A kubelet's writes are far enough apart for the syncer to wake up for each. */
 const PACE_MS = 5

@@ -76,7 +76,7 @@ function countProcesses({ stateDir, operatorPid }: SoakedKobe): number {
       const isChild = readFileSync(`/proc/${pid}/status`, 'utf8').includes(`PPid:\t${operatorPid()}\n`)
       return isChild || readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(stateDir)
     } catch (error) {
-      if (['ENOENT', 'ESRCH'].includes(codeOf(error))) return false
+      if (['ENOENT', 'ConvergenceCH'].includes(codeOf(error))) return false
       throw error
     }
   }

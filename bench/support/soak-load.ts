@@ -11,7 +11,7 @@ import { type LeaseClusterOptions, type LeasedCluster, leaseWith } from '../../s
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
-import { DEMO, MACHINES } from '../../test/support/harness/brisk-demo.ts'
+import { DEMO, MACHINES } from '../../test/support/harness/fast-demo.ts'
 import { until } from '../../test/support/run.ts'
 import type { SoakedKobe } from './soak-kobe.ts'
 

@@ -1,7 +1,7 @@
 /** Sends a scenario to a server and records the normalised responses. */
 
 import { parse } from 'yaml'
-import { judgeStream, type SeenEvent, scopeOfPath } from '../support/checks/watch-law.ts'
+import { judgeStream, type SeenEvent, scopeOfPath } from '../support/checks/watch-invariants.ts'
 import { startWebhookServer, type WebhookServer } from '../support/fakes/admission-server.ts'
 import { Placeholders } from './placeholders.ts'
 import type { CloseWatch, OpenWatch, RequestStep, Reviews, Scenario, Step } from './scenario.ts'
@@ -164,7 +164,8 @@ class Run {
   #judge(path: string, lines: readonly string[]): void {
     const events = lines.map((line) => JSON.parse(line) as SeenEvent)
     const broken = judgeStream(events, scopeOfPath(this.#fill(path)))
-    if (broken.length > 0) throw new Error(`${this.#scenario.name}: a watch broke the law:\n${broken.join('\n')}`)
+    if (broken.length > 0)
+      throw new Error(`${this.#scenario.name}: a watch violated an invariant:\n${broken.join('\n')}`)
   }
 
   #normalised(value: unknown): unknown {

@@ -11,7 +11,7 @@
  *   --mutants       instead: plant one defect after the other and see that each is caught
  *   --update        instead: write the golden logs anew
  *   --world NAME    only this world; may be given more than once
- *   --max-states N  stop a world after so many states (default: 600 000; then nothing is said about ESR)
+ *   --max-states N  stop a world after so many states (default: 600 000; then nothing is said about convergence)
  *   --json          one JSON object on standard output
  * Exit code 1 when anything is violated, a world is not complete, or a defect is not caught.
  */
@@ -90,11 +90,21 @@ async function exploreAll(names: readonly string[], maxStates: number, json: boo
   const summary = summaryOf(explorations, performance.now() - startedAt)
   if (json) console.log(JSON.stringify({ ...summary, worlds: explorations }, undefined, 2))
   else sayAll(explorations, summary)
-  return summary.violations === 0 && summary.esr ? 0 : 1
+  return summary.violations === 0 && summary.converges ? 0 : 1
 }
 
-function line({ model, states, transitions, depth, complete, violations, esr, milliseconds }: Exploration): string {
-  const verdict = violations.length > 0 ? 'VIOLATED' : complete ? (esr ? 'ESR holds' : 'no ESR') : 'not complete'
+function line({
+  model,
+  states,
+  transitions,
+  depth,
+  complete,
+  violations,
+  converges,
+  milliseconds,
+}: Exploration): string {
+  const verdict =
+    violations.length > 0 ? 'VIOLATED' : complete ? (converges ? 'converges' : 'does not converge') : 'not complete'
   const numbers = [states, transitions].map((number) => number.toLocaleString('en').padStart(11))
   return `${model.padEnd(26)}${numbers[0]} states${numbers[1]} transitions  depth ${String(depth).padStart(3)}  ${verdict.padEnd(12)} ${(milliseconds / 1000).toFixed(1)} s`
 }
@@ -104,7 +114,7 @@ interface Summary {
   readonly states: number
   readonly transitions: number
   readonly violations: number
-  readonly esr: boolean
+  readonly converges: boolean
   readonly seconds: number
 }
 
@@ -115,7 +125,7 @@ const summaryOf = (explorations: readonly Exploration[], milliseconds: number): 
   states: total(explorations.map(({ states }) => states)),
   transitions: total(explorations.map(({ transitions }) => transitions)),
   violations: total(explorations.map(({ violations }) => violations.length)),
-  esr: explorations.every(({ esr }) => esr),
+  converges: explorations.every(({ converges }) => converges),
   seconds: Math.round(milliseconds / 1000),
 })
 
@@ -126,7 +136,7 @@ function sayAll(explorations: readonly Exploration[], summary: Summary): void {
       for (const [at, label] of trace.entries()) console.log(`  ${String(at + 1).padStart(3)}. ${label}`)
     }
   }
-  const { worldCount, states, transitions, violations, esr, seconds } = summary
+  const { worldCount, states, transitions, violations, converges, seconds } = summary
   const counts = `${worldCount} worlds, ${states.toLocaleString('en')} distinct states, ${transitions.toLocaleString('en')} transitions`
-  console.log(`\n${counts}, ${violations} violations, ${esr ? 'ESR holds' : 'ESR does not hold'}, ${seconds} s`)
+  console.log(`\n${counts}, ${violations} violations, ${converges ? 'converges' : 'does not converge'}, ${seconds} s`)
 }

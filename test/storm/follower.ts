@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ConfigMap } from '../../src/api/builtin/core.ts'
-import { judgeStream, type SeenEvent } from '../support/checks/watch-law.ts'
+import { judgeStream, type SeenEvent } from '../support/checks/watch-invariants.ts'
 import type { StormClient } from './client.ts'
 import type { Ledger } from './ledger.ts'
 

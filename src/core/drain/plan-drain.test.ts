@@ -39,14 +39,14 @@ const answered = (...answers: [string, Answer][]): DrainMemory =>
   )
 
 describe('the rules of the drain helper', () => {
-  test('D1: there is one attempt counter, regardless of the responses', () => {
+  test('there is one attempt counter, regardless of the responses', () => {
     const memory = answered(['a', 'Budget'], ['a', 'NoAnswer'], ['a', 'ServerError'])
     expect(memory.get('a')?.attempts).toBe(3)
     expect(planDrain(observe({ pods: [pod('a')], memory }), 1).blockers).toMatchObject([{ attempts: 3 }])
   })
 
   test.each<Answer>(['Budget', 'ServerError', 'NoAnswer', 'Throttled', 'Denied', 'Conflict'])(
-    'D2: after %s it is asked again, after a wait',
+    'after %s it is asked again, after a wait',
     (answer) => {
       const observed = observe({ pods: [pod('a')], memory: answered(['a', answer]) })
       const first = planDrain(observed, 1)
@@ -60,19 +60,19 @@ describe('the rules of the drain helper', () => {
   test.each([
     ['its own timeout', 1_800_000, 300_000],
     ['what is left of the operation', 120_000, 120_000],
-  ])('D3: a drain ends with %s', (_, operationDeadline, end) => {
+  ])('a drain ends with %s', (_, operationDeadline, end) => {
     const observed = observe({ pods: [pod('a')], operationDeadline, memory: answered(['a', 'Budget']) })
     expect(planDrain(observed, end - 1).outcome).toBe('InProgress')
     expect(planDrain(observed, end)).toMatchObject({ outcome: 'Failed', actions: [], deadline: end })
   })
 
-  test('D4: the next pass is never later than the deadline', () => {
+  test('the next pass is never later than the deadline', () => {
     const memory = answered(['a', 'Budget'])
     const plan = planDrain(observe({ pods: [pod('a')], memory, operationDeadline: 4_000 }), 1_000)
     expect(plan.requeueAfterMs).toBe(3_000)
   })
 
-  test('D5: the failure names the node, the pods, their budgets and the last response', () => {
+  test('the failure names the node, the pods, their budgets and the last response', () => {
     const budgets = [
       {
         metadata: { namespace: 'default', name: 'app', uid: 'uid-app' },

@@ -32,7 +32,7 @@ const empty = {
 const drain = (changes: Partial<DrainObserved>, now = 0) =>
   planDrain({ ...empty, startedAt: 0, operationDeadline: 1_800_000, ...changes }, now)
 
-test('R2: the next stateful pod, and the end of the drain, wait for the successor to be Ready', () => {
+test('the next stateful pod, and the end of the drain, wait for the successor to be Ready', () => {
   const memory = recordAnswer(new Map(), 'a', { answer: 'Accepted', message: '' }, { now: 0, policy, jitter: 0 })
   const evicted = evictedClaims({ pods: [database('a'), database('b')], memory, policy })
   const starting = { unservedClaims: unservedClaims(evicted, [database('a', 'False')]) }
@@ -44,7 +44,7 @@ test('R2: the next stateful pod, and the end of the drain, wait for the successo
   expect(drain({ ...starting, policy: { ...policy, onTimeout: 'Force' } }, policy.timeoutMs).outcome).toBe('Drained')
 })
 
-test('R1: a pod matched as a long job is evicted only at its deadline', () => {
+test('a pod matched as a long job is evicted only at its deadline', () => {
   const job = { pods: [database('a')], policy: { ...policy, longJobLabels: { app: 'db' }, longJobsUntil: 1_000 } }
   expect([drain(job, 999).actions, drain(job, 1_000).actions]).toMatchObject([[], [{ kind: 'Evict' }]])
 })

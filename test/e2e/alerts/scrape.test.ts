@@ -11,7 +11,7 @@ import { CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import { createApi } from '../../../src/client/api.ts'
 import type { ClientFile } from '../../../src/client/target.ts'
 import { freezeName, renderFreeze } from '../../../src/core/nodes/state/freeze.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { DEMO, type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE, ROOT, type Running, start, until } from '../../support/run.ts'
@@ -46,7 +46,7 @@ function alternatives(selector: string): string[] {
 
 describe.runIf(needs('prometheus'))('two replicas in a real Prometheus', () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   let url: string
 
   const launch = (program: string, args: string[]): Running =>
@@ -91,7 +91,7 @@ describe.runIf(needs('prometheus'))('two replicas in a real Prometheus', () => {
   }
 
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
     const { endpoint, token }: ClientFile = JSON.parse(readFileSync(join(demo.kobe.stateDir, 'client.json'), 'utf8'))
     const { spec } = parse(readFileSync(join(ROOT, 'examples', 'pool.yaml'), 'utf8'))
     const pool = { metadata: { ...DEMO, name: 'ci' }, spec: { size: 1, backend: spec.backend, cluster: spec.cluster } }

@@ -3,7 +3,7 @@ import { clientContract } from '../../contract/api-server/client.ts'
 import { eventRecorderContract } from '../../contract/api-server/event-recorder.ts'
 import { informerContract } from '../../contract/api-server/informer.ts'
 import { leaderElectionContract } from '../../contract/api-server/leader-election.ts'
-import { watchLawContract } from '../../contract/api-server/watch-law.ts'
+import { watchInvariantsContract } from '../../contract/api-server/watch-invariants.ts'
 import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 import { needs } from '../../support/needs.ts'
 
@@ -12,5 +12,5 @@ describe.runIf(needs('kubectl'))('on the embedded control plane', () => {
   describe('Events', () => eventRecorderContract(EMBEDDED_HOST))
   describe('an informer', () => informerContract(EMBEDDED_HOST))
   describe('leader election', () => leaderElectionContract(EMBEDDED_HOST))
-  describe('watches', () => watchLawContract(EMBEDDED_HOST))
+  describe('watches', () => watchInvariantsContract(EMBEDDED_HOST))
 })

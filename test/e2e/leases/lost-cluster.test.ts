@@ -8,7 +8,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
-import { namespace, type PlayedHost, startPlayedHost } from '../../support/fakes/played-k3s-host.ts'
+import { type FakeK3sHost, namespace, startFakeK3sHost } from '../../support/fakes/fake-k3s-host.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, run } from '../../support/run.ts'
@@ -24,12 +24,12 @@ const EMBEDDED = { backend: { type: 'embedded' } }
 const K3S = { backend: { type: 'k3s' }, readinessGates: [{ type: 'AddonsReady' }] }
 
 describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
-  let played: PlayedHost
+  let fake: FakeK3sHost
   let kobe: TestKobe
   let files: TestKobe
   const hostKubeconfig = () => join(files.dir, 'host.yaml')
   const host = (...args: string[]) => kubectl(hostKubeconfig(), ['-n', namespace, ...args], { env: kobe.env })
-  const stored = ({ id }: Lease) => played.client.get(CLUSTER_LEASES, { namespace, name: id })
+  const stored = ({ id }: Lease) => fake.client.get(CLUSTER_LEASES, { namespace, name: id })
   const listed = async ({ id }: Lease) => (await kobe.json<Lease[]>('list', '--all')).find((lease) => lease.id === id)
   const guest = ({ kubeconfigPath }: Lease, ...args: string[]) =>
     run(KUBECTL, ['--kubeconfig', kubeconfigPath, ...args], { env: kobe.env })
@@ -51,7 +51,7 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
 
   async function startK3s(pool: string, cluster: object = {}) {
     await makePool(pool, K3S, { expose: { exposeType: 'NodePort' }, ...cluster })
-    const member = await played.schedule(`pool-${pool}-1`)
+    const member = await fake.schedule(`pool-${pool}-1`)
     await member.answer(true)
     await member.setPod({ ready: true })
     const lease = await kobe.json<Lease>('lease', pool)
@@ -61,7 +61,7 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
 
   async function expectEnded(lease: Lease, cause: string): Promise<void> {
     const token = { namespace, name: `${lease.id}-connect-token` }
-    await eventually('the token is deleted', 60_000, async () => !(await getIfPresent(played.client, SECRETS, token)))
+    await eventually('the token is deleted', 60_000, async () => !(await getIfPresent(fake.client, SECRETS, token)))
     const ended = { phase: 'Released', reason: 'InstanceVanished', message: expect.stringContaining(cause) }
     expect(await listed(lease)).toMatchObject(ended)
     for (const args of [['namespaces'], ['namespaces', withoutCache()], ['--raw', '/readyz']])
@@ -72,9 +72,9 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
   }
 
   beforeAll(async () => {
-    played = await startPlayedHost()
+    fake = await startFakeK3sHost()
     files = createTestKobe()
-    writeFileSync(hostKubeconfig(), played.kubeconfig)
+    writeFileSync(hostKubeconfig(), fake.kubeconfig)
     kobe = createTestKobe({ hostKubeconfig: hostKubeconfig() })
     await kobe.up(['--no-pool'])
     // It takes a minute to stall, which passes during the other tests.
@@ -82,12 +82,12 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
   }, 120_000)
   afterAll(async () => {
     await Promise.all([kobe?.dispose(), files?.dispose()])
-    await played?.stop()
+    await fake?.stop()
   }, 120_000)
 
   test('that waits for a slow server is told of a network problem only after a while', async () => {
     await makePool('slow', K3S, { expose: { exposeType: 'NodePort' } })
-    const member = await played.schedule('pool-slow-1')
+    const member = await fake.schedule('pool-slow-1')
     await member.setPod({ ready: true, since: new Date(Date.now() - 30_000) })
     const lease = await kobe.json<Lease>('lease', 'slow', '--no-wait')
     const told = async () => (await stored(lease)).status?.message
@@ -122,17 +122,17 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
 
     await power(false)
     const hold = { metadata: { finalizers: ['example.com/node-never-confirms'] } }
-    await played.client.patch(PODS, member.pod, { type: 'merge', body: hold })
-    await played.client.delete(PODS, member.pod)
+    await fake.client.patch(PODS, member.pod, { type: 'merge', body: hold })
+    await fake.client.delete(PODS, member.pod)
     await expectEnded(lease, 'was evicted (host node node1 is not ready)')
   })
 
   test('gets a new member when the only place is held by an idle one on a lost node', async () => {
     const scaling = { minReady: 1, maxClusters: 1 }
     await makePool('stranded', { ...K3S, scaling }, { expose: { exposeType: 'NodePort' } })
-    await (await played.schedule('pool-stranded-1')).setPod({ ready: false })
+    await (await fake.schedule('pool-stranded-1')).setPod({ ready: false })
     await host('delete', 'clusterinstance', 'pool-stranded-1', '--wait=false')
-    const next = await played.schedule('pool-stranded-2')
+    const next = await fake.schedule('pool-stranded-2')
     await next.answer(true)
     await next.setPod({ ready: true })
     expect(await kobe.json<Lease>('lease', 'stranded')).toMatchObject({ cluster_name: 'pool-stranded-2' })
@@ -148,14 +148,14 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
     })
 
     const why = 'Pod ephemeral local storage usage exceeds the total limit of containers 300Mi'
-    await played.client.create(EVENTS, {
+    await fake.client.create(EVENTS, {
       metadata: { namespace, generateName: 'evicted-' },
       involvedObject: { apiVersion: 'v1', kind: 'Pod', ...member.pod },
       type: 'Warning',
       reason: 'Evicted',
       message: `${why}. `,
     })
-    await played.client.delete(PODS, member.pod, { gracePeriodSeconds: 0 })
+    await fake.client.delete(PODS, member.pod, { gracePeriodSeconds: 0 })
     await expectEnded(lease, why)
     expect((await stored(lease)).status?.message).toContain('Raise spec.resources.limits.ephemeral-storage')
   })

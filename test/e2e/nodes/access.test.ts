@@ -9,7 +9,7 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { ACCOUNT, isOfAccount } from '../../../src/core/access/cluster-account.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { DEMO, type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { needs } from '../../support/needs.ts'
 import { kubectl } from '../../support/run.ts'
 
@@ -23,7 +23,7 @@ const { namespace } = DEMO
 
 describe.runIf(needs('kubectl'))('access to a cluster', { timeout: PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   let admin: string
   const write = (name: string, text: string) => writeFileSync(join(demo.kobe.dir, name), text)
   const roles = async () =>
@@ -49,7 +49,7 @@ describe.runIf(needs('kubectl'))('access to a cluster', { timeout: PATIENCE_MS }
     Promise.all([may('get', '', 'secrets'), may('create', 'batch', 'jobs'), may('patch', 'apps', 'deployments')])
 
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup, { realControllers: true })
+    demo = await startFastDemo(cleanup, { realControllers: true })
     admin = readFileSync(demo.kobe.hostKubeconfig, 'utf8')
     write('admin.yaml', admin)
   }, PATIENCE_MS)

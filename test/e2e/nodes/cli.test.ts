@@ -1,5 +1,5 @@
 /**
- * Rollouts through the command line: `kobe up --demo nodes`, `kobe node` beside it, and the laws of nodes watched over every
+ * Rollouts through the command line: `kobe up --demo nodes`, `kobe node` beside it, and the invariants of nodes watched over every
  * resourceVersion of the host. `npm run e2e -- nodes/cli` runs it.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Answer } from '../../../src/client/api.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { eventually, NODE, ROOT, run, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -89,17 +89,17 @@ describe('kobe node', { timeout: 300_000 }, () => {
     say(await kobe.cliOk('node', 'plan', 'demo', ...asked))
     expect(plan).toMatchObject({ totalNodes: 8, leftOut: [] })
     expect(plan.refused).toBeUndefined()
-    const laws = await startNodeLaws(client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
+    const invariants = await startNodeInvariants(client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
     const { code, stdout, stderr } = await long('node', 'rollout', 'demo', ...asked, '-o', 'json')
-    await laws.stop()
+    await invariants.stop()
     expect(code, stderr).toBe(EXIT.ok)
     const lines = linesIn(stdout)
     expect(lines[0]?.event).toBe('plan')
     expect(lines.at(-1)).toMatchObject({ event: 'end', operation: { phase: 'Succeeded', progress: { done: 8 } } })
-    expect(laws.violations).toEqual([])
-    expect(laws.most).toMatchObject({ workers: 2, control: 1 })
+    expect(invariants.violations).toEqual([])
+    expect(invariants.most).toMatchObject({ workers: 2, control: 1 })
     // Nodes of one batch go down together, in no order.
-    const down = [...laws.order]
+    const down = [...invariants.order]
     const happened = plan.batches.map(({ nodes }) => down.splice(0, nodes.length).toSorted())
     expect(happened).toEqual(plan.batches.map(({ nodes }) => nodes.map(({ name }) => name).toSorted()))
     const { state, groups, nodes } = await cluster()

@@ -11,8 +11,8 @@ import { CLUSTER_LEASES, CLUSTER_POOLS, MANAGED_CLUSTERS } from '../../../src/ap
 import { demoCluster, demoMachines } from '../../../src/cli/up/demo-nodes.ts'
 import { dataOf } from '../../../src/providers/simulated/machine-map.ts'
 import { startSimulatedWorld } from '../../../src/simulation/world.ts'
-import { namespace, type PlayedHost, startPlayedHost } from '../../support/fakes/played-k3s-host.ts'
-import { MACHINES, PATIENCE_MS } from '../../support/harness/brisk-demo.ts'
+import { type FakeK3sHost, namespace, startFakeK3sHost } from '../../support/fakes/fake-k3s-host.ts'
+import { MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { needs } from '../../support/needs.ts'
 import { KUBECTL, start, until } from '../../support/run.ts'
@@ -22,13 +22,13 @@ const AGENT = { namespace, name: `${MEMBER}-agent-0` }
 
 describe.runIf(needs('kubectl'))('the host node of a leased member', { timeout: PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let host: PlayedHost
+  let host: FakeK3sHost
   let kobe: TestKobe
   let hostKubeconfig: string
   let lease: { id: string }
 
   beforeAll(async () => {
-    host = cleanup.adopt(await startPlayedHost(), (it) => it.stop())
+    host = cleanup.adopt(await startFakeK3sHost(), (it) => it.stop())
     const { client } = host
     const controllers = ['disruptionbudget', 'machine'] as const
     const nodes = [{ name: 'node1' }, { name: 'node2' }]

@@ -11,16 +11,16 @@ import {
   untilOperationSays,
   wasCordoned,
 } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { DEMO, type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { until } from '../../support/run.ts'
 
 const ONLY_COPY = 'holds the only copy of volume ledger (claim default/ledger, pod default/ledger-0)'
 
 describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
     await bindLocalVolume(demo, 'ledger', 'worker-2')
     await runApp(demo, 'ledger', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }] })
   }, PATIENCE_MS)

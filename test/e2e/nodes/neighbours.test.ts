@@ -12,7 +12,7 @@ import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { taintNextNode, timeOut, untilOperationSays } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { DEMO, type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { until } from '../../support/run.ts'
 
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers'
@@ -23,9 +23,9 @@ const isOff = ({ metadata }: Node) => metadata.annotations?.[NODE_ANNOTATIONS.po
 
 describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())
 

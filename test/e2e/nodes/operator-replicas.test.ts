@@ -13,7 +13,7 @@ import { ensureLocalAdmin } from '../../../src/cli/up/seed.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { type ScriptedServer, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { bindLocalVolume, holdDrain, untilOperationSays } from '../../support/fixtures/demo-workloads.ts'
-import { PATIENCE_MS } from '../../support/harness/brisk-demo.ts'
+import { PATIENCE_MS } from '../../support/harness/fast-demo.ts'
 import { NAMESPACE, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 import { NODE, ROOT, run, start, until } from '../../support/run.ts'
 

@@ -11,15 +11,15 @@ import { createNodePower, NOT_YET } from '../../../src/providers/simulated/node-
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { wasCordoned } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, DEMO, MACHINES, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { DEMO, type FastDemo, MACHINES, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { newWebhookSecret } from '../../support/harness/webhook/reference-server.ts'
 import { until } from '../../support/run.ts'
 
 describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())
 

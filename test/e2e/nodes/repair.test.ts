@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { breakNodes, nodeNames } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
 import { json } from '../../support/harness/cli-bench.ts'
+import { type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 
 describe('repair', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
     // A drain waits out the grace period of pods on a dead node.
     await demo.patchSpec({ drain: { gracePeriodSeconds: 1 } })
   }, PATIENCE_MS)

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
@@ -42,23 +42,23 @@ describe('a rollout of settings', () => {
     await world.want('control', { offering: 'large' })
     const plan = await operator.insight.plan(await world.cluster(), { maxUnavailable: 2 })
     const pods = { web: 5, api: 2, db: 2 }
-    const laws = await startNodeLaws(world.client, { workers: 2, control: 1, pods }, NAMESPACE)
+    const invariants = await startNodeInvariants(world.client, { workers: 2, control: 1, pods }, NAMESPACE)
     await world.begin('first', { maxUnavailable: 2 })
     const ended = await world.ended('first')
-    await laws.stop()
+    await invariants.stop()
     expect(ended.status, world.log.join('\n')).toMatchObject({ phase: 'Succeeded', counts: { done: 8, outOfDate: 0 } })
-    expect(laws.violations).toEqual([])
+    expect(invariants.violations).toEqual([])
     // It went as it was told before.
     let at = 0
     for (const { nodes } of plan.batches) {
       const names = nodes.map(({ name }) => name)
-      expect(laws.order.slice(at, at + names.length).toSorted()).toEqual(names.toSorted())
+      expect(invariants.order.slice(at, at + names.length).toSorted()).toEqual(names.toSorted())
       at += names.length
     }
     expect(at).toBe(8)
     // The node that the operator runs on goes in the last batch.
     expect(plan.batches.at(-1)?.nodes.at(-1)?.name).toBe(OWN_NODE)
-    expect(laws.most).toEqual({ workers: 2, control: 1, etcdDown: 1 })
+    expect(invariants.most).toEqual({ workers: 2, control: 1, etcdDown: 1 })
     for (const node of await world.nodes()) {
       const { name, annotations = {} } = node.metadata
       expect(node.status?.nodeInfo?.bootID).not.toBe(before.get(name))

@@ -11,14 +11,14 @@ import {
   untilReady,
   wasCordoned,
 } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 
 describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   let removePinned: () => Promise<void>
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
     const spec = { nodeSelector: { [HOSTNAME]: 'worker-1' } }
     removePinned = await runApp(demo, 'pinned', spec, { [POD_ANNOTATIONS.stopDelay]: '6s' })
   }, PATIENCE_MS)

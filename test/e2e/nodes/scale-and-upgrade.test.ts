@@ -9,7 +9,7 @@ import type { Answer } from '../../../src/client/api.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { eventually, NODE, ROOT, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -90,9 +90,13 @@ describe('simulated nodes', { timeout: 300_000 }, () => {
   test('a scale-down by number removes the nodes of its dry run, within the disruption budgets', async () => {
     const plan = await kobe.json<Answer<'planRollout'>>('cluster', 'scale', 'demo', '--size', '3', '--dry-run')
     expect(plan.batches[0]?.nodes.map(({ name }) => name)).toEqual(['worker-3', 'worker-5'])
-    const laws = await startNodeLaws(client, { workers: 2, control: 0, pods: { web: 5, api: 2, db: 2 } }, namespace)
-    await cli('cluster scale demo --size 3').finally(laws.stop)
-    expect(laws.violations).toEqual([])
+    const invariants = await startNodeInvariants(
+      client,
+      { workers: 2, control: 0, pods: { web: 5, api: 2, db: 2 } },
+      namespace,
+    )
+    await cli('cluster scale demo --size 3').finally(invariants.stop)
+    expect(invariants.violations).toEqual([])
     expect((await workers()).map(({ node }) => node)).toEqual(['worker-1', 'worker-2', 'worker-4'])
     expect(await nodes()).toHaveLength(6)
   })
@@ -108,11 +112,15 @@ describe('simulated nodes', { timeout: 300_000 }, () => {
     expect(await cli('cluster upgrade demo --to 1.37.10', REFUSED)).toContain('the upgrade to v1.37.1 is unfinished')
 
     await inject(CLOUD_ANNOTATIONS.failUpgrade, null)
-    const laws = await startNodeLaws(client, { workers: 2, control: 1, pods: { web: 5, api: 2, db: 2 } }, namespace)
-    const output = await cli('cluster upgrade demo --to v1.37.1 --max-unavailable 2').finally(laws.stop)
+    const invariants = await startNodeInvariants(
+      client,
+      { workers: 2, control: 1, pods: { web: 5, api: 2, db: 2 } },
+      namespace,
+    )
+    const output = await cli('cluster upgrade demo --to v1.37.1 --max-unavailable 2').finally(invariants.stop)
     expect(output).toContain('4 nodes updated')
     expect(output).not.toMatch(/control-[12]/)
-    expect(laws).toMatchObject({ violations: [], most: { workers: 2, control: 1 } })
+    expect(invariants).toMatchObject({ violations: [], most: { workers: 2, control: 1 } })
     expect(await versions()).toEqual(Array(6).fill('v1.37.1'))
     expect((await settled()).upgrade).toBeUndefined()
   })

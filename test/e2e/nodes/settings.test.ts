@@ -11,7 +11,7 @@ import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { DEMO_SIZE, type DemoSize } from '../../../src/cli/up/demo-nodes.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { dyingClient } from '../../support/fakes/dying-client.ts'
 import { HOST_KINDS } from '../../support/harness/host-under-test.ts'
 import { ON_REAL_HOST } from '../../support/harness/kobe.ts'
@@ -49,25 +49,25 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
     for (const group of ['workers', 'control', ...(size.etcd > 0 ? ['etcd'] : [])]) {
       await world.want(group, { offering: 'large', rootDiskSizeGB: 40 })
     }
-    const laws = await startNodeLaws(world.client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
+    const invariants = await startNodeInvariants(world.client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
     await world.begin('rollout', { maxUnavailable: 2 })
     const { status } = await world.ended('rollout', 170_000)
-    await laws.stop()
+    await invariants.stop()
     const show = await withKubectl((...args) => kubectl(...args), world.kubeconfig)
     say(show)
     say(
-      `${laws.counts.events} events; most down at a time: ${JSON.stringify(laws.most)}; order ${laws.order.join(', ')}`,
+      `${invariants.counts.events} events; most down at a time: ${JSON.stringify(invariants.most)}; order ${invariants.order.join(', ')}`,
     )
     expect(status, world.log.join('\n')).toMatchObject({ phase: 'Succeeded', counts: { done: 8 + size.etcd } })
-    expect(laws.violations).toEqual([])
-    expect(laws.most).toEqual({ workers: 2, control: 1, etcdDown: 1 })
+    expect(invariants.violations).toEqual([])
+    expect(invariants.most).toEqual({ workers: 2, control: 1, etcdDown: 1 })
     expect(await marks()).toEqual(['worker-4'])
     const { status: cluster } = await world.cluster()
     expect(cluster).toMatchObject({ state: 'Running' })
     expect(cluster?.lastError).toBeUndefined()
     expect(cluster?.groups?.every(({ outOfDate, unavailable }) => outOfDate === 0 && unavailable === 0)).toBe(true)
     // Control nodes before workers.
-    expect(laws.order.slice(0, 3).toSorted()).toEqual(['control-1', 'control-2', 'control-3'])
+    expect(invariants.order.slice(0, 3).toSorted()).toEqual(['control-1', 'control-2', 'control-3'])
   })
 
   test('a budget that never allows an eviction: the drain fails, the node is given back, lastError names pod and budget', async () => {
@@ -207,7 +207,7 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
       await first.stop()
       await world.want('workers', { offering: 'large' })
       await world.want('control', { offering: 'large' })
-      const laws = await startNodeLaws(world.client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
+      const invariants = await startNodeInvariants(world.client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
       await world.begin('mortal')
       let deaths = 0
       while (deaths < 20) {
@@ -225,9 +225,9 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
       expect(deaths).toBe(20)
       await world.startOperator()
       const { status } = await world.ended('mortal', 150_000)
-      await laws.stop()
+      await invariants.stop()
       expect(status).toMatchObject({ phase: 'Succeeded', counts: { outOfDate: 0 } })
-      expect(laws.violations).toEqual([])
+      expect(invariants.violations).toEqual([])
       expect(await marks()).toEqual([])
       expect((await world.cluster()).status).toMatchObject({ state: 'Running' })
     },

@@ -6,14 +6,14 @@ import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { nodeNames, podOf, runApp, timeOut, untilReady, wasCordoned } from '../../support/fixtures/demo-workloads.ts'
-import { type BriskDemo, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { until } from '../../support/run.ts'
 
 describe('successors', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())
 

@@ -11,17 +11,17 @@ import { dataOf, recordsOf } from '../../../src/providers/simulated/machine-map.
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { type ScriptedServer, startScriptedServer } from '../../support/fakes/scripted-server.ts'
-import { type BriskDemo, DEMO, MACHINES, PATIENCE_MS, startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { DEMO, type FastDemo, MACHINES, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { ROOT, until } from '../../support/run.ts'
 
 const { namespace } = DEMO
 
 describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
-  let demo: BriskDemo
+  let demo: FastDemo
   let pagerDuty: ScriptedServer
   beforeAll(async () => {
-    demo = await startBriskDemo(cleanup)
+    demo = await startFastDemo(cleanup)
     pagerDuty = cleanup.use(await startScriptedServer((_, response) => response.end()))
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())

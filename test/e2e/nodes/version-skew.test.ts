@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { startBriskDemo } from '../../support/harness/brisk-demo.ts'
+import { startFastDemo } from '../../support/harness/fast-demo.ts'
 import { until } from '../../support/run.ts'
 
 test('the plan of an upgrade warns of a worker that would skip a minor version, which kubeadm does not support', async () => {
   await using cleanup = new AsyncDisposableStack()
-  const demo = await startBriskDemo(cleanup)
+  const demo = await startFastDemo(cleanup)
   const { metadata, status } = demo.nodes.list().find((node) => node.metadata.name.includes('worker'))!
   const minor = Number(status!.nodeInfo!.kubeletVersion!.split('.')[1])
   const plan = () => demo.cli(`cluster upgrade demo --to v1.${minor + 1}.0 --dry-run`)

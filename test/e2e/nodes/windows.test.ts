@@ -35,7 +35,7 @@ const isUpToDate = ({ metadata, status }: ManagedCluster) =>
   status?.policy?.reason === 'UpToDate' && status.policy.observedGeneration === metadata.generation
 
 describe('automatic mode', { timeout: 600_000 }, () => {
-  test('R3: four weeks, two time zones, two changes to daylight saving: no cordon outside of a window', async () => {
+  test('four weeks, two time zones, two changes to daylight saving: no cordon outside of a window', async () => {
     await using world = await startVirtualWorld('2027-03-08T00:00Z', 4)
     // The bake time makes the work outlast each window, and it ends in the last half hour of the two-hour ones.
     await world.patchCluster({ policy: POLICY, nodeTimeout: '30m', pace: { bakeTime: '95m' } })
@@ -80,7 +80,7 @@ describe('automatic mode', { timeout: 600_000 }, () => {
     expect((await world.machines()).map((machine) => machine.settings)).toMatchObject([settings, settings])
   })
 
-  test('R3: nodes are upgraded across two windows, and replaced once when they reach maxNodeAge', async () => {
+  test('nodes are upgraded across two windows, and replaced once when they reach maxNodeAge', async () => {
     await using world = await startVirtualWorld('2027-03-14T07:00Z', 2)
     const kubelets = async () => (await world.nodes()).map(({ status }) => status?.nodeInfo?.kubeletVersion)
     const [old] = await kubelets()
@@ -104,7 +104,7 @@ describe('automatic mode', { timeout: 600_000 }, () => {
     expect(await kubelets()).toEqual([version, version])
   })
 
-  test('R4: a later wave waits for the bake time, and stops when the earlier wave freezes', async () => {
+  test('a later wave waits for the bake time, and stops when the earlier wave freezes', async () => {
     await using world = await startVirtualWorld('2027-03-08T00:00Z', 2)
     await using _staging = await addToFleet(world, { bakeTime: '6h' })
     await world.patchCluster({ policy: { mode: 'Automatic', wave: 1 }, pace: { bakeTime: '3h' } })

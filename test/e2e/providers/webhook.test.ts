@@ -9,8 +9,8 @@ import { signatureHeaders } from '../../../src/net/webhook-signature.ts'
 import type { ClusterTarget } from '../../../src/providers/provider.ts'
 import { createWebhookProvider } from '../../../src/providers/webhook/webhook-provider.ts'
 import { providerContract } from '../../contract/provider-contract.ts'
+import { createFakeCluster } from '../../support/fakes/fake-cluster.ts'
 import { createMemoryKube } from '../../support/fakes/memory-kube.ts'
-import { createPlayedCluster } from '../../support/fakes/played-cluster.ts'
 import { type ScriptedAnswer, sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { createTestCertificates } from '../../support/fixtures/certificates.ts'
 import { newWebhookSecret, startReferenceServer } from '../../support/harness/webhook/reference-server.ts'
@@ -189,13 +189,13 @@ describe('other servers', () => {
   })
 
   test('a control node that is listed as a worker keeps its quorum checks', async () => {
-    const played = createPlayedCluster()
-    played.addNode('w1', 'control')
+    const fake = createFakeCluster()
+    fake.addNode('w1', 'control')
     const made = await scripted(json(200, { machines: [{ ...vm, type: 'worker' }] }), {
       controlPlaneHealth: 'StaticPods',
       etcdMembership: false,
     })
-    const cluster = { ...made.cluster, api: played.api }
+    const cluster = { ...made.cluster, api: fake.api }
     expect(await provider.listMachines(cluster)).toMatchObject([{ type: 'control' }])
     expect(await provider.etcdHealth(cluster)).toMatchObject({ members: [{ machineId: '101', healthy: true }] })
     expect(await provider.serves(cluster, '101')).toBe(true)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { openBaseline } from '../../../bench/support/baseline.ts'
-import { startNodeLaws } from '../../support/checks/node-laws.ts'
+import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { holdDrain, podOf } from '../../support/fixtures/demo-workloads.ts'
 import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
 import { needs } from '../../support/needs.ts'
@@ -50,7 +50,7 @@ test.runIf(needs('kubectl', 'git-history')).each(['Restart', 'Replace'] as const
     await admin('uncordon worker-1 worker-2')
     const finishDrain = await holdDrain(world, 'lingers', 'worker-2')
     const allowed = { workers: 1, control: 0, pods: { web: 5, api: 2, db: 2 } }
-    const laws = cleanup.adopt(await startNodeLaws(world.client, allowed, NAMESPACE), (it) => it.stop())
+    const invariants = cleanup.adopt(await startNodeInvariants(world.client, allowed, NAMESPACE), (it) => it.stop())
 
     await world.want('workers', { offering: 'large' })
     await world.begin('resize', { strategy, maxUnavailable: 1 })
@@ -68,6 +68,6 @@ test.runIf(needs('kubectl', 'git-history')).each(['Restart', 'Replace'] as const
         ({ metadata, spec }) => metadata.name !== 'control-1' && (spec?.unschedulable || spec?.taints?.length),
       )
     await expect.poll(marked).toEqual([])
-    expect(laws.violations).toEqual([])
+    expect(invariants.violations).toEqual([])
   },
 )

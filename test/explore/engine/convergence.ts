@@ -1,5 +1,5 @@
 /**
- * Checks convergence (ESR): if the desired state stops changing, the actual state reaches it and stays there. In the explored graph without
+ * Checks convergence: if the desired state stops changing, the actual state reaches it and stays there. In the explored graph without
  * faults, every component that cannot be left must match the desired state throughout, and no cycle may lie outside of them. Such a cycle
  * is a livelock even if it can be left, because nothing forces the world to leave it.
  */
@@ -26,7 +26,7 @@ export async function checkConvergence<State>(search: Search<State>): Promise<vo
     const size = sizes[own] ?? 0
     if (left[own] !== 0 && size === 1) continue
     const what = left[own] === 0 ? 'the world stays' : `a cycle of ${size} states`
-    report(search, `ESR: ${what} where ${await missing(search, state)}`, state)
+    report(search, `Convergence: ${what} where ${await missing(search, state)}`, state)
     return
   }
 }

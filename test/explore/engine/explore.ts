@@ -66,7 +66,7 @@ export async function explore<State>(model: AnyModel<State>, bounds: Bounds = {}
     depth,
     complete,
     violations: await violationsOf(search),
-    esr: sound && search.found.length === 0,
+    converges: sound && search.found.length === 0,
     restingStates: search.resting,
     milliseconds: Math.round(performance.now() - startedAt),
   }
@@ -147,11 +147,11 @@ function admit<State>(search: Search<State>, state: State, origin: Origin, waiti
 /** A crash, a lost response or a race must lead to the same final state as an undisturbed run (I13). */
 function checkEnding<State>(search: Search<State>, state: State, index: number): void {
   if (search.matches.at(index) !== 0) return
-  const { wish, end } = search.model.ending(state)
-  const before = search.endings.get(wish)
-  if (before === undefined) search.endings.set(wish, { end, state: index })
+  const { desired, end } = search.model.ending(state)
+  const before = search.endings.get(desired)
+  if (before === undefined) search.endings.set(desired, { end, state: index })
   else if (before.end !== end)
-    report(search, `I13: the same wish ends as ${end}, and elsewhere as ${before.end}`, index)
+    report(search, `I13: the same desired state ends as ${end}, and elsewhere as ${before.end}`, index)
 }
 
 export function report<State>(search: Search<State>, message: string, index: number, step?: number): void {

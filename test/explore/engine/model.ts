@@ -25,8 +25,8 @@ interface Judged<State> {
   readonly match: (state: State) => 'yes' | 'excused' | { readonly missing: string }
   /** Called for states with only no-op steps left. Returns why the world must not settle in this state. */
   readonly atRest: (state: State) => readonly string[] | Promise<readonly string[]>
-  /** Returns the desired state (`wish`) and the settled state (`end`). Equal desired states must settle equally (I13). */
-  readonly ending: (state: State) => { readonly wish: string; readonly end: string }
+  /** Returns the desired state and the settled state. Equal desired states must settle equally (I13). */
+  readonly ending: (state: State) => { readonly desired: string; readonly end: string }
 }
 
 export interface Model<State> extends Judged<State> {
@@ -57,7 +57,7 @@ export interface Exploration {
   readonly complete: boolean
   readonly violations: readonly Violation[]
   /** True if convergence holds. It is also false if it was not checked, because the graph is incomplete or already has a violation. */
-  readonly esr: boolean
+  readonly converges: boolean
   readonly restingStates: number
   readonly milliseconds: number
 }

@@ -73,8 +73,8 @@ function membersWrong(world: World): string | undefined {
 }
 
 /** Summarizes a settled world by who holds what. */
-export function ending(world: World): { wish: string; end: string } {
+export function ending(world: World): { desired: string; end: string } {
   const leases = leasesOf(world).map(({ spec, status }) => `${spec.requester.identity} ${status?.phase}`)
   const free = membersOf(world).filter(isFree).length
-  return { wish: leases.sort().join(), end: `${free} free, ${countTokens(world)} tokens` }
+  return { desired: leases.sort().join(), end: `${free} free, ${countTokens(world)} tokens` }
 }

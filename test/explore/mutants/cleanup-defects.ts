@@ -36,7 +36,7 @@ export const CLEANUP_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a failing cleanup is never quarantined',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/instance/verified-teardown.ts',
     find: 'attempt.at < deadlineOf(observed)',
     replace: 'true',

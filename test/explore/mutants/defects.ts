@@ -203,7 +203,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'surplus of a fixed pool stays',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${RULES}/rule-7-scale-down.ts`,
     find: 'place < atOnce || due(member) <= now',
     replace: 'due(member) <= now',
@@ -293,7 +293,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'drift is not seen',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/pool/drift.ts',
     find: "return stamp.hash === present.hash ? 'current' : 'drifted'",
     replace: "return 'current'",
@@ -301,7 +301,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a pool that cannot progress is silent about it',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/pool/unreachable-floor.ts',
     find: 'Math.min(maxSurge, Math.max(0, ceiling - warm))',
     replace: 'maxSurge',
@@ -354,7 +354,7 @@ const MEMBER_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a member that answers no more stays Ready',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/instance/ready.ts',
     find: 'probe.failuresInARow >= policy.failureThreshold',
     replace: 'probe.failuresInARow > 1_000_000',

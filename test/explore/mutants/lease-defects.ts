@@ -169,7 +169,7 @@ const END_DEFECTS: readonly PlantedDefect[] = [
 
   {
     name: 'an ended lease is never deleted',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${CORE}/terminal.ts`,
     find: "{ actions: [{ kind: 'DeleteLease', uid, resourceVersion }] }",
     replace: '{}',

@@ -198,7 +198,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'an operation that ended and lost the answer takes the cluster again',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${NODES}/cluster/plan-node-operation.ts`,
     find: 'const actions = back.length > 0 ? back : [lastAction(facts, outcome)]',
     replace: 'const actions = back',
@@ -262,7 +262,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'Alert never becomes Running again',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${NODES}/cluster/plan-managed-cluster.ts`,
     find: 'return well ? ClusterState.Recovering : undefined',
     replace: 'return well ? ClusterState.Alert : undefined',
@@ -270,7 +270,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'what was skipped is taken again, for ever',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${NODES}/limits/left-out.ts`,
     find: 'if (facts.skipped.has(member.name))',
     replace: "if (facts.skipped.has(''))",
@@ -286,7 +286,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'what was destroyed stays',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${NODES}/run/release.ts`,
     find: "facts.holder.type === 'Destroy' && outcome.phase === 'Succeeded'",
     replace: "facts.holder.type === 'Destroy' && outcome.phase === 'Failed'",

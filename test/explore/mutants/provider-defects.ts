@@ -126,7 +126,7 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'the end waits forever for a silent provider',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: `${RUN}/release.ts`,
     find: '&& !isProviderLost(facts)',
     replace: '',

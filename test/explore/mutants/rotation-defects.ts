@@ -124,7 +124,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a replacement starts in any zone',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/nodes/replace/new-machines.ts',
     find: 'group, zone, providerData } = replacement',
     replace: "group, providerData } = replacement, zone = 'a'",
@@ -132,7 +132,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a missing replacement is forgotten',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/nodes/state/ledger.ts',
     find: 'return isMissing(view, replacement)\n',
     replace: 'return false\n',
@@ -140,7 +140,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a spare machine is forgotten',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/nodes/replace/claim-replacements.ts',
     find: '...resolveSpares(facts, next), ',
     replace: '',

@@ -23,7 +23,7 @@ export const SCALE_UPGRADE_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a scaling group replaces the removed machines',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: DOWN,
     find: 'terminateMachine(node, machineId, to)',
     replace: 'terminateMachine(node, machineId)',
@@ -31,7 +31,7 @@ export const SCALE_UPGRADE_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'an aborted scale-up leaves the Nodes of its machines',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/nodes/scale/scale-up.ts',
     find: 'momentOf(node.createdAt, 0) >= since',
     replace: 'false',

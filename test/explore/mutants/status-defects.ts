@@ -20,7 +20,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a member that does not name its lease is not given back to it',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/instance/plan-instance.ts',
     find: 'if (repaired !== undefined) return repaired',
     replace: '',
@@ -52,7 +52,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a written status is not compared with the response',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/kube/write-status.ts',
     find: '  assertStatusStored(type, status, stored)',
     replace: '',
@@ -93,7 +93,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'a lost createdWith is not restored',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: 'src/core/pool/facts.ts',
     find: 'isCurrent && !(backend && cluster)',
     replace: 'false',

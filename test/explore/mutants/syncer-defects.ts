@@ -47,7 +47,7 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   },
   {
     name: 'the last delete is forgotten',
-    breaks: 'ESR',
+    breaks: 'Convergence',
     file: PLAN,
     find: "[remove('guest', guest, 0)]",
     replace: '[]',

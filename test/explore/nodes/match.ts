@@ -128,12 +128,12 @@ function restored({ rules, members, budget, config }: World): string[] {
 }
 
 /** Equal desired states must end with the same nodes, whatever happened on the way. */
-export function ending(world: World): { wish: string; end: string } {
+export function ending(world: World): { desired: string; end: string } {
   const last = world.cluster.status?.lastOperation
   const cordons = world.members.map(({ node }) => (node?.cordon === 'foreign' ? 'f' : '')).join()
   const wanted = world.cluster.spec.nodeGroups.map(({ settings }) => settings.offering).join()
   const byHand = (world.config.budget?.machinesByHand ?? 0) > 0
-  const wish = `${last?.phase}/${world.service?.deferred}/${world.cluster.status?.lastError === undefined}/${cordons}/${wanted}/${Object.values(world.budget).join('')}`
+  const desired = `${last?.phase}/${world.service?.deferred}/${world.cluster.status?.lastError === undefined}/${cordons}/${wanted}/${Object.values(world.budget).join('')}`
   const clean = last?.phase === 'Succeeded' && world.cluster.status?.lastError === undefined
   const end = clean
     ? world.members
@@ -143,5 +143,5 @@ export function ending(world: World): { wish: string; end: string } {
         )
         .join()
     : ''
-  return { wish, end }
+  return { desired, end }
 }

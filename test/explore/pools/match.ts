@@ -1,4 +1,4 @@
-/** Defines when the desired state is reached and when the world has settled. ESR requires reaching it once the spec stops changing. */
+/** Defines when the desired state is reached and when the world has settled. Convergence requires reaching it once the spec stops changing. */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -142,7 +142,7 @@ export async function atRest(world: World): Promise<string[]> {
 }
 
 /** Returns the settled state of the world, together with its desired state. */
-export function ending(world: World): { wish: string; end: string } {
+export function ending(world: World): { desired: string; end: string } {
   const { pool, leases, instances } = world
   const spec =
     pool === undefined
@@ -154,5 +154,5 @@ export function ending(world: World): { wish: string; end: string } {
   // While drift is paused or held, the progress of the upgrade depends on history, so it is not compared.
   const end = stale > 0 ? 'held' : `${pool?.status?.phase}: ${ready.length} Ready`
   const paused = pool !== undefined && mayStayDrifted(world, pool)
-  return { wish: `${spec} ${held}${paused ? ` held ${stale > 0} ${ready.length}` : ''}`, end }
+  return { desired: `${spec} ${held}${paused ? ` held ${stale > 0} ${ready.length}` : ''}`, end }
 }

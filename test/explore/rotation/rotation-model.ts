@@ -264,7 +264,7 @@ export const rotationModel = (config: RotationConfig): Model<RotationWorld> => (
   },
   atRest: ({ hosts }) => hosts.flatMap(({ name, node }) => (node?.taints?.length ? `N4: ${name} stays tainted` : [])),
   ending: (world) => ({
-    wish: `${targetOf(world)}`,
+    desired: `${targetOf(world)}`,
     end: world.hosts.map(({ image, node }) => `${image} ${node?.cordon}`).join(),
   }),
 })

@@ -74,7 +74,7 @@ function match(world: World): 'yes' | { missing: string } {
   const { size, version } = operation.spec
   const hasSucceeded = operation.status?.phase === 'Succeeded'
   const hadCause = config.faults.some((fault) => fault !== 'crash' && !world.faults.includes(fault))
-  const wishes = {
+  const goals = {
     'the end': hasEnded(operation) && cluster.status?.operation === undefined && cluster.status?.state === 'Running',
     'every node in service': world.members.every(({ machine, node }) => machine && node?.ready && !isHeld(node)),
     success: hasSucceeded || (version === undefined && hadCause),
@@ -82,7 +82,7 @@ function match(world: World): 'yes' | { missing: string } {
     'a scaling group at rest': !config.scalingGroup || world.groupSize === world.members.length,
     'the version': version === undefined || world.members.every(({ node }) => node?.kubeletVersion === NEW),
   }
-  const missing = Object.entries(wishes).find(([, holds]) => !holds)?.[0]
+  const missing = Object.entries(goals).find(([, holds]) => !holds)?.[0]
   return missing === undefined ? 'yes' : { missing }
 }
 
@@ -97,6 +97,6 @@ export const scaleUpgradeModel = (config: Config): Model<World> => ({
   // A Scale that did not succeed may end at any size in between.
   ending: (world) =>
     world.operation.status?.phase === 'Succeeded'
-      ? { wish: 'done', end: `${world.members.length} nodes` }
-      : { wish: 'given up', end: '' },
+      ? { desired: 'done', end: `${world.members.length} nodes` }
+      : { desired: 'given up', end: '' },
 })

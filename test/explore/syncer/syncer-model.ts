@@ -150,6 +150,6 @@ export const syncerModel = (config: Config): WaitingModel<World> => ({
   violations: ({ violations }) => violations,
   match: (world) => match(world, config),
   atRest: () => [],
-  // `match` already fixes the end for each wish.
-  ending: () => ({ wish: '', end: '' }),
+  // `match` already fixes the end for each desired state.
+  ending: () => ({ desired: '', end: '' }),
 })

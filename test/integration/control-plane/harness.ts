@@ -9,7 +9,7 @@ import {
   type Pki,
   startControlPlane,
 } from '../../../src/control-plane/index.ts'
-import { scopeOfPath, WatchLaw } from '../../support/checks/watch-law.ts'
+import { scopeOfPath, WatchInvariants } from '../../support/checks/watch-invariants.ts'
 
 export const ADMIN_TOKEN = 'admin-token-for-tests'
 
@@ -50,7 +50,7 @@ export class TestServer {
   readonly pki: Pki
   readonly errors: unknown[]
   /** Judges every watch when the server is closed. */
-  readonly law = new WatchLaw()
+  readonly invariants = new WatchInvariants()
   readonly #agent: Agent
 
   constructor(controlPlane: ControlPlane, keys: Pki, errors: unknown[]) {
@@ -82,7 +82,7 @@ export class TestServer {
     this.call('PATCH', path, { body, headers: { 'content-type': `application/${type}` } })
 
   async watch(path: string, options: CallOptions = {}): Promise<Watch> {
-    return followWatch(await this.#send('GET', path, options), this.law.follow(scopeOfPath(path)))
+    return followWatch(await this.#send('GET', path, options), this.invariants.follow(scopeOfPath(path)))
   }
 
   /** Polls until the condition holds; for what the server does in the background. */
@@ -100,7 +100,7 @@ export class TestServer {
   async close(): Promise<void> {
     this.#agent.destroy()
     await this.controlPlane.close()
-    this.law.enforce()
+    this.invariants.enforce()
   }
 
   #send(method: string, path: string, options: CallOptions): Promise<IncomingMessage> {

@@ -16,7 +16,7 @@ describe('golden logs', () => {
 const WORLDS = ['small-fill', 'lease-one', 'nodes-roll', 'rotation-ctl-full', 'scale-down']
 
 test.for(WORLDS)('%s: no invariant breaks, and every state leads to the desired one', async (world) => {
-  const { violations, complete, esr, states } = await exploreNamed(world, { maxStates: 10_000 })
-  expect({ violations, complete, esr }).toEqual({ violations: [], complete: true, esr: true })
+  const { violations, complete, converges, states } = await exploreNamed(world, { maxStates: 10_000 })
+  expect({ violations, complete, converges }).toEqual({ violations: [], complete: true, converges: true })
   expect(states).toBeGreaterThan(10)
 })

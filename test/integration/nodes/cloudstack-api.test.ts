@@ -117,7 +117,7 @@ test.each([
   ['nodeofferings', `${offering('control', 'large')}&${disk('40')}&rollout=true`],
   ['noderootdisksizes', disk('1.5')],
   ['noderootdisksizes', `${offering('worker', 'large')}&${disk('10')}&rollout=true`],
-])('C3, C8, C10: the refusal names %s for %s', async (parameter, query) => {
+])('the refusal names %s for %s', async (parameter, query) => {
   const errortext = expect.stringMatching(`^${parameter}: `)
   expect(await call(`${UPDATE}&${query}`)).toMatchObject({ errorcode: 431, cserrorcode: 4350, errortext })
   expect((await nodes.cluster()).metadata.generation).toBe(1)
@@ -137,7 +137,7 @@ test('lists are filtered and paged; an empty one is an empty object; XML is the 
   expect((await http.call('POST', '/client/api', {})).status).toBe(430)
 })
 
-test('C2, C7, C29: settings are stored per type in the spec, and the counts follow at once', async () => {
+test('settings are stored per type in the spec, and the counts follow at once', async () => {
   const { jobresult } = await jobEnded(await call(`${UPDATE}&${offering('WORKER', 'large')}&${disk('40')}`))
   expect(jobresult.kubernetescluster).toMatchObject({
     workerofferingid: 'large',
@@ -148,7 +148,7 @@ test('C2, C7, C29: settings are stored per type in the spec, and the counts foll
   expect((await nodes.cluster()).spec.nodeGroups.at(-1)?.settings).toMatchObject({ rootDiskSizeGB: 40 })
 })
 
-test('C1, C11, P7: a rollout is a job that names its cluster, excludes other changes and can be cancelled', async () => {
+test('a rollout is a job that names its cluster, excludes other changes and can be cancelled', async () => {
   await nodes.patchCluster({ policy: { freeze: { reason: 'holds the rollout' } } })
   const job = await call(`${UPDATE}&rollout=true`)
   const query = `queryAsyncJobResult&jobid=${job.jobid}`

@@ -1,17 +1,17 @@
-/** Upgrades by provider reboot, with played kubelets. Its Jobs run for real in test/release/nodes/kubeadm.test.ts. */
+/** Upgrades by provider reboot, with fake kubelets. Its Jobs run for real in test/release/nodes/kubeadm.test.ts. */
 import { expect, test } from 'vitest'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import type { ContainerState } from '../../../src/api/builtin/pod.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { createRebootProvider } from '../../../src/providers/reboot/reboot-provider.ts'
-import { createPlayedCluster } from '../../support/fakes/played-cluster.ts'
+import { createFakeCluster } from '../../support/fakes/fake-cluster.ts'
 
 const [OLD, NEW] = ['v1.33.4+k3s1', 'v1.34.3+k3s1']
 
 function createWorld(upgrade: object = { image: 'registry.test:5000/upgrade' }, type = 'worker') {
-  const played = createPlayedCluster()
-  const node = played.addNode('w1', type)
+  const fake = createFakeCluster()
+  const node = fake.addNode('w1', type)
   const start = Date.now()
   const time = { minutes: 0 }
   const provider = createRebootProvider({ clock: { ...systemClock, now: () => start + time.minutes * 60_000 } })
@@ -21,23 +21,23 @@ function createWorld(upgrade: object = { image: 'registry.test:5000/upgrade' }, 
     name: 'prod',
     uid: 'prod',
     config,
-    api: played.api,
+    api: fake.api,
     operationUid,
   })
-  const jobs = async () => (await played.kube.list(JOBS)).items
+  const jobs = async () => (await fake.kube.list(JOBS)).items
   const report = (kubeletVersion: string) => Object.assign(node.status!, { nodeInfo: { kubeletVersion } })
   report(OLD)
   return {
-    played,
+    fake,
     node,
     time,
     provider,
     target,
     jobs,
     report,
-    serve: (image: string) => Object.assign(played.pods.get('kube-apiserver-w1')!.spec!, { containers: [{ image }] }),
+    serve: (image: string) => Object.assign(fake.pods.get('kube-apiserver-w1')!.spec!, { containers: [{ image }] }),
     machine: async (operation?: string) => (await provider.listMachines(target(operation)))[0]!,
-    play: async (state: ContainerState) => played.setJobPod((await jobs()).at(-1)!, state),
+    play: async (state: ContainerState) => fake.setJobPod((await jobs()).at(-1)!, state),
     exit: (exitCode: number, message = ''): ContainerState => ({
       terminated: { exitCode, message, finishedAt: formatTimestamp(start) },
     }),
@@ -111,7 +111,7 @@ test('a control node whose kubelet alone is new still gets its Jobs, and is not 
   expect(await provider.clusterUpgradeStep(target(), 'w1', NEW)).toEqual({ done: false })
   await play(exit(0))
   await provider.upgradeMachine(target(), 'w1', NEW)
-  for (const job of await world.jobs()) world.played.setJobPod(job, exit(0))
+  for (const job of await world.jobs()) world.fake.setJobPod(job, exit(0))
   time.minutes = 6
   expect((await machine()).failure?.message).toContain('the API server still reports v1.33.4')
   serve('registry.test:5000/kube-apiserver:v1.34.3')

@@ -1,4 +1,4 @@
-/** Provider reboot with played kubelets. Its pods run for real in test/release/nodes/workers.test.ts. */
+/** Provider reboot with fake kubelets. Its pods run for real in test/release/nodes/workers.test.ts. */
 import { describe, expect, test } from 'vitest'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import type { ContainerState, ContainerStatus } from '../../../src/api/builtin/pod.ts'
@@ -10,20 +10,20 @@ import { restartRequest } from '../../../src/providers/reboot/marker-file.ts'
 import { NOT_RESTARTED } from '../../../src/providers/reboot/reboot-job.ts'
 import { createRebootProvider } from '../../../src/providers/reboot/reboot-provider.ts'
 import { providerContract } from '../../contract/provider-contract.ts'
-import { createPlayedCluster } from '../../support/fakes/played-cluster.ts'
+import { createFakeCluster } from '../../support/fakes/fake-cluster.ts'
 
 function createWorld(name = 'prod', reboot?: object) {
-  const played = createPlayedCluster()
+  const fake = createFakeCluster()
   const cluster: ClusterTarget = {
     namespace: 'n',
     name,
     uid: name,
     config: { type: 'reboot', reboot },
-    api: played.api,
+    api: fake.api,
   }
   const time = { now: 0 }
   const provider = createRebootProvider({ clock: { ...systemClock, now: () => time.now } })
-  return { ...played, cluster, time, provider, jobs: async () => (await played.kube.list(JOBS)).items }
+  return { ...fake, cluster, time, provider, jobs: async () => (await fake.kube.list(JOBS)).items }
 }
 
 providerContract('reboot', async () => {

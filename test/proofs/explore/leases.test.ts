@@ -9,10 +9,10 @@ import { exploreIn } from '../../explore/run-worlds.ts'
 const quick = SMALL_LEASE_WORLDS.filter(({ name }) => name !== 'lease-lag-new')
 
 describe('every reachable state of small queues', () => {
-  test.for(quick)('$name: nothing is violated, and the wish is reached from every state', async (config) => {
-    const { violations, complete, esr, states } = await explore(leaseModel(config))
+  test.for(quick)('$name: nothing is violated, and the desired state is reached from every state', async (config) => {
+    const { violations, complete, converges, states } = await explore(leaseModel(config))
     expect(violations).toEqual([])
-    expect({ complete, esr }).toEqual({ complete: true, esr: true })
+    expect({ complete, converges }).toEqual({ complete: true, converges: true })
     expect(states).toBeGreaterThan(10)
   })
 })
@@ -34,7 +34,7 @@ describe('planted defects', () => {
 
   test('every invariant of leases has one', () => {
     const broken = new Set(LEASE_DEFECTS.map(({ breaks }) => breaks))
-    const all = ['I1', 'I2', 'I3', 'I6', 'I7', 'I8', 'I10', 'I11', 'ESR', 'Wake', 'Extension', 'Idle']
+    const all = ['I1', 'I2', 'I3', 'I6', 'I7', 'I8', 'I10', 'I11', 'Convergence', 'Wake', 'Extension', 'Idle']
     expect(all.filter((rule) => !broken.has(rule))).toEqual([])
   })
 })

@@ -30,11 +30,11 @@ const QUICK = new Set([
 ])
 const quick = SMALL_NODE_WORLDS.filter(({ name }) => QUICK.has(name))
 
-describe('C30: every reachable state of small standing clusters', () => {
-  test.for(quick)('$name: nothing is violated, and the wish is reached from every state', async (config) => {
-    const { violations, complete, esr, states } = await explore(nodesModel(config))
+describe('every reachable state of small standing clusters', () => {
+  test.for(quick)('$name: nothing is violated, and the desired state is reached from every state', async (config) => {
+    const { violations, complete, converges, states } = await explore(nodesModel(config))
     expect(violations).toEqual([])
-    expect({ complete, esr }).toEqual({ complete: true, esr: true })
+    expect({ complete, converges }).toEqual({ complete: true, converges: true })
     expect(states).toBeGreaterThan(10)
   })
 })

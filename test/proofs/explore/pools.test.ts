@@ -10,10 +10,10 @@ const LARGE = new Set(['small-roll-leased', 'small-roll-ceiling', 'small-roll-ba
 const quick = SMALL_WORLDS.filter(({ name }) => !LARGE.has(name))
 
 describe('every reachable state of small pools', () => {
-  test.for(quick)('$name: nothing is violated, and the wish is reached from every state', async (config) => {
-    const { violations, complete, esr, states } = await explore(poolModel(config))
+  test.for(quick)('$name: nothing is violated, and the desired state is reached from every state', async (config) => {
+    const { violations, complete, converges, states } = await explore(poolModel(config))
     expect(violations).toEqual([])
-    expect({ complete, esr }).toEqual({ complete: true, esr: true })
+    expect({ complete, converges }).toEqual({ complete: true, converges: true })
     expect(states).toBeGreaterThan(10)
   })
 

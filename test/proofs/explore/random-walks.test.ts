@@ -80,7 +80,7 @@ function calm(world: World): World {
 
 describe('pools in which anything happens in any order', () => {
   test.for([1, 2, 3])(
-    'I1 to I9, I12 and I14 hold in every step, and the wish is reached after it (seed %i)',
+    'I1 to I9, I12 and I14 hold in every step, and the desired state is reached after it (seed %i)',
     async (seed) => {
       await fc.assert(
         fc.asyncProperty(

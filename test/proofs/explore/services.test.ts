@@ -11,7 +11,7 @@ test.for([
   ...EVERYWHERE.flatMap((name) => [`nodes-web-${name}`, `rotation-web-${name}`, `rotation-web-${name}-asg-0`]),
   ...RESTARTS.map((name) => `nodes-web-${name}`),
 ])('%s: nothing is violated, and the world settles from every state', async (world) => {
-  expect(await exploreNamed(world, { maxStates: 20_000 })).toMatchObject({ violations: [], esr: true })
+  expect(await exploreNamed(world, { maxStates: 20_000 })).toMatchObject({ violations: [], converges: true })
 })
 
 test.for(['N14', 'N15', 'N16', 'N17', 'N18'])('a planted defect is caught as a violation of %s', async (rule) => {

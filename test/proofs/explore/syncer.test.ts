@@ -12,5 +12,5 @@ test.for([
   ['a lost claim gets no empty volume', 'claim-lost'],
 ])('%s', async ([, world]) => {
   const config = SYNCER_WORLDS.find(({ name }) => name === `syncer-${world}`)!
-  expect(await explore(syncerModel(config), { maxStates: 20_000 })).toMatchObject({ violations: [], esr: true })
+  expect(await explore(syncerModel(config), { maxStates: 20_000 })).toMatchObject({ violations: [], converges: true })
 })

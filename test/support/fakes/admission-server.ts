@@ -54,12 +54,13 @@ const SPOILERS: Readonly<Record<string, (machine: Json) => Json[]>> = {
 
 /** The annotation `convert` of a machine makes its conversion to v1beta2 go wrong. */
 const convert: Behaviour = ({ objects, desiredAPIVersion }) => {
-  const wish = (machine: Json) => (desiredAPIVersion.endsWith('/v1beta2') ? machine.metadata?.annotations?.convert : '')
-  if (objects.some((machine: Json) => wish(machine) === 'refuse'))
+  const instruction = (machine: Json) =>
+    desiredAPIVersion.endsWith('/v1beta2') ? machine.metadata?.annotations?.convert : ''
+  if (objects.some((machine: Json) => instruction(machine) === 'refuse'))
     return { result: { status: 'Failure', message: 'this machine has no endpoint' } }
   const convertedObjects = objects.flatMap((machine: Json) => {
     const converted = convertMachine(machine, desiredAPIVersion)
-    return SPOILERS[wish(machine)]?.(converted) ?? [converted]
+    return SPOILERS[instruction(machine)]?.(converted) ?? [converted]
   })
   return { result: { status: 'Success' }, convertedObjects }
 }

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
-import { WatchLaw } from '../checks/watch-law.ts'
+import { WatchInvariants } from '../checks/watch-invariants.ts'
 import { type CuttingProxy, startCuttingProxy } from '../fakes/cutting-proxy.ts'
 import { startRealPair } from './real-pair.ts'
 
@@ -55,9 +55,9 @@ async function startReal(): Promise<HostUnderTest> {
 
 export function hostOf(url: string, kubeconfig: string, stop: () => Promise<void>): HostUnderTest {
   const opened: { close(): unknown }[] = []
-  const law = new WatchLaw()
+  const invariants = new WatchInvariants()
   const client = (text: string): ClosableKubeClient => {
-    const made = law.wrap(createKubeClient({ kubeconfig: text }))
+    const made = invariants.wrap(createKubeClient({ kubeconfig: text }))
     opened.push(made)
     return made
   }
@@ -73,7 +73,7 @@ export function hostOf(url: string, kubeconfig: string, stop: () => Promise<void
     async stop() {
       for (const one of opened) await one.close()
       await stop()
-      law.enforce()
+      invariants.enforce()
     },
   }
 }

@@ -13,7 +13,7 @@ import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { encodeSecretData } from '../../../src/kube/secret-data.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { until } from '../run.ts'
-import { MACHINES } from './brisk-demo.ts'
+import { MACHINES } from './fast-demo.ts'
 import { createTestKobe } from './kobe.ts'
 
 const namespace = 'kobe-system'

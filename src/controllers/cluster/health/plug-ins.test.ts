@@ -6,7 +6,7 @@ import { createHealthWorld, type HealthWorld } from '../../../../test/support/ha
 const RESULT = { resultType: 'vector', result: [{ metric: {}, value: [1_700_000_000, '0.25'] }] }
 const TOKEN = 'very-secret-token'
 
-describe('R6: a query', () => {
+describe('a query', () => {
   let server: ScriptedServer
   beforeAll(async () => {
     server = await startScriptedServer((_, response) => response.end())

@@ -30,10 +30,10 @@ const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const some = (...names: string[]): Member[] => names.map((name) => aMember(name))
 const workers = (number: number): Member[] => some(...Array.from({ length: number }, (_none, at) => `w${at + 1}`))
 
-describe('C13: order', () => {
+describe('order', () => {
   const names = (options: HeldOptions = {}) => orderedGroups(factsOf([], options)).map(({ name }) => name)
 
-  it('C13: etcd, then control, then workers', () => {
+  it('etcd, then control, then workers', () => {
     expect(names()).toEqual(['etcd', 'control', 'worker'])
     expect(pick([...some('w1', 'w2', 'c1', 'c2'), ...some('e1', 'e2', 'e3')])).toEqual(['e1'])
     expect(pick([...workers(2), ...some('c1', 'c2', 'c3')])).toEqual(['c1'])
@@ -50,7 +50,7 @@ describe('C13: order', () => {
   })
 })
 
-describe('C14: size of a batch', () => {
+describe('size of a batch', () => {
   it.each<[number, number | string, number]>([
     [1, 1, 1],
     [1, 5, 1],
@@ -65,12 +65,12 @@ describe('C14: size of a batch', () => {
     [10, '29%', 2],
     [10, '100%', 9],
     [3, '10%', 1],
-  ])('C14: of %i workers with maxUnavailable %s, %i go at a time', (number, maxUnavailable, size) => {
+  ])('of %i workers with maxUnavailable %s, %i go at a time', (number, maxUnavailable, size) => {
     const options = { operation: { maxUnavailable, allowLastWorker: true } }
     expect(pick([...control, ...workers(number)], options)).toHaveLength(size)
   })
 
-  it('C13: control and etcd nodes go one at a time, whatever is asked for', () => {
+  it('control and etcd nodes go one at a time, whatever is asked for', () => {
     expect(pick([...some('c1', 'c2', 'c3', 'c4', 'c5')], { operation: { maxUnavailable: 5 } })).toEqual(['c1'])
     expect(pick([...control, ...some('e1', 'e2', 'e3')], { operation: { maxUnavailable: 3 } })).toEqual(['e1'])
   })
@@ -106,8 +106,8 @@ describe('keeping one worker available', () => {
   })
 })
 
-describe('C15: what goes first', () => {
-  it('C15: stopped nodes first, then those that are not Ready, then marked ones', () => {
+describe('what goes first', () => {
+  it('stopped nodes first, then those that are not Ready, then marked ones', () => {
     const members = [
       ...control,
       aMember('w1'),
@@ -119,12 +119,12 @@ describe('C15: what goes first', () => {
     expect(candidates.map(({ name }) => name)).toEqual(['w4', 'w3', 'w2', 'w1'])
   })
 
-  it('C15: two stopped workers do not wait for each other', () => {
+  it('two stopped workers do not wait for each other', () => {
     const members = [...control, aMember('w1'), aMember('w2', stopped), aMember('w3', stopped)]
     expect(pick(members)).toEqual(['w2'])
   })
 
-  it('C15: a stopped node that is up to date is work too', () => {
+  it('a stopped node that is up to date is work too', () => {
     expect(pick([...control, aMember('w1', { ...upToDate, ...stopped }), aMember('w2', upToDate)])).toEqual(['w1'])
   })
 
@@ -133,7 +133,7 @@ describe('C15: what goes first', () => {
   })
 })
 
-describe('C10: types that can lose no node', () => {
+describe('types that can lose no node', () => {
   it.each<[string, Member[], string[]]>([
     ['one control node', some('c1', 'w1', 'w2'), ['c1']],
     ['two control nodes with etcd on them', some('c1', 'c2', 'w1', 'w2'), ['c1', 'c2']],
@@ -141,7 +141,7 @@ describe('C10: types that can lose no node', () => {
     ['two machines of etcd', some('e1', 'e2', 'c1', 'c2', 'w1', 'w2'), ['e1', 'e2']],
     ['one control node and three machines of etcd', some('e1', 'e2', 'e3', 'c1', 'w1', 'w2'), ['c1']],
     ['two control nodes and three machines of etcd', some('e1', 'e2', 'e3', 'c1', 'c2', 'w1', 'w2'), []],
-  ])('C10: %s: they are left out, and the others are rolled', (_name, members, out) => {
+  ])('%s: they are left out, and the others are rolled', (_name, members, out) => {
     expect(leftOut(members)).toEqual(out.map((name) => [name, 'CannotLoseNode']))
     expect(workOf(factsOf(members)).queue.map(({ group }) => group.name)).toContain('worker')
   })

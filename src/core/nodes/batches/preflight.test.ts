@@ -36,8 +36,8 @@ const sick =
     members: facts.members.map((member) => ({ ...member, healthy: !names.includes(member.name) })),
   })
 
-describe('C16: the rest of the cluster', () => {
-  it('C16: a healthy cluster allows a node to go down', () => {
+describe('the rest of the cluster', () => {
+  it('a healthy cluster allows a node to go down', () => {
     for (const name of ['c1', 'w1']) expect(problems(stacked, [name])).toEqual([])
     for (const name of ['e1', 'c1', 'w1']) expect(problems(external, [name])).toEqual([])
   })
@@ -60,7 +60,7 @@ describe('C16: the rest of the cluster', () => {
       'PreflightFailed: 1 other node is not Ready: w2',
     ],
     ['a node that never registered', aMember('w2', { node: null }), 'PreflightFailed: 1 other node is not Ready: w2'],
-  ])('C16: %s', (_name, other, expected) => {
+  ])('%s', (_name, other, expected) => {
     expect(problems(replaced(stacked, other), ['w1'])).toEqual(expected === '' ? [] : [expected])
   })
 
@@ -71,7 +71,7 @@ describe('C16: the rest of the cluster', () => {
     ])
   })
 
-  it('C16: the nodes of the batch themselves may be down', () => {
+  it('the nodes of the batch themselves may be down', () => {
     expect(problems(replaced(stacked, aMember('w1', stopped)), ['w1'])).toEqual([])
   })
 
@@ -103,7 +103,7 @@ describe('C16: the rest of the cluster', () => {
   })
 })
 
-describe('C16: etcd', () => {
+describe('etcd', () => {
   it.each<[string, string, Partial<NodesObserved>, string]>([
     [
       'one of the other two is not healthy',
@@ -143,22 +143,22 @@ describe('C16: etcd', () => {
       })),
       'c3 is not a voting member of etcd',
     ],
-  ])('C16: %s', (_name, going, over, expected) => {
+  ])('%s', (_name, going, over, expected) => {
     const found = problems(stacked, [going], { over })
     expect(found).toEqual(expected === '' ? [] : [`QuorumAtRisk: ${going}: ${expected}`])
   })
 
-  it('C16: workers need no quorum check', () => {
+  it('workers need no quorum check', () => {
     expect(problems(stacked, ['w1'], { over: etcd(stacked, sick('c2')) })).toEqual([])
   })
 
-  it('C16: with an external etcd, control nodes do not, and machines of etcd do', () => {
+  it('with an external etcd, control nodes do not, and machines of etcd do', () => {
     const over = etcd(external, sick('e2'))
     expect(problems(external, ['c1'], { over })).toEqual([])
     expect(problems(external, ['e1'], { over })[0]).toContain('QuorumAtRisk')
   })
 
-  it('C16: another control node has to serve the API', () => {
+  it('another control node has to serve the API', () => {
     const over = { serving: new Set(['c1']) }
     expect(problems(external, ['c1'], { over })).toEqual(['PreflightFailed: no other control node serves the API'])
     expect(problems(external, ['e1'], { over: { serving: new Set<string>() } })).toEqual([

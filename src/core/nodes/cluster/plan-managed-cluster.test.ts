@@ -48,12 +48,12 @@ describe('the scanner', () => {
     ['Stopped', 'Stopped', 'Stopped'],
     ['Error', 'Error', 'Error'],
     ['Destroying', 'Destroying', 'Destroying'],
-  ])('P5: %s becomes %s when the cluster is well, and %s when it is not', (from, healthy, unhealthy) => {
+  ])('%s becomes %s when the cluster is well, and %s when it is not', (from, healthy, unhealthy) => {
     expect(next(from, well)).toBe(healthy)
     expect(next(from, sick)).toBe(unhealthy)
   })
 
-  it('P5: a cluster that an operation holds keeps its state, whatever its health', () => {
+  it('a cluster that an operation holds keeps its state, whatever its health', () => {
     const held = observed({ state: 'Updating', operation: holder }, sick, [aNodeOperation()])
     const { status } = planManagedCluster(held, T0)
     expect(status).toMatchObject({ state: 'Updating', operation: holder, rotation: 'Rotate' })
@@ -73,13 +73,13 @@ describe('the scanner', () => {
     expect(planManagedCluster(blind, T0).status.state).toBe('Alert')
   })
 
-  it('C28: never touches a node: all it does is to write the status, by compare-and-set', () => {
+  it('never touches a node: all it does is to write the status, by compare-and-set', () => {
     const marked = aMember('w1', { node: { mark: 'boot-0', cordon: 'ours' } })
     const { actions } = planManagedCluster(observed({ state: 'Updating' }, [...well, marked]), T0)
     expect(actions).toMatchObject([{ kind: 'SetCluster', resourceVersion: '7' }])
   })
 
-  it('C28: counts capacity, and what is out of date', () => {
+  it('counts capacity, and what is out of date', () => {
     const { status } = planManagedCluster(observed({ state: 'Running' }, [...well, aMember('w3', upToDate)]), T0)
     expect(status.capacity).toEqual({ cpu: 12, memory: '24576Mi' })
     expect(status.groups).toEqual([
@@ -95,8 +95,8 @@ describe('the scanner', () => {
   })
 })
 
-describe('P6: operations that will never end', () => {
-  it('P6: a cluster held by an operation that is gone goes to Alert, and says so', () => {
+describe('operations that will never end', () => {
+  it('a cluster held by an operation that is gone goes to Alert, and says so', () => {
     const { status, notes } = planManagedCluster(observed({ state: 'Updating', operation: holder }), T0)
     expect(status).toMatchObject({
       state: 'Alert',
@@ -107,14 +107,14 @@ describe('P6: operations that will never end', () => {
     expect(notes[0]).toMatchObject({ reason: 'OperationGone', level: 'Warning' })
   })
 
-  it('P6: an operation with the same name and another UID is not the holder', () => {
+  it('an operation with the same name and another UID is not the holder', () => {
     const namesake = aNodeOperation({}, { metadata: { name: 'roll', uid: 'op-2' } })
     expect(
       planManagedCluster(observed({ state: 'Updating', operation: holder }, well, [namesake]), T0).status.state,
     ).toBe('Alert')
   })
 
-  it('P6: so does one in the state of an operation that nobody holds; healthy, it comes back through Recovering', () => {
+  it('so does one in the state of an operation that nobody holds; healthy, it comes back through Recovering', () => {
     let status: ManagedClusterStatus = { state: 'Upgrading' }
     const seen: (string | undefined)[] = []
     for (let pass = 0; pass < 4; pass += 1) {
@@ -124,12 +124,12 @@ describe('P6: operations that will never end', () => {
     expect(seen).toEqual(['Alert', 'Recovering', 'Running', 'Running'])
   })
 
-  it('P3: a claim is dropped without touching a state that the operation did not set', () => {
+  it('a claim is dropped without touching a state that the operation did not set', () => {
     const { status } = planManagedCluster(observed({ state: 'Destroying', operation: holder }), T0)
     expect(status.state).toBe('Destroying')
   })
 
-  it('P7: a cluster is left alone while an operation that does not record its claim has not ended', () => {
+  it('a cluster is left alone while an operation that does not record its claim has not ended', () => {
     const old = aNodeOperation({}, { status: { phase: 'Running', startedAt: '2026-01-05T12:00:00Z' } })
     const { status, notes } = planManagedCluster(observed({ state: 'Updating' }, well, [old]), T0)
     expect(status.state).toBe('Updating')

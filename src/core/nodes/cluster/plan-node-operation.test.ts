@@ -30,13 +30,13 @@ const holder = {
   from: 'Running',
 } as const
 
-describe('P1, P2: taking the cluster', () => {
-  it('P2: the finalizer comes first, alone', () => {
+describe('taking the cluster', () => {
+  it('the finalizer comes first, alone', () => {
     const operation = aNodeOperation({}, { metadata: { name: 'roll', uid: 'op-1', finalizers: [] } })
     expect(enter({ operation })).toMatchObject({ actions: [{ kind: 'AddFinalizer' }], status: { phase: 'Pending' } })
   })
 
-  it('P2: one compare-and-set enters the state, before anything is touched', () => {
+  it('one compare-and-set enters the state, before anything is touched', () => {
     const { actions } = enter()
     expect(actions).toMatchObject([
       {
@@ -47,7 +47,7 @@ describe('P1, P2: taking the cluster', () => {
     ])
   })
 
-  it('P1: the loser fails without touching the cluster, and names the holder', () => {
+  it('the loser fails without touching the cluster, and names the holder', () => {
     const cluster = aManagedCluster({}, { state: 'Updating', operation: holder })
     const { actions, status } = enter({ cluster })
     expect(actions).toEqual([])
@@ -57,14 +57,14 @@ describe('P1, P2: taking the cluster', () => {
     })
   })
 
-  it('P1: an operation with the same name and another UID is a different operation', () => {
+  it('an operation with the same name and another UID is a different operation', () => {
     const cluster = aManagedCluster({}, { state: 'Updating', operation: { ...holder, name: 'roll' } })
     expect(enter({ cluster }).status.phase).toBe('Failed')
   })
 
   it.each<[string, Partial<NodesObserved>, string]>([
     [
-      'P4: a state without a transition',
+      'a state without a transition',
       { cluster: aManagedCluster({}, { state: 'Stopped' }) },
       'starts from Running, Alert',
     ],
@@ -85,12 +85,12 @@ describe('P1, P2: taking the cluster', () => {
       'cannot change offering',
     ],
     [
-      'C8: a stored disk that is smaller than one of the nodes',
+      'a stored disk that is smaller than one of the nodes',
       { cluster: withWorkers({ rootDiskSizeGB: 10 }) },
       'the disk of w1 has 20 GB and cannot shrink to 10 GB',
     ],
     [
-      'C8: a stored size for a disk that cannot be resized',
+      'a stored size for a disk that cannot be resized',
       {
         cluster: withWorkers({ rootDiskSizeGB: 40 }),
         problems: new Map([['worker', [{ field: 'rootDiskSizeGB', message: 'it is fixed', onlyForExisting: true }]]]),
@@ -98,7 +98,7 @@ describe('P1, P2: taking the cluster', () => {
       'group worker: rootDiskSizeGB: it is fixed',
     ],
     [
-      'C9: a stored group that dedicates hosts',
+      'a stored group that dedicates hosts',
       {
         cluster: withWorkers({ affinityGroups: ['d'] }),
         members: [...members, aMember('w3', { machine: { dedicationGroups: ['d'] } })],
@@ -144,7 +144,7 @@ describe('P1, P2: taking the cluster', () => {
   })
 })
 
-describe('C5: storing the settings', () => {
+describe('storing the settings', () => {
   const storing = (
     operation: Partial<NodeOperationInput['spec']>,
     now = T0,
@@ -156,13 +156,13 @@ describe('C5: storing the settings', () => {
     return planNodeOperation({ ...held, cluster: { ...held.cluster, status } }, now)
   }
 
-  it('C5: the state is entered first, then the settings are waited for', () => {
+  it('the state is entered first, then the settings are waited for', () => {
     const operation = aNodeOperation({ settingsStored: false })
     expect(enter({ operation }).actions[0]).not.toHaveProperty('status.operation.wanted')
     expect(storing({ settingsStored: false })).toMatchObject({ actions: [] })
   })
 
-  it('C5: stored settings are pinned for the run', () => {
+  it('stored settings are pinned for the run', () => {
     expect(storing({}).actions[0]).toMatchObject({
       status: {
         operation: {
@@ -172,14 +172,14 @@ describe('C5: storing the settings', () => {
     })
   })
 
-  it('C5: a requester that never comes back does not hold the cluster for ever', () => {
+  it('a requester that never comes back does not hold the cluster for ever', () => {
     const { actions } = storing({ settingsStored: false }, T0 + 30 * MINUTE)
     expect(actions[0]).toMatchObject({
       status: { operation: { outcome: { phase: 'Failed', reason: 'StoringSettings' } } },
     })
   })
 
-  it('C8: settings that break a rule are refused when they are there: nothing is begun, the cluster is given back', () => {
+  it('settings that break a rule are refused when they are there: nothing is begun, the cluster is given back', () => {
     const nodeGroups = [{ name: 'worker', type: 'worker' as const, settings: { rootDiskSizeGB: 10 } }]
     expect(storing({}, T0, { nodeGroups }).actions[0]).toMatchObject({
       status: { operation: { outcome: { phase: 'Failed', reason: 'SettingsRefused' } } },

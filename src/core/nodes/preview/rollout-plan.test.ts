@@ -349,7 +349,7 @@ describe('the preview matches the run', { timeout: 120_000 }, () => {
     return known
   }
 
-  it(`the batches of a run are those of its plan, in its order, in ${CLUSTERS} generated clusters (C13, C14, C15)`, () => {
+  it(`the batches of a run are those of its plan, in its order, in ${CLUSTERS} generated clusters`, () => {
     let waiting = 0
     let withWork = 0
     for (const seed of cases) {

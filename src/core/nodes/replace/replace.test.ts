@@ -85,7 +85,7 @@ describe('what is replaced', () => {
     expect(notes[0]?.message).toContain('1 node has an outdated image')
   })
 
-  test('L1: an image that was set on the scaling group beforehand is the target', () => {
+  test('an image that was set on the scaling group beforehand is the target', () => {
     expect(order(mixed, {}, { over: { scalingGroups: [{ name: 'worker', size: 3, settings: { image: 'a' } }] } })).toBe(
       'w2 w3',
     )
@@ -96,7 +96,7 @@ describe('what is replaced', () => {
     expect(refused?.message).toContain('upgrade the control plane first')
   })
 
-  test('L12: etcd hosts are left out if the provider cannot remove their members', () => {
+  test('etcd hosts are left out if the provider cannot remove their members', () => {
     const plan = preview(
       [...control, ...workers],
       {},
@@ -141,12 +141,12 @@ describe('order', () => {
     expect(order(workers, { maxSurge: 3 }, { over })).toBe('w1+w2 w3')
   })
 
-  test("L11: the operator's node goes last and alone, whatever its group", () => {
+  test("the operator's node goes last and alone, whatever its group", () => {
     const own = old('c1', {}, { node: { holdsOperator: true } })
     expect(order([own, ...control.slice(1), ...workers], { maxSurge: 3 })).toBe('c2 c3 w1+w2+w3 c1')
   })
 
-  test('R7: a node goes with the last service tier that it runs, and a batch holds one tier', () => {
+  test('a node goes with the last service tier that it runs, and a batch holds one tier', () => {
     const { spec } = aManagedCluster({ order: ['tier=batch', 'tier=payments'] })
     const running = (name: string, ...tiers: string[]) =>
       old(
@@ -161,13 +161,13 @@ describe('order', () => {
     )
   })
 
-  test('R2: a batch holds one node with stateful pods', () => {
+  test('a batch holds one node with stateful pods', () => {
     expect(order([old('w1', { stateful: true }), old('w2', { stateful: true }), old('w3')], { maxSurge: 3 })).toBe(
       'w1+w3 w2',
     )
   })
 
-  test('R1: a node with a long job goes later, and at the deadline at the latest', () => {
+  test('a node with a long job goes later, and at the deadline at the latest', () => {
     const busy = old('w1', { longJobs: ['ml/train'] })
     expect(order([busy, old('w2')])).toBe('w2 w1')
     expect(pass([busy], {}, T0 + 23 * 60 * MINUTE)).toMatchObject({
@@ -193,7 +193,7 @@ const inBatch = (rotation: string, drain?: DrainFacts): Member[] => [
 ]
 
 describe('a node', () => {
-  test('L7: is labelled old or updated, then draining and drained; uninitialized after a cancel', () => {
+  test('is labelled old or updated, then draining and drained; uninitialized after a cancel', () => {
     const labels = ({ actions }: NodeOperationPlan) =>
       actions.map((action) => action.kind === 'LabelNode' && action.rotation)
     expect(labels(pass([aMember('w1'), aMember('w2', upToDate)]))).toEqual(['old', 'updated'])
@@ -204,7 +204,7 @@ describe('a node', () => {
     ).toEqual(['uninitialized'])
   })
 
-  test('L9: keeps its own taints beside ours, and is cordoned in advance only with cordonAllOld', () => {
+  test('keeps its own taints beside ours, and is cordoned in advance only with cordonAllOld', () => {
     const gpu = { key: 'gpu', effect: 'NoSchedule' }
     expect(pass([aMember('w1', { node: { taints: [gpu] } })]).actions).toMatchObject([
       { taints: [gpu, ...TAINTED.taints] },
@@ -216,13 +216,13 @@ describe('a node', () => {
     ])
   })
 
-  test('L4: is drained by force after drainTimeout, also one longer than nodeTimeout', () => {
+  test('is drained by force after drainTimeout, also one longer than nodeTimeout', () => {
     expect(pass(inBatch('draining'), { batch, operation: { drainTimeout: '1h' } }).actions).toMatchObject([
       { kind: 'DrainNode', deadline: T0 + 90 * MINUTE, overrides: { onTimeout: 'Force', timeoutMs: 60 * MINUTE } },
     ])
   })
 
-  test('L16: shows its step and what it waits for in the status', () => {
+  test('shows its step and what it waits for in the status', () => {
     const { status } = pass(inBatch('draining', { outcome: 'InProgress', message: '2 pods to go' }), { batch })
     expect(status).toMatchObject({
       counts: { total: 1, inFlight: 1 },
@@ -248,7 +248,7 @@ describe('health', () => {
   }
   const passing = (passes: number) => ({ health: [{ name: 'stats', passes, message: '' }] })
 
-  test('L15: the next batch needs the bake time and consecutive passes of every check', () => {
+  test('the next batch needs the bake time and consecutive passes of every check', () => {
     const starts = (passes: number, minutes: number) =>
       stored(
         pass(
@@ -260,7 +260,7 @@ describe('health', () => {
     expect([starts(2, 4), starts(1, 5), starts(2, 5)]).toEqual([false, false, true])
   })
 
-  test('L8: a check without data pauses a drain, and holds back success after the last node', () => {
+  test('a check without data pauses a drain, and holds back success after the last node', () => {
     const paused = stored(pass(inBatch('draining'), { spec, batch }))!
     expect(pass(inBatch('draining'), { spec, holder: paused }).actions).toEqual([])
     expect(pass([aMember('w1', upToDate)], { spec, holder: { batches: 1 } }).status.message).toContain('no data')
@@ -270,7 +270,7 @@ describe('health', () => {
     ['QuorumAtRisk', control, { etcd: { ...healthyEtcd(control), ready: false } }],
     ['NoData', workers, { machinesKnown: false, machinesError: 'rate limit exceeded' }],
     ['PreflightFailed', [...workers, aMember('w4', { ...upToDate, node: { ready: false } })], {}],
-  ])('L14: %s starts nothing, and freezes after nodeTimeout', ([reason, members, over]) => {
+  ])('%s starts nothing, and freezes after nodeTimeout', ([reason, members, over]) => {
     const options = { over, holder: { holdSince: formatTimestamp(T0) } }
     expect(pass(members, options, T0 + 29 * MINUTE).actions).toEqual([])
     expect(stored(pass(members, options, T0 + 30 * MINUTE))?.freeze?.reason).toBe(reason)

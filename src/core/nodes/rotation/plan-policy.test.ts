@@ -16,7 +16,7 @@ import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import { fleetFacts } from '../schedule/waves.ts'
 import type { RotationObserved } from './model.ts'
 
-describe('R3: the target is stated once', () => {
+describe('the target is stated once', () => {
   const inPlace = { capabilities: { ...CAN_RESTART, upgrade: true } }
   test.each<[string, NodeSettings, RotationPolicy, Partial<RotationObserved>, object]>([
     ['image', V2, {}, {}, { strategy: 'Replace' }],
@@ -83,7 +83,7 @@ describe('R3: the target is stated once', () => {
   })
 })
 
-test('L2: a closed window ends an automatic operation, and does not bind a requested one', () => {
+test('a closed window ends an automatic operation, and does not bind a requested one', () => {
   const observed = heldNodes(workers(), { spec: { policy: NIGHTLY } })
   expect(planNodeOperation(observed, NOON).actions).toMatchObject([{ status: { operation: { batch: {} } } }])
   observed.operation.metadata.labels = { [Label.automatic]: 'true' }
@@ -169,7 +169,7 @@ describe('no hot loop', () => {
     }
   })
 
-  test('R1: nodes that an operation skipped come back in the next one', () => {
+  test('nodes that an operation skipped come back in the next one', () => {
     const scenario = started(V2)
     const counts = { total: 3, done: 1, skipped: 2, outOfDate: 0, inFlight: 0, failed: 0 }
     scenario.advance(scenario.end({ phase: 'Succeeded', counts }))
@@ -196,7 +196,7 @@ describe('no hot loop', () => {
   })
 })
 
-describe('R4: waves', () => {
+describe('waves', () => {
   function fleet(settings: NodeSettings = {}, triggers = [] as ReturnType<typeof aTrigger>[]) {
     const first = started(settings, { mode: 'Manual', bakeTime: '1h' })
     first.cluster.metadata.name = 'staging'

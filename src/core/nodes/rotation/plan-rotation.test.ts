@@ -31,7 +31,7 @@ function operationOf(trigger: ConfigMap, uid = 'op-1', now = T0): NodeOperation 
 const V2 = aTrigger('rotate', { image: 'v2' })
 const V1 = aTrigger('rotate', { image: 'v1' }, { resourceVersion: '2' })
 
-test('L3: the state is Freeze by default and under any freeze, and Rotate while a rollout runs', () => {
+test('the state is Freeze by default and under any freeze, and Rotate while a rollout runs', () => {
   expect(plan({})).toEqual({ actions: [], notes: [], status: { state: 'Running', rotation: 'Freeze' } })
   expect(plan({ cluster: held }).status.rotation).toBe('Rotate')
   const freezes = [{ name: 'stop', reason: 'incident' }]
@@ -40,7 +40,7 @@ test('L3: the state is Freeze by default and under any freeze, and Rotate while 
   expect(plan({ cluster }).status.rotation).toBe('Freeze')
 })
 
-describe('L4: triggers are ConfigMaps', () => {
+describe('triggers are ConfigMaps', () => {
   test('a rotate trigger sets pace, drain time and scope', () => {
     const data = {
       image: 'v2\n',
@@ -129,13 +129,13 @@ test.each([
   ['freeze', 'staging', 'for cluster staging'],
   ['freeze', '', 'no key clusterName'],
   ['pause', 'prod', 'must be rotate or freeze'],
-])('L5: a %s trigger for "%s" is ignored with an Event', (kind, clusterName, why) => {
+])('a %s trigger for "%s" is ignored with an Event', (kind, clusterName, why) => {
   const trigger = aTrigger(kind, { clusterName })
   expect([...pendingTriggers(prod, [trigger]), ...freezesFor(prod, [trigger])]).toEqual([])
   expect(ignoredTrigger(trigger, [prod])[0]?.message).toContain(why)
 })
 
-test('L6: a new request supersedes the running rotation and waits for the cluster', () => {
+test('a new request supersedes the running rotation and waits for the cluster', () => {
   const [running, next] = [operationOf(V2), operationOf(V1, 'op-2', T0 + 1)]
   expect(plan({ cluster: held, operations: [running, next] }).actions).toEqual([
     { kind: 'SupersedeOperation', operation: running, by: next.metadata.name },
@@ -144,7 +144,7 @@ test('L6: a new request supersedes the running rotation and waits for the cluste
   expect(waiting).toMatchObject({ actions: [], status: { phase: 'Pending' } })
 })
 
-test('L10: a rollback stores the former image once it holds the cluster', () => {
+test('a rollback stores the former image once it holds the cluster', () => {
   const operations = [operationOf(V1)]
   expect(plan({ operations }).actions).toEqual([])
   const [store, confirm] = plan({ cluster: held, operations }).actions
@@ -156,7 +156,7 @@ test('L10: a rollback stores the former image once it holds the cluster', () => 
   expect(confirm?.kind).toBe('ConfirmSettings')
 })
 
-test('L15: only groups with a selected node get the image', () => {
+test('only groups with a selected node get the image', () => {
   const members = [aMember('c1'), aMember('w1', { node: { labels: { role: 'kubelet' } } })]
   expect(targetGroups(prod, members, { selector: { matchLabels: { role: 'kubelet' } } })).toEqual(['worker'])
 })

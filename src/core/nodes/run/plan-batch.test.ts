@@ -56,40 +56,33 @@ const ours = { ...marked, cordon: 'ours' as const }
 const drained = { outcome: 'Drained' as const, message: '' }
 const back = { settings: { offering: 'v2', rootDiskSizeGB: 20 } }
 
-describe('C18, C20, C21, C22: the steps of a node, in order', () => {
+describe('the steps of a node, in order', () => {
   it.each<[string, MemberOptions, string]>([
-    ['C18: first the mark', {}, 'MarkNode w1'],
-    ['C18: then the cordon', { node: marked }, 'CordonNode w1'],
-    ['C18: a mark of an older boot is written anew', { node: { mark: 'boot-0', cordon: 'ours' } }, 'MarkNode w1'],
-    ['C20: then the drain', { node: ours }, 'DrainNode w1'],
-    ['C20: for as long as it takes', { node: ours, drain: { outcome: 'InProgress', message: '' } }, 'DrainNode w1'],
-    ['C21: then it is stopped', { node: ours, drain: drained }, 'StopMachine w1'],
-    ['C21: then it is changed', { node: { ...ours, ready: false }, machine: { state: 'Stopped' } }, 'ApplySettings w1'],
+    ['first the mark', {}, 'MarkNode w1'],
+    ['then the cordon', { node: marked }, 'CordonNode w1'],
+    ['a mark of an older boot is written anew', { node: { mark: 'boot-0', cordon: 'ours' } }, 'MarkNode w1'],
+    ['then the drain', { node: ours }, 'DrainNode w1'],
+    ['for as long as it takes', { node: ours, drain: { outcome: 'InProgress', message: '' } }, 'DrainNode w1'],
+    ['then it is stopped', { node: ours, drain: drained }, 'StopMachine w1'],
+    ['then it is changed', { node: { ...ours, ready: false }, machine: { state: 'Stopped' } }, 'ApplySettings w1'],
+    ['and started', { node: { ...ours, ready: false }, machine: { state: 'Stopped', ...back } }, 'StartMachine w1'],
     [
-      'C21: and started',
-      { node: { ...ours, ready: false }, machine: { state: 'Stopped', ...back } },
-      'StartMachine w1',
-    ],
-    [
-      'C22: Ready with a new boot ID: put back in use',
+      'Ready with a new boot ID: put back in use',
       { node: { ...ours, bootId: 'boot-2' }, machine: back },
       'ReleaseNode w1',
     ],
-    ['C22: and it is through', { node: { bootId: 'boot-2' }, machine: back }, 'remember []'],
+    ['and it is through', { node: { bootId: 'boot-2' }, machine: back }, 'remember []'],
   ])('%s', (_name, over, action) => {
     expect(next(over)).toEqual([action])
   })
 
-  it('C20: somebody uncordons it in the meantime: it is cordoned again before it is stopped', () => {
+  it('somebody uncordons it in the meantime: it is cordoned again before it is stopped', () => {
     expect(next({ node: marked, drain: drained })).toEqual(['CordonNode w1'])
   })
 
   it.each<[string, MemberOptions]>([
-    ['C22: a Ready with the boot ID of before is none', { node: ours, machine: back }],
-    [
-      'C22: a new boot ID without Ready is not enough',
-      { node: { ...ours, bootId: 'boot-2', ready: false }, machine: back },
-    ],
+    ['a Ready with the boot ID of before is none', { node: ours, machine: back }],
+    ['a new boot ID without Ready is not enough', { node: { ...ours, bootId: 'boot-2', ready: false }, machine: back }],
     ['a machine that is stopping is waited for', { node: ours, machine: { state: 'Stopping' } }],
     ['a machine that is starting is waited for', { node: ours, machine: { state: 'Starting', ...back } }],
     ['a machine that is not shown is waited for', { node: ours, machine: null }],
@@ -97,7 +90,7 @@ describe('C18, C20, C21, C22: the steps of a node, in order', () => {
     expect(next(over)).toEqual([])
   })
 
-  it('C22: it came back and still differs: that is a failure', () => {
+  it('it came back and still differs: that is a failure', () => {
     expect(next({ node: { ...ours, bootId: 'boot-2' } })).toEqual(['remember [w1 SettingsNotTaken]'])
   })
 
@@ -110,7 +103,7 @@ describe('C18, C20, C21, C22: the steps of a node, in order', () => {
     expect(next({ node: ours, machine: { settings }, drain: drained }, { ...entry, stopped: true })).toEqual([])
   })
 
-  it('C22: a control node has to have a healthy etcd as well', () => {
+  it('a control node has to have a healthy etcd as well', () => {
     const c1 = aMember('c1', { node: { ...ours, bootId: 'boot-2' }, machine: back })
     const others = rest.filter(({ name }) => name !== 'c1')
     const etcd = {
@@ -126,7 +119,7 @@ describe('C18, C20, C21, C22: the steps of a node, in order', () => {
     expect(told(plan([c1, ...others], { batch: ['c1'] }).actions)).toEqual(['ReleaseNode c1'])
   })
 
-  it('C21: what is applied is what the group wants, when the run began', () => {
+  it('what is applied is what the group wants, when the run began', () => {
     const holder = { wanted: [{ name: 'worker', settings: { offering: 'v2', rootDiskSizeGB: 40, image: 'i' } }] }
     const { actions } = plan(
       [...rest, aMember('w1', { node: { ...ours, ready: false }, machine: { state: 'Stopped' } })],
@@ -151,14 +144,14 @@ describe('C18, C20, C21, C22: the steps of a node, in order', () => {
   })
 })
 
-describe('C19: a node that somebody else cordoned', () => {
+describe('a node that somebody else cordoned', () => {
   const foreign = { cordon: 'foreign' as const }
   it.each<[string, MemberOptions, string[]]>([
-    ['C19: gets no mark and is drained', { node: foreign }, ['DrainNode w1']],
-    ['C19: is stopped', { node: foreign, drain: drained }, ['StopMachine w1']],
-    ['C19: gives back a mark that was written before', { node: { ...foreign, ...marked } }, ['ReleaseNode w1']],
-    ['C19: a stale Ready is not taken for a restart', { node: foreign, machine: back }, []],
-    ['C19: is through, and stays cordoned', { node: { ...foreign, bootId: 'boot-2' }, machine: back }, ['remember []']],
+    ['gets no mark and is drained', { node: foreign }, ['DrainNode w1']],
+    ['is stopped', { node: foreign, drain: drained }, ['StopMachine w1']],
+    ['gives back a mark that was written before', { node: { ...foreign, ...marked } }, ['ReleaseNode w1']],
+    ['a stale Ready is not taken for a restart', { node: foreign, machine: back }, []],
+    ['is through, and stays cordoned', { node: { ...foreign, bootId: 'boot-2' }, machine: back }, ['remember []']],
   ])('%s', (_name, over, actions) => {
     expect(next(over)).toEqual(actions)
   })
@@ -199,7 +192,7 @@ describe('machines of an external etcd', () => {
     expect(step({ machine: back }, { over: { etcd } })).toEqual([])
   })
 
-  it('C22: does not wait for a member that an earlier run left stopped, and that comes next', () => {
+  it('does not wait for a member that an earlier run left stopped, and that comes next', () => {
     const down = aMember('e2', { machine: { state: 'Stopped' } })
     const [e1, ...others] = [aMember('e1', { machine: back }), down, aMember('e3', upToDate)]
     const all = [e1!, ...others, ...rest]
@@ -208,21 +201,21 @@ describe('machines of an external etcd', () => {
   })
 })
 
-describe('C24, D6: a drain that fails', () => {
+describe('a drain that fails', () => {
   const failed = { outcome: 'Failed' as const, message: 'budget web allows none' }
   const entry: BatchNode = { name: 'w1', bootId: 'boot-1', failed: { reason: 'DrainFailed', message: 'budget web' } }
 
-  it('C24: is recorded, and the node returns to service because it never went down', () => {
+  it('is recorded, and the node returns to service because it never went down', () => {
     expect(next({ node: ours, drain: failed })).toEqual(['remember [w1 DrainFailed]'])
     expect(next({ node: ours, drain: failed }, entry)).toEqual(['ReleaseNode w1'])
     expect(next({ drain: failed }, entry)).toEqual(['remember [w1 DrainFailed] Failed DrainFailed'])
   })
 
-  it('D6: only our own cordon is taken off', () => {
+  it('only our own cordon is taken off', () => {
     expect(next({ node: { cordon: 'foreign' } }, entry)).toEqual(['remember [w1 DrainFailed] Failed DrainFailed'])
   })
 
-  it('C24: every other node of the batch that never went down is given back, those that are down are brought back', () => {
+  it('every other node of the batch that never went down is given back, those that are down are brought back', () => {
     const members = [
       ...rest,
       aMember('w1', { node: ours, drain: failed }),
@@ -251,8 +244,8 @@ describe('C24, D6: a drain that fails', () => {
   })
 })
 
-describe('C23: the deadline of a batch', () => {
-  it('C23: is nodeTimeout after the claim, and fails the nodes that are not done', () => {
+describe('the deadline of a batch', () => {
+  it('is nodeTimeout after the claim, and fails the nodes that are not done', () => {
     const over = { node: { ...ours, ready: false }, machine: { state: 'Starting' as const, ...back } }
     const members = [...rest, aMember('w1', over)]
     expect(plan(members, { batch: ['w1'] }, T0 + 29 * MINUTE).actions).toEqual([])
@@ -260,7 +253,7 @@ describe('C23: the deadline of a batch', () => {
     expect(plan(members, { batch: ['w1'] }, T0).requeueAfterMs).toBeLessThanOrEqual(5_000)
   })
 
-  it('C23: is passed to the drain', () => {
+  it('is passed to the drain', () => {
     const { actions } = plan([...rest, aMember('w1', { node: ours })], { batch: ['w1'] })
     expect(actions[0]).toMatchObject({ kind: 'DrainNode', startedAt: T0, deadline: T0 + 30 * MINUTE })
   })

@@ -46,7 +46,7 @@ const inDestroying = (observed: NodesObserved): NodesObserved => ({
 const next = (of: readonly Member[], options: HeldOptions = {}, now = T0): string[] =>
   told(planNodeOperation(inDestroying(destroying(of, options)), now).actions)
 
-describe('P4: a destroy', () => {
+describe('a destroy', () => {
   it.each<[string, readonly Member[], string[]]>([
     ['begins with the workers', members, ['TerminateMachine w1', 'TerminateMachine w2']],
     ['waits for them', gone('w1').map(terminating('w2')), []],
@@ -92,7 +92,7 @@ function terminating(name: string): (member: Member) => Member {
       : member
 }
 
-describe('P4: how a destroy ends', () => {
+describe('how a destroy ends', () => {
   const outcome = (phase: 'Succeeded' | 'Failed' | 'Cancelled') => ({ outcome: { phase, reason: phase, message: '' } })
   const ended = (phase: 'Succeeded' | 'Failed' | 'Cancelled', over: Partial<NodesObserved> = {}) => {
     const observed = inDestroying(destroying([], { holder: outcome(phase), over }))

@@ -57,7 +57,7 @@ function written(observed: NodesObserved, action: NodeAction): NodesObserved {
 
 const back = aMember('w1', { ...upToDate, node: { ...ours, bootId: 'boot-2' } })
 
-describe('C26: the end of a run', () => {
+describe('the end of a run', () => {
   it.each<[string, Member, Holder, string]>([
     [
       'success',
@@ -71,7 +71,7 @@ describe('C26: the end of a run', () => {
     ['settings put back', aMember('w1', { node: { bootId: 'boot-2' } }), failed('Restored'), 'Alert'],
     ['a cancel', aMember('w1', upToDate), cancelled, 'Running'],
     ['an early exception', aMember('w1', { node: { mark: 'boot-1' } }), failed('NoData'), 'Running'],
-  ])('C26: after %s the cluster is counted, let go and %s', (_name, w1, holder, state) => {
+  ])('after %s the cluster is counted, let go and %s', (_name, w1, holder, state) => {
     const batch = w1.node?.mark === undefined ? undefined : [entry]
     const { end } = toTheEnd(heldNodes([...control, w1], { holder, ...(batch === undefined ? {} : { batch }) }))
     const { status } = end.cluster
@@ -84,7 +84,7 @@ describe('C26: the end of a run', () => {
     expect(end.operation.metadata.finalizers).toEqual([])
   })
 
-  it('C26: nodes that are back are given back, those that are not stay cordoned and are named', () => {
+  it('nodes that are back are given back, those that are not stay cordoned and are named', () => {
     const w2 = aMember('w2', { ...upToDate, node: { ...ours, ready: false } })
     const start = heldNodes([...control, back, w2], {
       batch: [entry, { ...entry, name: 'w2' }],
@@ -97,7 +97,7 @@ describe('C26: the end of a run', () => {
     expect(end.cluster.status?.state).toBe('Alert')
   })
 
-  it('C26: nodes left marked by an earlier run are given back when they have a new boot ID, and not otherwise', () => {
+  it('nodes left marked by an earlier run are given back when they have a new boot ID, and not otherwise', () => {
     const same = aMember('w2', { ...upToDate, node: ours })
     const { actions } = toTheEnd(heldNodes([...control, back, same], { holder: cancelled }))
     expect(actions).toEqual(['ReleaseNode w1', 'SetCluster', 'RemoveFinalizer'])
@@ -113,7 +113,7 @@ describe('C26: the end of a run', () => {
     expect(again.end.operation.status?.phase).toBe('Failed')
   })
 
-  it('C26: lastError is cleared when all went well', () => {
+  it('lastError is cleared when all went well', () => {
     const holder = { outcome: { phase: 'Succeeded' as const, reason: 'Succeeded', message: '' } }
     const start = heldNodes(control.concat(aMember('w1', upToDate)), { holder })
     const status = { ...start.cluster.status, lastError: 'old' }
@@ -128,7 +128,7 @@ describe('C26: the end of a run', () => {
     expect(end.cluster.status?.lastError).toContain('left out: c1: the only control node')
   })
 
-  it('P3: a cluster that is no longer in the state the operation set is left in its state', () => {
+  it('a cluster that is no longer in the state the operation set is left in its state', () => {
     const start = heldNodes([...control, back], { holder: failed('NodeTimeout') })
     const status = { ...start.cluster.status, state: 'Destroying' as const }
     expect(toTheEnd({ ...start, cluster: { ...start.cluster, status } }).end.cluster.status?.state).toBe('Destroying')
@@ -158,10 +158,10 @@ describe('C26: the end of a run', () => {
   })
 })
 
-describe('C25: cancel', () => {
+describe('cancel', () => {
   const operation = { cancel: true }
 
-  it('C25: takes effect between two batches only', () => {
+  it('takes effect between two batches only', () => {
     const members = [...control, aMember('w1', { node: { mark: 'boot-1' } }), aMember('w2')]
     expect(kinds(planNodeOperation(heldNodes(members, { batch: [entry], operation }), T0).actions)).toEqual([
       'CordonNode w1',
@@ -170,7 +170,7 @@ describe('C25: cancel', () => {
     expect(idle).toMatchObject({ status: { operation: { outcome: { phase: 'Cancelled' } } } })
   })
 
-  it('C25: counts while the settings are still being stored; the cluster is as it was, with its last error', () => {
+  it('counts while the settings are still being stored; the cluster is as it was, with its last error', () => {
     const start = heldNodes(control, { operation: { cancel: true, settingsStored: false }, holder: { from: 'Alert' } })
     const { wanted: _none, ...holder } = start.cluster.status!.operation!
     const status = { ...start.cluster.status, operation: holder, lastError: 'before' }
@@ -188,23 +188,23 @@ describe('C25: cancel', () => {
   })
 })
 
-describe('C27: resuming with a new run', () => {
+describe('resuming with a new run', () => {
   const resumed = (members: readonly Member[]) => kinds(planNodeOperation(heldNodes(members), T0).actions)
 
-  it('C27: a node that came back after the last run is put back in use', () => {
+  it('a node that came back after the last run is put back in use', () => {
     expect(resumed([...control, back, aMember('w2')])).toEqual(['ReleaseNode w1'])
   })
 
-  it('C27: a marked node that never restarted and is no longer out of date is put back in use', () => {
+  it('a marked node that never restarted and is no longer out of date is put back in use', () => {
     expect(resumed([...control, aMember('w1', { ...upToDate, node: ours }), aMember('w2')])).toEqual(['ReleaseNode w1'])
   })
 
-  it('C27: one that is still out of date is rolled, and goes before the others', () => {
+  it('one that is still out of date is rolled, and goes before the others', () => {
     const { actions } = planNodeOperation(heldNodes([...control, aMember('w1'), aMember('w2', { node: ours })]), T0)
     expect(actions[0]).toMatchObject({ status: { operation: { batch: { nodes: [{ name: 'w2' }] } } } })
   })
 
-  it('C27: what is stopped is started, and goes first', () => {
+  it('what is stopped is started, and goes first', () => {
     const { actions } = planNodeOperation(heldNodes([...control, aMember('w1'), aMember('w2', stopped)]), T0)
     expect(actions[0]).toMatchObject({ status: { operation: { batch: { nodes: [{ name: 'w2' }] } } } })
   })

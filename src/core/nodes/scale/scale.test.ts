@@ -86,7 +86,7 @@ describe('the request', () => {
   })
 })
 
-describe('D7: scale-down', () => {
+describe('scale-down', () => {
   const scale = { group: 'worker', from: 3, to: 1, nodes: ['w2', 'w3'] }
   const removing = { holder: { scale: { ...scale, removingSince: formatTimestamp(T0) } } }
   const drain = (outcome: DrainFacts['outcome']): MemberOptions => ({

@@ -17,17 +17,17 @@ const TABLE: Readonly<Record<OperationType, Partial<Record<ClusterState, Cluster
   Destroy: { Running: 'Destroying', Alert: 'Destroying', Stopped: 'Destroying', Error: 'Destroying', Destroying: '=' },
 }
 
-describe('P4: how an operation may take a cluster', () => {
+describe('how an operation may take a cluster', () => {
   const pairs = OPERATION_TYPES.flatMap((type) => CLUSTER_STATES.map((state) => [type, state] as const))
 
-  it.each(pairs)('P4: %s from %s', (type, state) => {
+  it.each(pairs)('%s from %s', (type, state) => {
     const expected = TABLE[type][state]
     const verdict = entryOf(type, state)
     if (expected === undefined) expect(verdict.allowed).toBe(false)
     else expect(verdict).toEqual(expected === '=' ? { allowed: true } : { allowed: true, entered: expected })
   })
 
-  it('P4: a refusal says what would be allowed', () => {
+  it('a refusal says what would be allowed', () => {
     expect(entryOf('Rollout', 'Stopped')).toEqual({
       allowed: false,
       message: 'the cluster is Stopped; an operation of type Rollout starts from Running, Alert',
@@ -35,7 +35,7 @@ describe('P4: how an operation may take a cluster', () => {
   })
 })
 
-describe('P3: the state at the end', () => {
+describe('the state at the end', () => {
   const end = (over: Partial<End>): ClusterState =>
     endState({
       type: 'Rollout',
@@ -52,9 +52,9 @@ describe('P3: the state at the end', () => {
     ['Running, when the cluster is healthy', {}, 'Running'],
     ['Running after a failure too, when it is healthy', { outcome: 'Failed' }, 'Running'],
     ['Alert, when it is not', { healthy: false }, 'Alert'],
-    ['P4: as before, when nothing was begun', { giveBack: true, healthy: false, from: 'Running' }, 'Running'],
-    ['P3: as it is, when somebody else moved it', { present: 'Destroying' }, 'Destroying'],
-    ['P4: as it is, when the operation set none', { type: 'Start', entered: undefined, present: 'Error' }, 'Error'],
+    ['as before, when nothing was begun', { giveBack: true, healthy: false, from: 'Running' }, 'Running'],
+    ['as it is, when somebody else moved it', { present: 'Destroying' }, 'Destroying'],
+    ['as it is, when the operation set none', { type: 'Start', entered: undefined, present: 'Error' }, 'Error'],
     ['Stopped after a stop', { type: 'Stop', entered: 'Stopping', present: 'Stopping', healthy: false }, 'Stopped'],
     [
       'Alert after a stop that failed',

@@ -7,7 +7,7 @@ const machine = (settings: Settings) => aMember('w1', { machine: { settings } })
 
 const has: Settings = { offering: 'v1', rootDiskSizeGB: 40, affinityGroups: ['a', 'b'], image: 'i1' }
 
-describe('C12: out of date', () => {
+describe('out of date', () => {
   it.each<[string, Settings, Settings, string[]]>([
     ['another offering', has, { offering: 'v2' }, ['offering v1, wanted v2']],
     ['a smaller disk', has, { rootDiskSizeGB: 50 }, ['root disk of 40 GB, wanted 50 GB']],
@@ -25,18 +25,18 @@ describe('C12: out of date', () => {
       { offering: 'v2', rootDiskSizeGB: 50, affinityGroups: [] },
       ['offering v1, wanted v2', 'root disk of 40 GB, wanted 50 GB', 'affinity groups a, b, wanted none'],
     ],
-  ])('C12: %s', (_name, settings, wanted, reasons) => {
+  ])('%s', (_name, settings, wanted, reasons) => {
     expect(outOfDate(machine(settings), wanted)).toEqual(reasons)
   })
 
-  it('C12: dedication groups are not among the groups that are compared', () => {
+  it('dedication groups are not among the groups that are compared', () => {
     const dedicated = { ...machine(has), dedicationGroups: ['dedicated'] }
     expect(outOfDate(dedicated, { affinityGroups: ['a', 'b'] })).toEqual([])
   })
 })
 
-describe('C6: what a restart changes', () => {
-  it('C6: an image is never part of it', () => {
+describe('what a restart changes', () => {
+  it('an image is never part of it', () => {
     expect(changesOf(machine(has), { offering: 'v2', image: 'i2' })).toEqual({ offering: 'v2' })
   })
 

@@ -3,7 +3,7 @@ import { aManagedCluster } from '../../../../test/support/fixtures/node-builders
 import { nodeTimeoutMs } from './run-facts.ts'
 import { drainTimeoutOf } from './timeouts.ts'
 
-test("C23, D3: CloudStack's settings override the timeouts of the spec", () => {
+test("CloudStack's settings override the timeouts of the spec", () => {
   const configuration = {
     'cloud.kubernetes.cluster.update.node.timeout': 60,
     'cloud.kubernetes.cluster.node.drain.timeout': 20,

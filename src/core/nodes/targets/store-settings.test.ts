@@ -37,7 +37,7 @@ function refusals({
   return [...problems, ...found].map(({ reason, message }) => `${reason}: ${message}`)
 }
 
-describe('C4, C11: when settings may be stored', () => {
+describe('when settings may be stored', () => {
   it.each<[ClusterState, string | undefined]>([
     ['Running', undefined],
     ['Alert', undefined],
@@ -45,11 +45,11 @@ describe('C4, C11: when settings may be stored', () => {
     ['Stopped', undefined],
     ['Error', undefined],
     ['Destroying', 'StateRefused'],
-  ])('C4: %s: %s', (state, reason) => {
+  ])('%s: %s', (state, reason) => {
     expect(refuseStoring(aManagedCluster({}, { state }))?.reason).toBe(reason)
   })
 
-  it('C11: is refused while an operation holds the cluster, and names the operation', () => {
+  it('is refused while an operation holds the cluster, and names the operation', () => {
     const since = { startedAt: '2026-01-05T12:00:00Z', from: 'Running' as const }
     const operation = { name: 'roll', uid: 'op-1', type: 'Rollout' as const, ...since }
     expect(refuseStoring(aManagedCluster({}, { state: 'Updating', operation }))).toEqual({
@@ -59,15 +59,15 @@ describe('C4, C11: when settings may be stored', () => {
     })
   })
 
-  it('C4: not in one that is being deleted', () => {
+  it('not in one that is being deleted', () => {
     const cluster = aManagedCluster()
     const metadata = { ...cluster.metadata, deletionTimestamp: '2026-01-05T12:00:00Z' }
     expect(refuseStoring({ ...cluster, metadata })?.reason).toBe('StateRefused')
   })
 })
 
-describe('C8: disks', () => {
-  it('C8: a rollout does not shrink a disk; storing alone is fine', () => {
+describe('disks', () => {
+  it('a rollout does not shrink a disk; storing alone is fine', () => {
     expect(refusals({ settings: { rootDiskSizeGB: 10 } })).toEqual([
       'SettingsRefused: group worker: the disk of w1 has 20 GB and cannot shrink to 10 GB: want 20 GB or more',
     ])
@@ -77,7 +77,7 @@ describe('C8: disks', () => {
     expect(refusals({ settings: { rootDiskSizeGB: 30 } })).toEqual([])
   })
 
-  it('C8: a disk of fixed size is refused for nodes that exist only', () => {
+  it('a disk of fixed size is refused for nodes that exist only', () => {
     const message = 'the disk offering has a fixed size'
     const problem = { field: 'rootDiskSizeGB' as const, message, onlyForExisting: true }
     const settings = { rootDiskSizeGB: 30 }
@@ -88,14 +88,14 @@ describe('C8: disks', () => {
     expect(refusals({ problems: [{ ...problem, onlyForExisting: false }], settings, rollout: false })).toHaveLength(1)
   })
 
-  it('C8: a size that the disks have already is no change', () => {
+  it('a size that the disks have already is no change', () => {
     const problems = [{ field: 'rootDiskSizeGB' as const, message: 'fixed', onlyForExisting: true }]
     expect(refusals({ problems, settings: { rootDiskSizeGB: 20 } })).toEqual([])
   })
 })
 
-describe('C9: dedication groups', () => {
-  it('C9: are refused as input', () => {
+describe('dedication groups', () => {
+  it('are refused as input', () => {
     const members = [...stacked, aMember('w3', { machine: { dedicationGroups: ['dedicated-1'] } })]
     expect(refusals({ members, settings: { affinityGroups: ['a', 'dedicated-1'] }, rollout: false })).toEqual([
       'SettingsRefused: group worker: affinity group dedicated-1 dedicates hosts and is kept by itself: leave it out',
@@ -103,7 +103,7 @@ describe('C9: dedication groups', () => {
   })
 })
 
-describe('C10: node types that cannot lose a node', () => {
+describe('node types that cannot lose a node', () => {
   const one = [aMember('c1', upToDate), aMember('w1', upToDate), aMember('w2', upToDate)]
   const change = { offering: 'v3' }
 
@@ -141,18 +141,18 @@ describe('C10: node types that cannot lose a node', () => {
       { members: [...stacked, aMember('e1', upToDate), aMember('e2', upToDate)], group: 'etcd', settings: change },
       1,
     ],
-  ])('C10: %s', (_name, asked, refused) => {
+  ])('%s', (_name, asked, refused) => {
     expect(refusals(asked)).toHaveLength(refused)
   })
 
-  it('C10: the refusal names the node and the reason', () => {
+  it('the refusal names the node and the reason', () => {
     expect(refusals({ members: one, group: 'control', settings: change })).toEqual([
       'SettingsRefused: group control: c1 would have to be restarted: the only control node: no other serves the API meanwhile',
     ])
   })
 })
 
-describe('C6: a cluster that predates per-group settings', () => {
+describe('a cluster that predates per-group settings', () => {
   const groups = aManagedCluster({
     nodeGroups: [
       { name: 'control', type: 'control' },
@@ -164,7 +164,7 @@ describe('C6: a cluster that predates per-group settings', () => {
   const grouped = (name: string, affinityGroups: string[]) =>
     aMember(name, { ...stopped, machine: { settings: { offering: 'v1', affinityGroups } } })
 
-  it('C6: the settings of the cluster are copied to each group, so that changing one leaves the others; images never', () => {
+  it('the settings of the cluster are copied to each group, so that changing one leaves the others; images never', () => {
     const clusterWide = { offering: 'medium', rootDiskSizeGB: 20, image: 'i' }
     expect(stored({ worker: { offering: 'large' } }, { clusterWide, members: [] })).toEqual([
       { offering: 'medium', rootDiskSizeGB: 20 },
@@ -172,7 +172,7 @@ describe('C6: a cluster that predates per-group settings', () => {
     ])
   })
 
-  it('C6: affinity groups that all nodes of a group share are recorded', () => {
+  it('affinity groups that all nodes of a group share are recorded', () => {
     const members = [grouped('w1', ['a', 'b']), grouped('w2', ['b', 'a']), grouped('c1', ['x']), grouped('c2', ['y'])]
     expect(stored({ worker: { offering: 'large' } }, { members })).toEqual([
       {},
@@ -180,7 +180,7 @@ describe('C6: a cluster that predates per-group settings', () => {
     ])
   })
 
-  it('C6: only the first time: a group that leaves something open later keeps it open', () => {
+  it('only the first time: a group that leaves something open later keeps it open', () => {
     const later = groups.map((group) =>
       group.name === 'worker' ? { ...group, settings: { offering: 'large' } } : group,
     )

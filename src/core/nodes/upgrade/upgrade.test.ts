@@ -45,7 +45,7 @@ const refused = (text: string) => ({ actions: [], status: { phase: 'Failed', mes
 const stores = (operation: object) => ({ actions: [{ kind: 'SetCluster', status: { operation } }] })
 const STARTS = { actions: [{ status: { state: 'Upgrading' } }] }
 
-describe('D12: versions compare exactly', () => {
+describe('versions compare exactly', () => {
   test.for([
     ['1.28.1', '1.28.10', false],
     ['v1.28.1', '1.28.1', true],
@@ -125,7 +125,7 @@ describe('refusals', () => {
   })
 })
 
-describe('D10: resuming', () => {
+describe('resuming', () => {
   test('the target is recorded with the claim', () => {
     expect(request(ALL_OLD).actions).toMatchObject([{ status: { upgrade: { version: NEW } } }])
   })
@@ -162,13 +162,13 @@ describe('D10: resuming', () => {
 })
 
 describe('progress', () => {
-  test('D8: the next node waits until every node is Ready', () => {
+  test('the next node waits until every node is Ready', () => {
     const plan = pass([at(NEW, 'w1', { node: { ready: false } }), at(OLD, 'w2')])
     expect(plan.status.message).toContain('not Ready: w1')
     expect(plan).not.toMatchObject(stores({ batch: {} }))
   })
 
-  test('D11: a node is done only by the record of its provider, by its kubelet, and Ready', () => {
+  test('a node is done only by the record of its provider, by its kubelet, and Ready', () => {
     const next = (w1: Member) => pass([w1, at(NEW, 'w2')]).status.message
     expect(next(at(NEW, 'w1', { machine: { kubernetesVersion: OLD } }))).toBe('next: w1')
     expect(next(at(OLD, 'w1', { machine: { kubernetesVersion: NEW } }))).toBe('next: w1')
@@ -176,7 +176,7 @@ describe('progress', () => {
     expect(next(at(NEW, 'w1', { machine: { kubernetesVersion: NEW } }))).toBe('every node was up to date')
   })
 
-  test('D11: the cluster-wide step is not repeated once a control node is done', () => {
+  test('the cluster-wide step is not repeated once a control node is done', () => {
     const stage = (c1: string) => pass([at(c1, 'c1'), at(OLD, 'c2', DRAINED), at(OLD, 'c3')], { batch: ['c2'] })
     expect(stage(OLD)).toMatchObject(stores({ batch: { nodes: [{ upgrade: 'Cluster' }] } }))
     expect(stage(NEW)).toMatchObject(stores({ batch: { nodes: [{ upgrade: 'Node' }] } }))
@@ -191,11 +191,11 @@ describe('progress', () => {
     expect(pass([...['e1', 'e2', 'e3'].map((name) => aMember(name)), ...ALL_OLD]).status.message).toBe('next: c1')
   })
 
-  test('D13: an upgrade that cannot enter Upgrading changes nothing', () => {
+  test('an upgrade that cannot enter Upgrading changes nothing', () => {
     expect(request(ALL_OLD, {}, inState({ state: 'Stopped' }))).toMatchObject(refused('the cluster is Stopped'))
   })
 
-  test('D13: a failed upgrade uncordons its node before it ends, unless the provider may still be at work', () => {
+  test('a failed upgrade uncordons its node before it ends, unless the provider may still be at work', () => {
     const failed = (reason: string) =>
       pass([at(OLD, 'w1', DRAINED), at(OLD, 'w2')], {
         batch: [{ name: 'w1', bootId: 'boot-1', upgrade: 'Node', failed: { reason, message: '' } }],

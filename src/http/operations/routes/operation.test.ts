@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { playOperator } from '../../../../test/support/fakes/played-operator.ts'
+import { startFakeOperator } from '../../../../test/support/fakes/fake-operator.ts'
 import { clusterNow, makeCluster } from '../../../../test/support/fixtures/http-clusters.ts'
 import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/harness/http-world.ts'
 import { EVENTS } from '../../../api/builtin/core.ts'
@@ -11,7 +11,7 @@ let stopOperator: () => Promise<void>
 let name: string
 beforeEach(async () => {
   world = await createHttpWorld()
-  stopOperator = playOperator(world.kube)
+  stopOperator = startFakeOperator(world.kube)
   const nodeGroups = [{ name: 'workers', type: 'worker' as const, settings: { offering: 'large' } }]
   await makeCluster(world, 'prod', { spec: { nodeGroups, policy: { freeze: { reason: 'release week' } } } })
   await world.policy('looker', 'token-of-looker', { clusters: [{ names: ['*'], verbs: ['view'] }] })

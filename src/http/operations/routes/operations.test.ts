@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { playOperator } from '../../../../test/support/fakes/played-operator.ts'
+import { startFakeOperator } from '../../../../test/support/fakes/fake-operator.ts'
 import { clusterNow, makeCluster } from '../../../../test/support/fixtures/http-clusters.ts'
 import {
   createHttpWorld,
@@ -37,7 +37,7 @@ beforeEach(async () => {
   refusals = { free: [], held: [] }
   checked = []
   world = await createHttpWorld({ deps: { insight, limits: { operationStartMs: 20_000 } } })
-  stopOperator = playOperator(world.kube)
+  stopOperator = startFakeOperator(world.kube)
 })
 afterEach(async () => {
   await stopOperator()

@@ -234,9 +234,10 @@ function policy(world: World): void {
   it("gives a pod the pool's nodes, tolerations, priority, scheduler and pull policy", async () => {
     const nodeSelector = { ...NOWHERE.nodeSelector, 'kubernetes.io/hostname': 'node1' }
     const tolerations = [{ operator: 'Exists' }, { key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }]
-    const wishes = { nodeSelector, tolerations, priorityClassName: 'system-node-critical', schedulerName: 'own' }
-    await space().apply(pod('eager', wishes, { imagePullPolicy: 'Never' }))
-    for (const field of Object.keys(wishes)) await space().untilEvent('eager', new RegExp(`FieldsIgnored: .*${field}`))
+    const placement = { nodeSelector, tolerations, priorityClassName: 'system-node-critical', schedulerName: 'own' }
+    await space().apply(pod('eager', placement, { imagePullPolicy: 'Never' }))
+    for (const field of Object.keys(placement))
+      await space().untilEvent('eager', new RegExp(`FieldsIgnored: .*${field}`))
     const { spec } = await space().untilTwin(PODS, 'eager')
     expect(spec).toMatchObject({
       nodeSelector: STRICT.guests.nodeSelector,

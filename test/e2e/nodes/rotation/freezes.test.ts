@@ -40,7 +40,7 @@ describe('implicit freezes', { timeout: 300_000 }, () => {
     expect(await world.cordoned()).toEqual([])
   }
 
-  test('L13, L14: capacity gone in one zone freezes with the reason and notifies once; deleting the freeze continues', async () => {
+  test('capacity gone in one zone freezes with the reason and notifies once; deleting the freeze continues', async () => {
     await world.script({ [CLOUD_ANNOTATIONS.noRoom]: 'b' })
     const operation = await world.rotate('image', TO_V2)
     const { reason, message } = await world.frozen(operation)
@@ -61,7 +61,7 @@ describe('implicit freezes', { timeout: 300_000 }, () => {
     expect(received()).toMatchObject([{ event: 'AutoFrozen', reason }])
   })
 
-  test('L8: a health check without data freezes before any node is touched', async () => {
+  test('a health check without data freezes before any node is touched', async () => {
     const answer = (result: object[]) => json(200, { status: 'success', data: { resultType: 'vector', result } })
     await using prometheus = await startScriptedServer(answer([]))
     const check = {
@@ -89,7 +89,7 @@ describe('implicit freezes', { timeout: 300_000 }, () => {
     await expectEndsOn('v2', operation)
   })
 
-  test('R3, L10: in automatic mode an image that never boots freezes, and reverting the spec cleans up', async () => {
+  test('in automatic mode an image that never boots freezes, and reverting the spec cleans up', async () => {
     await world.script({ [CLOUD_ANNOTATIONS.neverReturns]: 'v2' })
     await world.patchCluster({ nodeTimeout: '6s', policy: { mode: 'Automatic' } })
     await world.want('workers', { image: 'v2' })
@@ -106,7 +106,7 @@ describe('implicit freezes', { timeout: 300_000 }, () => {
     expect(await world.images()).toEqual(['a:v1', 'b:v1', 'c:v1'])
   })
 
-  test('L6, L10: a trigger back to v1 supersedes the running rotation', async () => {
+  test('a trigger back to v1 supersedes the running rotation', async () => {
     await world.patchCluster({ pace: { bakeTime: '1h' } })
     const forward = await world.rotate('image', TO_V2)
     await world.until('a node is in progress', async () => (await world.images()).some((image) => image.endsWith('v2')))

@@ -5,7 +5,7 @@ import { startRotationWorld } from '../../../support/harness/rotation-world.ts'
 
 const size = { control: 0, workers: 2, etcd: 0 }
 
-test('L6, L11: edits of a trigger supersede each other exactly once, although the operator dies after each step', async () => {
+test('edits of a trigger supersede each other exactly once, although the operator dies after each step', async () => {
   await using world = await startRotationWorld({ size })
   await world.trigger('freeze', 'hold')
   const story = Promise.withResolvers<'over'>()

@@ -9,7 +9,7 @@ import { PODS } from '../../../../src/api/builtin/pod.ts'
 import { OPERATOR_NAME } from '../../../../src/api/v1alpha1/labels.ts'
 import { createInformer } from '../../../../src/kube/cache/informer.ts'
 import { getIfPresent } from '../../../../src/kube/get-if-present.ts'
-import { startNodeLaws } from '../../../support/checks/node-laws.ts'
+import { startNodeInvariants } from '../../../support/checks/node-invariants.ts'
 import { seededRandom } from '../../../support/fixtures/seeded-random.ts'
 import { HOST_KINDS } from '../../../support/harness/host-under-test.ts'
 import { ON_REAL_HOST } from '../../../support/harness/kobe.ts'
@@ -83,7 +83,7 @@ async function watchRotation({ client }: RotationWorld, signal: AbortSignal) {
   }
 }
 
-test('L4, L5, L9, L10, L11, L16, R5: 12 nodes in 3 zones go to v2, freeze, continue and roll back, under kill -9', {
+test('12 nodes in 3 zones go to v2, freeze, continue and roll back, under kill -9', {
   timeout: 900_000,
 }, async () => {
   say(`KOBE_TEST_SEED=${SEED}`)
@@ -93,7 +93,7 @@ test('L4, L5, L9, L10, L11, L16, R5: 12 nodes in 3 zones go to v2, freeze, conti
   await using cleanup = new AsyncDisposableStack()
   await world.settled()
   const allowed = { workers: 1, control: 1, pods: { web: 5, api: 2, db: 2 } }
-  const laws = cleanup.adopt(await startNodeLaws(world.client, allowed, NAMESPACE), (it) => it.stop())
+  const invariants = cleanup.adopt(await startNodeInvariants(world.client, allowed, NAMESPACE), (it) => it.stop())
   const { signal } = cleanup.adopt(new AbortController(), (it) => it.abort())
   const { seen, nodes, podUids } = await watchRotation(world, signal)
   const random = seededRandom(SEED)
@@ -155,7 +155,7 @@ test('L4, L5, L9, L10, L11, L16, R5: 12 nodes in 3 zones go to v2, freeze, conti
   const podsOnV2 = podUids()
   await expectRotated(await world.rotate('back-to-v1', { image: 'v1', maxUnavailable: '1' }), 'v1', podsOnV2)
   say(`${(await world.event('BatchDone')).message}`)
-  expect(laws.violations).toEqual([])
+  expect(invariants.violations).toEqual([])
   expect(seen.mostCordoned).toBe(1)
   expect(operator.kills).toBeGreaterThan(2)
 })

@@ -38,7 +38,7 @@ describe('workloads during a rotation', () => {
     )
   const nodeNamed = async (name: string) => (await world.nodes()).find(({ metadata }) => metadata.name === name)
 
-  test('R1, R7: tiers and long jobs go later, and drainTimeout removes a pod that blocks', async () => {
+  test('tiers and long jobs go later, and drainTimeout removes a pod that blocks', async () => {
     await runPod('train', 'worker-1', { app: 'train' })
     await runPod('unmanaged', 'worker-2', { tier: 'payments' })
     const request = { strategy: 'Replace', drainTimeout: '3s' } as const
@@ -56,7 +56,7 @@ describe('workloads during a rotation', () => {
     )
   }, 240_000)
 
-  test('R2: the machine stays until the successor of its stateful pod is Ready', async () => {
+  test('the machine stays until the successor of its stateful pod is Ready', async () => {
     const workers = async () =>
       (await world.nodes()).filter((node) => !isControlNode(node)).map(({ metadata }) => metadata.name)
     const labels = { app: 'ledger' }

@@ -30,7 +30,7 @@ async function setUp(count: number) {
 }
 
 describe.runIf(needs('kubernetes'))('a real etcd', () => {
-  test('C17: each member is asked, with a client certificate or over SSH', async () => {
+  test('each member is asked, with a client certificate or over SSH', async () => {
     const { guests, vms, cluster, secret, sshWith, members } = await setUp(3)
     const etcd = await guests.startEtcd(vms)
     const ways = [{ etcdSecretRef: await secret(guests.etcdSecret) }, { ssh: await sshWith() }]
@@ -64,7 +64,7 @@ describe.runIf(needs('kubernetes'))('a real etcd', () => {
     await expect(moveLeader(access, '1')).rejects.toThrow('bad leader transferee')
   })
 
-  test("C17: CloudStack's external etcd, which has no TLS, is asked over SSH", async () => {
+  test("CloudStack's external etcd, which has no TLS, is asked over SSH", async () => {
     const { guests, vms, sshWith, members } = await setUp(1)
     const { port } = await guests.startEtcd(vms, 'http')
     const ssh = { ...(await sshWith()), etcdCertificateDir: join(guests.dir, 'none') }
@@ -73,7 +73,7 @@ describe.runIf(needs('kubernetes'))('a real etcd', () => {
 })
 
 describe('SSH', () => {
-  test('D9: each VM is reached through its own port forwarding rule', async () => {
+  test('each VM is reached through its own port forwarding rule', async () => {
     const { guests, cluster, vms, hosts, sshWith, open, targetOf } = await setUp(3)
     cluster.vms.reverse()
     const target = targetOf(cluster, { ssh: await sshWith(), apiServerPort: await guests.startProbeStub() })

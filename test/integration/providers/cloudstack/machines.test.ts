@@ -65,7 +65,7 @@ describe('listing', () => {
     expect(await list({ projectId: 'p' })).toHaveLength(2)
   })
 
-  test('C6: the offering of the cluster is copied only while every VM has it', async () => {
+  test('the offering of the cluster is copied only while every VM has it', async () => {
     const { provider, target, vm } = await setUp()
     expect(await provider.clusterSettings!(target)).toEqual({ offering: 'small' })
     vm.offering = 'large'
@@ -123,7 +123,7 @@ describe('jobs', () => {
 })
 
 describe('settings', () => {
-  test('C12, C21: offering, disk, then affinity groups; dedication groups are kept and not compared', async () => {
+  test('offering, disk, then affinity groups; dedication groups are kept and not compared', async () => {
     const { provider, target, vm, writes } = await setUp({ state: 'Stopped', affinityGroups: ['a', 'dedicated'] })
     const settings = { offering: 'large', rootDiskSizeGB: 40, affinityGroups: ['b'] }
     expect(await provider.applySettings(target, vm.id, settings)).toMatchObject({ settings })
@@ -150,7 +150,7 @@ describe('settings', () => {
     [{ affinityGroups: ['none'] }, 'no affinity group', false],
     [{ affinityGroups: ['a'] }, 'updateKubernetesClusterAffinityGroups', true],
     [{ image: 'none' }, 'no template', false],
-  ])('C8, C9: %j is refused beforehand', async (settings, text, onlyForExisting) => {
+  ])('%j is refused beforehand', async (settings, text, onlyForExisting) => {
     const { cloud, provider, target } = await setUp({ diskOffering: 'strict' })
     cloud.guardsAffinity = true
     cloud.changesDiskOffering = true
@@ -161,7 +161,7 @@ describe('settings', () => {
 })
 
 describe('a CloudManaged cluster', () => {
-  test('P2: nothing is stopped while CloudStack runs an operation, but a stopped VM is brought back', async () => {
+  test('nothing is stopped while CloudStack runs an operation, but a stopped VM is brought back', async () => {
     const { cluster, provider, target, vm, writes } = await setUp({ state: 'Stopped' })
     cluster.state = 'Upgrading'
     await expect(provider.stop(target, cluster.vms[0]!.id)).rejects.toMatchObject(error('Refused', 'is Upgrading'))

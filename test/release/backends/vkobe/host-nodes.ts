@@ -44,8 +44,8 @@ export function hostNodeTests(world: () => VkobeWorld, ownsNodes: boolean): void
       onTestFinished(async () => {
         await world().host('delete', 'managedcluster/host')
       }, STEP_MS)
-      const brisk = { spec: { drain: { retryInterval: '1s' }, pace: { canary: 'Off' } } }
-      await world().host('patch', 'managedcluster/host', '--type=merge', `-p=${JSON.stringify(brisk)}`)
+      const fast = { spec: { drain: { retryInterval: '1s' }, pace: { canary: 'Off' } } }
+      await world().host('patch', 'managedcluster/host', '--type=merge', `-p=${JSON.stringify(fast)}`)
       await world().host('wait', 'managedcluster/host', '--for=jsonpath={.status.state}=Running', '--timeout=5m')
       const [boots, before] = [machines.boots(node).length, await webPods(space)]
       await cli('node', 'rollout', 'host', '--restart', `--node=${node}`)

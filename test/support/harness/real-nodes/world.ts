@@ -25,7 +25,7 @@ export type RealNodes = Awaited<ReturnType<typeof startRealNodes>>
 
 export const PATIENCE_MS = 600_000
 const GUIDES = { webhook: 'webhook-provider.md', reboot: 'restart-nodes.md' }
-const BRISK = { drain: { retryInterval: '1s' }, pace: { canary: 'Off' } }
+const FAST = { drain: { retryInterval: '1s' }, pace: { canary: 'Off' } }
 const namespace = 'kobe-system'
 
 function commandsOf(provider: ProviderName, heading: string): string[] {
@@ -145,14 +145,14 @@ export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, ro
           )
         const { code, output } = await cli(line)
         if (code !== 0) throw new Error(`${command}: exit code ${code}\n${output}`)
-        if (line.startsWith('cluster create')) await patchSpec(line.split(' ')[2]!, BRISK).then(untilRunning)
+        if (line.startsWith('cluster create')) await patchSpec(line.split(' ')[2]!, FAST).then(untilRunning)
       }
     },
     /** Applies the provider's example manifest under the name `lab`. */
     async register(provider: ProviderName, spec: Partial<ManagedClusterInput['spec']> = {}): Promise<void> {
       const manifest = parse(readFileSync(join(ROOT, `examples/managed-cluster-${provider}.yaml`), 'utf8'))
       manifest.metadata.name = 'lab'
-      Object.assign(manifest.spec, BRISK, spec)
+      Object.assign(manifest.spec, FAST, spec)
       if (provider === 'reboot') manifest.spec.provider.reboot = SAFE_REBOOT
       else manifest.spec.provider.webhook.url = url
       await onHost((host) => host.create(MANAGED_CLUSTERS, manifest))

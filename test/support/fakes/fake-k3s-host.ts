@@ -22,7 +22,7 @@ import { eventually } from '../run.ts'
 
 export const namespace = 'kobe-system'
 
-export interface PlayedMember {
+export interface FakeK3sMember {
   /** Name and UID of its server pod. */
   readonly pod: { readonly namespace: string; readonly name: string; readonly uid: string }
   /** Starts or stops its API server. */
@@ -31,15 +31,15 @@ export interface PlayedMember {
   setPod(state: { ready: boolean; since?: Date }): Promise<void>
 }
 
-export interface PlayedHost {
+export interface FakeK3sHost {
   readonly kubeconfig: string
   readonly client: KubeClient
   /** Waits for the member's objects, and creates its pods on `node1`. Its API server does not respond yet. */
-  schedule(member: string): Promise<PlayedMember>
+  schedule(member: string): Promise<FakeK3sMember>
   stop(): Promise<void>
 }
 
-export async function startPlayedHost(): Promise<PlayedHost> {
+export async function startFakeK3sHost(): Promise<FakeK3sHost> {
   const host = await EMBEDDED_HOST.start()
   const client = host.client()
   const { hostname, port, tls } = parseGuest(host.kubeconfig)
@@ -71,7 +71,7 @@ export async function startPlayedHost(): Promise<PlayedHost> {
       )
       const guest = await createGuest(client, member)
       servers.push(guest)
-      return await playMember(client, member, guest)
+      return await startFakeMember(client, member, guest)
     },
     async stop() {
       for (const server of servers) server.close().closeAllConnections()
@@ -103,7 +103,7 @@ async function createGuest(client: KubeClient, member: string): Promise<Server> 
   return createServer(pair, ({ url = '' }, response) => json(response, ANSWERS[url.split('?')[0] ?? ''] ?? {}))
 }
 
-async function playMember(client: KubeClient, member: string, guest: Server): Promise<PlayedMember> {
+async function startFakeMember(client: KubeClient, member: string, guest: Server): Promise<FakeK3sMember> {
   const answer = async (port: number | undefined): Promise<void> => {
     if (port === undefined) guest.close().closeAllConnections()
     else await once(guest.listen(port, '127.0.0.1'), 'listening')
@@ -135,7 +135,7 @@ async function freeNodePort(listen: (port: number | undefined) => Promise<void>)
   return port
 }
 
-async function createPod(client: KubeClient, name: string): Promise<PlayedMember['pod']> {
+async function createPod(client: KubeClient, name: string): Promise<FakeK3sMember['pod']> {
   const { metadata } = await client.get(STATEFUL_SETS, { namespace, name })
   const ref = { namespace, name: `${name}-0` }
   const pod = await client.create(PODS, {
@@ -151,7 +151,7 @@ async function createPod(client: KubeClient, name: string): Promise<PlayedMember
 
 async function setPod(
   client: KubeClient,
-  pod: PlayedMember['pod'],
+  pod: FakeK3sMember['pod'],
   { ready, since = new Date() }: { ready: boolean; since?: Date },
 ): Promise<void> {
   const lastTransitionTime = `${since.toISOString().slice(0, 19)}Z`

@@ -8,7 +8,7 @@ import {
   type SeenEvent,
   type WatchScope,
   type Write,
-} from '../../support/checks/watch-law.ts'
+} from '../../support/checks/watch-invariants.ts'
 import type { HostKind, HostUnderTest } from '../../support/harness/host-under-test.ts'
 
 const SECRETS: ResourceType<KubeObject> = {
@@ -54,7 +54,7 @@ async function makeNamespace(client: KubeClient, name: string): Promise<void> {
   await client.raw('POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
 }
 
-export function watchLawContract(kind: HostKind): void {
+export function watchInvariantsContract(kind: HostKind): void {
   let host: HostUnderTest
   let client: KubeClient
   beforeAll(async () => {
@@ -66,9 +66,9 @@ export function watchLawContract(kind: HostKind): void {
   })
 
   it('delivers every matching write to each watch, once and in order', async () => {
-    const namespace = 'law'
+    const namespace = 'watched'
     await makeNamespace(client, namespace)
-    await makeNamespace(client, 'law-other')
+    await makeNamespace(client, 'watched-other')
     const { resourceVersion } = await client.list(SECRETS, { namespace })
     const from = { namespace, resourceVersion, allowBookmarks: true }
     const open = (options: WatchOptions) => collect(client.watch(SECRETS, options))
@@ -81,7 +81,7 @@ export function watchLawContract(kind: HostKind): void {
     })
     await Promise.all([
       ...Array.from({ length: WRITERS }, (_, writer) => write(client, namespace, writer)),
-      write(client, 'law-other', 0),
+      write(client, 'watched-other', 0),
     ])
     const last = { name: SENTINEL, namespace, labels: { on: 'yes' } }
     await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata: last })

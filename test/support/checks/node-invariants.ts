@@ -24,7 +24,7 @@ export interface Allowed {
   readonly ignored?: readonly string[]
 }
 
-export interface NodeLaws extends Seen {
+export interface NodeInvariants extends Seen {
   stop(): Promise<void>
 }
 
@@ -39,7 +39,11 @@ interface Seen {
   readonly counts: { events: number }
 }
 
-export async function startNodeLaws(client: KubeClient, allowed: Allowed, namespace: string): Promise<NodeLaws> {
+export async function startNodeInvariants(
+  client: KubeClient,
+  allowed: Allowed,
+  namespace: string,
+): Promise<NodeInvariants> {
   const seen: Seen = {
     violations: [],
     most: { workers: 0, control: 0, etcdDown: 0 },

@@ -1,7 +1,7 @@
 /**
  * Checks the guarantees of every watch: events are ordered, unique, reliable and resumable, bookmarks are accurate, objects that enter or
  * leave a selector are reported, and nothing leaks from another namespace. `judgeStream` checks a stream by itself, `judgeAgainstHistory`
- * also compares it with the writes, and `WatchLaw` tracks the watches of a whole suite.
+ * also compares it with the writes, and `WatchInvariants` tracks the watches of a whole suite.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -218,7 +218,7 @@ function shown(event: SeenEvent | undefined): string {
 }
 
 /** Follows all watches of a suite. */
-export class WatchLaw {
+export class WatchInvariants {
   readonly #streams: { scope: WatchScope; events: SeenEvent[] }[] = []
 
   /** Answers a function to be called with each event of the watch, or with its raw line. */
@@ -252,7 +252,7 @@ export class WatchLaw {
   /** Throws if there was any violation. Call it at the end of a suite. */
   enforce(): void {
     const broken = this.broken()
-    if (broken.length > 0) throw new Error(`watches broke the law:\n${broken.join('\n')}`)
+    if (broken.length > 0) throw new Error(`watches violated an invariant:\n${broken.join('\n')}`)
   }
 }
 

@@ -16,9 +16,9 @@ export const DEMO = { name: 'demo', namespace: 'kobe-system' }
 export const MACHINES = { ...DEMO, name: 'machines' }
 export const PATIENCE_MS = 120_000
 
-export type BriskDemo = Awaited<ReturnType<typeof startBriskDemo>>
+export type FastDemo = Awaited<ReturnType<typeof startFastDemo>>
 
-export async function startBriskDemo(cleanup: AsyncDisposableStack, options: TestKobeOptions = {}) {
+export async function startFastDemo(cleanup: AsyncDisposableStack, options: TestKobeOptions = {}) {
   const kobe = cleanup.adopt(createTestKobe(options), (it) => it.dispose())
   await kobe.up(['--demo', 'nodes', '--no-pool', '--memory'])
   const client = cleanup.adopt(createKubeClient({ kubeconfigPath: kobe.hostKubeconfig }), (it) => it.close())

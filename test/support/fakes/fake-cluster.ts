@@ -9,7 +9,7 @@ import { createMemoryKube } from './memory-kube.ts'
 
 const ready = () => [{ type: 'Ready', status: 'True' }]
 
-export function createPlayedCluster() {
+export function createFakeCluster() {
   const kube = createMemoryKube()
   const nodes = new Map<string, Node>()
   const pods = new Map<string, ClusterPod>()

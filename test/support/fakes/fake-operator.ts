@@ -41,7 +41,7 @@ const observed = (cluster: ManagedCluster, operation: NodeOperation): NodesObser
 })
 
 /** Starts reconciling, and returns a function that stops it. */
-export function playOperator(kube: MemoryKube): () => Promise<void> {
+export function startFakeOperator(kube: MemoryKube): () => Promise<void> {
   const client = kube.replica()
   let passes: Promise<void> = Promise.resolve()
   const look = (): void => {

@@ -15,11 +15,11 @@ import type { KubeClient } from '../../src/kube/client/client.ts'
 import { refOf } from '../../src/kube/client/request-path.ts'
 
 /** Listens on `ip`, an address of this machine. Returns the function that stops it. */
-export async function playMembers(client: KubeClient, namespace: string, ip: string): Promise<() => void> {
+export async function startFakeMembers(client: KubeClient, namespace: string, ip: string): Promise<() => void> {
   const stop = new AbortController()
   const server = createServer((_request, response) => {
     response.setHeader('content-type', 'application/json')
-    response.end(JSON.stringify({ metadata: { name: 'kube-system', uid: 'played' } }))
+    response.end(JSON.stringify({ metadata: { name: 'kube-system', uid: 'fake' } }))
   })
   await once(server.listen({ host: ip, port: API_PORT, signal: stop.signal }), 'listening')
 

@@ -8,7 +8,7 @@ import {
   type SeenEvent,
   scopeOfPath,
   type Write,
-} from './watch-law.ts'
+} from './watch-invariants.ts'
 
 interface Thing {
   metadata: { name: string; namespace: string; uid: string; resourceVersion: string; labels: { on: string } }
@@ -18,10 +18,10 @@ const SCOPE = { name: 'things', namespace: 'n', from: 0n }
 const isOn = (object: unknown): boolean => (object as Thing).metadata.labels.on === 'yes'
 
 /** Builds a valid history from arbitrary requests, each of which creates, changes or deletes one of four objects. */
-function historyOf(wishes: readonly { name: number; remove: boolean; on: boolean }[]): Write[] {
+function historyOf(steps: readonly { name: number; remove: boolean; on: boolean }[]): Write[] {
   const uids = new Map<string, string>()
   let revision = 10
-  return wishes.map(({ name: number, remove, on }) => {
+  return steps.map(({ name: number, remove, on }) => {
     const name = `thing-${number}`
     const known = uids.get(name)
     const type = known === undefined ? 'ADDED' : remove ? 'DELETED' : 'MODIFIED'
@@ -67,7 +67,7 @@ const TAMPERINGS: Readonly<Record<string, (events: readonly SeenEvent[], at: num
   'an event after an error': (events, at) => events.toSpliced(at, 0, { type: 'ERROR', object: { kind: 'Status' } }),
 }
 
-describe('the law against a history', () => {
+describe('the invariants against a history', () => {
   it('accepts what was written, with bookmarks between', () => {
     fc.assert(
       fc.property(histories, (history) => {
@@ -125,7 +125,7 @@ describe('the law against a history', () => {
   })
 })
 
-describe('the law on one stream', () => {
+describe('the invariants on one stream', () => {
   const thing = (name: string, revision: number): Thing => ({
     metadata: { name, namespace: 'n', uid: `u-${name}`, resourceVersion: String(revision), labels: { on: 'yes' } },
   })
