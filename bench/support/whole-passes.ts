@@ -82,9 +82,9 @@ function betweenBatches(scheduling: SchedulingFacts): NodesObserved {
   )
   const workloads = scheduling.deployments!.slice(0, 1_500).map(({ metadata: { uid } }) => ({ uid, ready: REPLICAS }))
   const evicted = workloads.map(({ uid }) => ({ uid: `${uid}-1` }))
-  const holder = { batches: 1, done: BATCH, workloads, evicted, soakUntil: new Date(T0).toISOString() }
+  const lock = { batches: 1, done: BATCH, workloads, evicted, soakUntil: new Date(T0).toISOString() }
   const members = [aMember('c1', upToDate), ...workers]
-  return withPods(heldNodes(members, { operation: { maxUnavailable: BATCH }, holder }), scheduling)
+  return withPods(heldNodes(members, { operation: { maxUnavailable: BATCH }, lock }), scheduling)
 }
 
 function afterWrite(observed: NodesObserved): NodesObserved {

@@ -85,7 +85,7 @@ const ScaleSchema = object('What a Scale does, fixed when it acquired the cluste
   ),
 })
 
-const HolderSchema = object('The operation that holds the cluster.', {
+const LockSchema = object('The operation that holds the cluster.', {
   name: name('Name of the NodeOperation.'),
   uid: name('UID of the NodeOperation.'),
   type: choice(OPERATION_TYPES, 'Operation type.'),
@@ -165,7 +165,7 @@ const GroupStatusSchema = object('Observed state of one group.', {
 export const ManagedClusterStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster. Changed only by compare-and-set.')),
-  operation: optional(HolderSchema),
+  operation: optional(LockSchema),
   replacements: optional(
     keyedList('Replacements that are not complete yet.', ReplacementSchema, ['name'], { maxItems: 4 * MAX_BATCH }),
   ),
@@ -258,8 +258,8 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
 })
 
 export type ManagedClusterStatus = Static<typeof ManagedClusterStatusSchema>
-export type OperationHolder = Static<typeof HolderSchema>
+export type OperationLock = Static<typeof LockSchema>
 export type Batch = Static<typeof BatchSchema>
 export type BatchNode = Static<typeof BatchNodeSchema>
 export type GroupStatus = Static<typeof GroupStatusSchema>
-export type Outcome = NonNullable<OperationHolder['outcome']>
+export type Outcome = NonNullable<OperationLock['outcome']>

@@ -33,7 +33,7 @@ export type {
   BatchNode,
   GroupStatus,
   ManagedClusterStatus,
-  OperationHolder,
+  OperationLock,
   Outcome,
 } from './managed-cluster-status.ts'
 

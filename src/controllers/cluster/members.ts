@@ -7,17 +7,17 @@ import type { NodeGroup, NodeType } from '../../api/v1alpha1/node-group.ts'
 import type { Replacement } from '../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
-import type { ClusterFacts, Member, NodeFacts } from '../../core/nodes/model.ts'
+import type { ClusterFacts, ClusterNode, NodeFacts } from '../../core/nodes/model.ts'
 import { guardsOf } from '../../core/nodes/neighbours/guards.ts'
 import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-facts.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
 import { foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 
-type GroupedMembers = Pick<ClusterFacts, 'members' | 'ungrouped' | 'ungroupedMachines' | 'foreignMark'>
-type UngroupedMember = Omit<Member, 'group'>
+type GroupedNodes = Pick<ClusterFacts, 'members' | 'ungrouped' | 'ungroupedMachines' | 'foreignMark'>
+type UngroupedNode = Omit<ClusterNode, 'group'>
 
 interface Inventory {
   readonly machines: readonly MachineFacts[]
@@ -32,14 +32,14 @@ interface Inventory {
   readonly now: number
 }
 
-export function groupMembers(cluster: ManagedCluster, inventory: Inventory): GroupedMembers {
+export function groupMembers(cluster: ManagedCluster, inventory: Inventory): GroupedNodes {
   const { machines, nodes, now } = inventory
   const unpaired = new Map(nodes.map((node) => [node.metadata.name, node]))
   const byProviderId = new Map(nodes.map((node) => [node.spec?.providerID, node.metadata.name]))
   byProviderId.delete(undefined)
   // A machine of the batch keeps its name when its Node is deleted; otherwise it would be taken for gone and left stopped.
-  const claimed = new Map(holderOf(cluster)?.batch?.nodes.map(({ machineId, name }) => [machineId, name]))
-  const pair = (name: string, type: NodeType, node?: Node, machine?: MachineFacts): UngroupedMember =>
+  const claimed = new Map(lockOf(cluster)?.batch?.nodes.map(({ machineId, name }) => [machineId, name]))
+  const pair = (name: string, type: NodeType, node?: Node, machine?: MachineFacts): UngroupedNode =>
     omitUndefined({
       name,
       type: type === 'worker' && node !== undefined && !isWorker(node, inventory) ? 'control' : type,
@@ -73,7 +73,7 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
  */
 function isOutsider({ metadata, status }: Node, cluster: ManagedCluster): boolean {
   const { name, labels, annotations } = metadata
-  const { batch, scale } = holderOf(cluster) ?? {}
+  const { batch, scale } = lockOf(cluster) ?? {}
   const isSilent = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'Unknown')
   const isClaimed = batch?.nodes.some((entry) => entry.name === name) || scale?.nodes.includes(name)
   const isMarked = (labels?.[Label.rotation] ?? annotations?.[Annotation.cordonedBy]) !== undefined
@@ -84,22 +84,22 @@ function isOutsider({ metadata, status }: Node, cluster: ManagedCluster): boolea
  * A Node can register before it or its machine has a provider ID. The name alone does not prove that they are a pair, so until then
  * the machine stands for both, and nothing is done to the Node.
  */
-const isJoiningAs = ({ name, machine }: UngroupedMember, { metadata, spec }: Node): boolean =>
+const isJoiningAs = ({ name, machine }: UngroupedNode, { metadata, spec }: Node): boolean =>
   machine?.state === 'Creating' && name === metadata.name && !(machine.providerID && spec?.providerID)
 
 /** A node belongs to its scaling group, else to the first matching group of its type. One in the batch stays in its group even if its labels change. */
 function assignGroups(
   cluster: ManagedCluster,
-  candidates: readonly UngroupedMember[],
+  candidates: readonly UngroupedNode[],
   groups: readonly ScalingGroupFacts[] = [],
-): GroupedMembers {
-  const batch = holderOf(cluster)?.batch
+): GroupedNodes {
+  const batch = lockOf(cluster)?.batch
   const claimed = new Map(batch?.nodes.map(({ name }) => [name, batch.group]))
   const replacements = new Map<string | undefined, Replacement>(
     cluster.status?.replacements?.map((one) => [one.name, one]),
   )
-  const members: Member[] = []
-  const rest: UngroupedMember[] = []
+  const members: ClusterNode[] = []
+  const rest: UngroupedNode[] = []
   for (const one of candidates.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const group =
       claimed.get(one.name) ??
@@ -119,7 +119,7 @@ function assignGroups(
 /** A replacement is in its predecessor's group until its Node registers, and then counts as having the labels that it is about to inherit. */
 function groupBySelector(
   { spec }: ManagedCluster,
-  member: UngroupedMember,
+  member: UngroupedNode,
   replacement?: Replacement,
 ): string | undefined {
   const { node } = member
@@ -130,11 +130,11 @@ function groupBySelector(
   return groups.find(({ selector }) => fits(selector, heir))?.name
 }
 
-const reportedGroup = ({ spec }: ManagedCluster, member: UngroupedMember): NodeGroup | undefined =>
+const reportedGroup = ({ spec }: ManagedCluster, member: UngroupedNode): NodeGroup | undefined =>
   spec.nodeGroups.find(({ name, type }) => name === member.machine?.group && type === member.type)
 
 /** A machine has no labels until its Node registers. Until then, the group that its provider reports stands in for them. */
-function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedMember): string | undefined {
+function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedNode): string | undefined {
   if (member.node !== undefined) return undefined
   const group = reportedGroup(cluster, member)
   return group !== undefined && fits({ ...group.selector, matchLabels: {} }, member) ? group.name : undefined
@@ -181,6 +181,6 @@ function ownership(
     cordon,
     mark,
     markRestartId: owner?.restartId,
-    markFromEarlierRun: owner?.operation !== holderOf(cluster)?.name,
+    markFromEarlierRun: owner?.operation !== lockOf(cluster)?.name,
   }
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fakes/fake-clock.ts'
 import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../api/v1alpha1/defaults.ts'
-import type { ManagedClusterStatus, OperationHolder } from '../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus, NodeStep } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { silentLog } from '../../kube/log.ts'
@@ -81,7 +81,7 @@ const groups: NonNullable<ManagedClusterStatus['groups']> = [
   { name: 'control', type: 'control', nodes: 3, ready: 3, outOfDate: 1, unavailable: 0 },
   { name: 'workers', type: 'worker', nodes: 5, ready: 3, outOfDate: 4, unavailable: 2 },
 ]
-const holder: OperationHolder = {
+const lock: OperationLock = {
   name: 'run',
   uid: 'u',
   type: 'Rollout',
@@ -107,7 +107,7 @@ describe('the meter of managed clusters', () => {
       '{cluster="prod",managed_cluster="prod",group="control"} 1',
       '{cluster="prod",managed_cluster="prod",group="workers"} 2',
     ])
-    await world.cluster({ state: 'Updating', groups, operation: holder })
+    await world.cluster({ state: 'Updating', groups, operation: lock })
     expect(await world.scraped(budget)).toContain('{cluster="prod",managed_cluster="prod",group="workers"} 3')
     await world.cluster({ state: 'Running', groups: groups.slice(0, 1) })
     expect(await world.scraped(budget)).toEqual(['{cluster="prod",managed_cluster="prod",group="control"} 1'])
@@ -122,7 +122,7 @@ describe('the meter of managed clusters', () => {
     })
     await world.cluster({
       state: 'Updating',
-      operation: { ...holder, batch: { startedAt: '2026-01-01T00:00:00Z', group: 'workers', nodes: [] } },
+      operation: { ...lock, batch: { startedAt: '2026-01-01T00:00:00Z', group: 'workers', nodes: [] } },
     })
     for (const step of steps) {
       world.meter.planned(world.operation, at(step))
@@ -132,7 +132,7 @@ describe('the meter of managed clusters', () => {
       '{cluster="prod",managed_cluster="prod",step="Stopping"} 1',
     ])
     world.meter.planned(world.operation, { phase: 'Running' })
-    await world.cluster({ state: 'Updating', operation: holder })
+    await world.cluster({ state: 'Updating', operation: lock })
     expect((await world.scraped('kobe_node_step_duration_seconds')).filter((line) => line.startsWith('_sum'))).toEqual(
       steps.map((step) => `_sum{step="${step}"} 10`),
     )
@@ -144,13 +144,13 @@ describe('the meter of managed clusters', () => {
     await using world = await startMeter()
     await world.clock.advance(60_000)
     const batch = { startedAt: '2026-01-01T00:00:00Z', group: 'workers', nodes: [] }
-    await world.cluster({ state: 'Updating', operation: { ...holder, batch } })
+    await world.cluster({ state: 'Updating', operation: { ...lock, batch } })
     const node = { name: 'w1', group: 'workers', since: '2026-01-01T00:00:30Z' }
     world.meter.planned(world.operation, { phase: 'Running', nodes: [{ ...node, step: 'Draining' }] })
     world.meter.planned(world.operation, { phase: 'Running', nodes: [{ ...node, step: 'Failed' }] })
     world.meter.planned(world.operation, { phase: 'Failed', nodes: [{ ...node, step: 'Failed' }] })
     const outcome = { phase: 'Failed' as const, reason: 'DrainFailed', message: 'x' }
-    await world.cluster({ state: 'Updating', operation: { ...holder, batch, outcome } })
+    await world.cluster({ state: 'Updating', operation: { ...lock, batch, outcome } })
     expect(await world.scraped('kobe_node_drain_duration_seconds')).toContain('_sum{outcome="failed"} 30')
     expect(await world.scraped('kobe_node_batch_duration_seconds')).toContain('_sum{outcome="failed"} 60')
     expect(await world.scraped('kobe_node_step_duration_seconds')).not.toContain('_sum{step="Failed"} 0')

@@ -116,12 +116,12 @@ class Meter implements NodeMeter {
 
   #cluster(object: ManagedCluster, operations: Informer<NodeOperation>): void {
     const { name: cluster, namespace } = object.metadata
-    const { state = 'Created', operation: holder, freezes = [] } = object.status ?? {}
+    const { state = 'Created', operation: lock, freezes = [] } = object.status ?? {}
     for (const one of CLUSTER_STATES)
       this.#metrics.clusterState.set({ ...named(cluster), state: one }, one === state ? 1 : 0)
     const isAutoFrozen = freezes.some(({ name }) => name === freezeName(object, 'autofreeze'))
     this.#metrics.autoFrozen.set(named(cluster), isAutoFrozen ? 1 : 0)
-    this.#groups(object, holder && operations.get(namespace, holder.name)?.spec.maxUnavailable)
+    this.#groups(object, lock && operations.get(namespace, lock.name)?.spec.maxUnavailable)
     this.#batch(object)
     this.#waiting(object)
     this.#metrics.initCluster(

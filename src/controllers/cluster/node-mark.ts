@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { restartIdOf } from '../../core/nodes/state/restart.ts'
 import { momentOf, nodeTimeoutMs } from '../../core/nodes/state/run-facts.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -27,7 +27,7 @@ export function markAnnotation({ spec }: ManagedCluster): string {
 
 export function renderMark(observed: NodesObserved, bootId: string): Record<string, string> {
   const { cluster, operation } = observed
-  const until = formatTimestamp(momentOf(holderOf(cluster)?.batch?.startedAt, 0) + nodeTimeoutMs(cluster))
+  const until = formatTimestamp(momentOf(lockOf(cluster)?.batch?.startedAt, 0) + nodeTimeoutMs(cluster))
   const owner: MarkOwner = {
     cluster: objectKey(cluster),
     uid: cluster.metadata.uid,

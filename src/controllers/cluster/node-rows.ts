@@ -1,7 +1,7 @@
 /** The nodes of a cluster as rows for display. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Member } from '../../core/nodes/model.ts'
+import type { ClusterNode } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { withGroupImage } from '../../core/nodes/state/ledger.ts'
 import { replacementReasons } from '../../core/nodes/state/out-of-date.ts'
@@ -26,7 +26,7 @@ export async function nodeRows(
   )
 }
 
-function rowOf(member: Member, differences: readonly string[]): NodeRow {
+function rowOf(member: ClusterNode, differences: readonly string[]): NodeRow {
   const { name, group, type, zone, machine, node } = member
   return omitUndefined({
     name,

@@ -4,9 +4,9 @@ import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { workloadOf } from '../../core/nodes/limits/workload.ts'
-import type { ClusterFacts, EtcdFacts, Member, ObstacleFacts } from '../../core/nodes/model.ts'
+import type { ClusterFacts, ClusterNode, EtcdFacts, ObstacleFacts } from '../../core/nodes/model.ts'
 import type { Capabilities, MachineFacts } from '../../core/nodes/provider-facts.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
 import { isReplace } from '../../core/nodes/state/strategy.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
@@ -77,9 +77,9 @@ export async function observeCluster(
 }
 
 /** During a batch, when passes are frequent, only its own nodes matter. */
-function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedMembers): readonly Member[] {
+function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedNodes): readonly ClusterNode[] {
   if (session === undefined) return facts.members
-  const batch = holderOf(cluster)?.batch
+  const batch = lockOf(cluster)?.batch
   const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
   return facts.members.map((member) =>
     claimed?.has(member.name) === false
@@ -91,7 +91,7 @@ function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedMemb
   )
 }
 
-interface ObservedMembers extends Omit<ObservedCluster, 'facts'> {
+interface ObservedNodes extends Omit<ObservedCluster, 'facts'> {
   readonly facts: Omit<ClusterFacts, 'etcd' | 'serving' | 'health'>
   readonly machines: readonly MachineFacts[]
   readonly nodes: readonly Node[] | undefined
@@ -102,7 +102,7 @@ export async function observeMembers(
   deps: ControllerDeps,
   cluster: ManagedCluster,
   options: ObserveOptions = {},
-): Promise<ObservedMembers> {
+): Promise<ObservedNodes> {
   const link = deps.providerLinks.of(cluster)
   const { session, error } = await sessionOf(deps, cluster)
   const target = omitUndefined<ClusterTarget>({ ...targetOf(cluster), api: session })
@@ -114,7 +114,7 @@ export async function observeMembers(
   const machines = listed?.value ?? []
   const runsEtcd = (node: string): boolean =>
     session?.pods.get('kube-system', `etcd-${node}`)?.metadata.labels?.['component'] === 'etcd'
-  const facts = omitUndefined<ObservedMembers['facts']>({
+  const facts = omitUndefined<ObservedNodes['facts']>({
     ...groupMembers(
       cluster,
       omitUndefined({
@@ -204,24 +204,24 @@ async function readNodes(
 async function readScheduling(
   { caches }: ControllerDeps,
   cluster: ManagedCluster,
-  seen: ObservedMembers,
+  seen: ObservedNodes,
   { freshControlPlane, freshVolumes, withoutScheduling }: ObserveOptions,
 ): Promise<SchedulingFacts | undefined> {
   const { session, nodes } = seen
   if (session === undefined || nodes === undefined || withoutScheduling) return undefined
-  const holder = holderOf(cluster)
-  const operation = holder && caches.operations.get(cluster.metadata.namespace, holder.name)
+  const lock = lockOf(cluster)
+  const operation = lock && caches.operations.get(cluster.metadata.namespace, lock.name)
   const keepsMachines =
     operation !== undefined &&
     operation.spec.type !== 'Scale' &&
     !isReplace({ operation, capabilities: capabilitiesOf(seen) })
   // A lagging watch must not hide a volume from a termination. A restart loses no data, so it spares the API server the list.
-  const fresh = freshVolumes ?? (freshControlPlane === true && holder !== undefined && !keepsMachines)
-  return { ...(await session.scheduling({ fresh, isHeld: holder !== undefined })), nodes }
+  const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
+  return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined })), nodes }
 }
 
 async function readEtcd(
-  { link, target, session, facts }: ObservedMembers,
+  { link, target, session, facts }: ObservedNodes,
   freshWithinMs?: number,
 ): Promise<CallResult<EtcdFacts> | undefined> {
   if (link === undefined || session === undefined || !facts.machinesKnown) return undefined
@@ -240,7 +240,7 @@ async function isEtcdReady(client: KubeClient, path = '/readyz/etcd'): Promise<b
 }
 
 async function readServing(
-  { link, target, machines, facts }: ObservedMembers,
+  { link, target, machines, facts }: ObservedNodes,
   freshWithinMs?: number,
 ): Promise<ReadonlySet<string>> {
   const controls = machines.filter(({ type, state }) => type === 'control' && state === 'Running')

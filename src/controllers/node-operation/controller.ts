@@ -8,7 +8,7 @@ import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { planNodeOperation } from '../../core/nodes/cluster/plan-node-operation.ts'
 import { operationStatus } from '../../core/nodes/run/operation-status.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { note } from '../../core/nodes/state/step.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
@@ -43,7 +43,7 @@ export function createOperationController(deps: ControllerDeps): Controller {
   async function reconcile(operation: NodeOperation, key: string, signal: AbortSignal): Promise<ReconcileResult> {
     const cluster = deps.caches.clusters.get(operation.metadata.namespace, operation.spec.clusterRef.name)
     if (cluster === undefined) return await withoutCluster(deps, operation)
-    if (!isOpen(operation) && holderOf(cluster)?.uid !== operation.metadata.uid) return {}
+    if (!isOpen(operation) && lockOf(cluster)?.uid !== operation.metadata.uid) return {}
     const memory = memories.get(key) ?? { drains: new Drains(deps), hookJobs: new HookJobs(deps.clock) }
     memories.set(key, memory)
     const view = await observeOperation(deps, memory, { operation, cluster })

@@ -7,10 +7,10 @@ import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/
 import { planDrain } from '../../core/drain/plan-drain.ts'
 import { evictedClaims, unservedClaims } from '../../core/drain/successors.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
-import type { Member, NodesObserved } from '../../core/nodes/model.ts'
+import type { ClusterNode, NodesObserved } from '../../core/nodes/model.ts'
 import { successorWait } from '../../core/nodes/run/drain-overrides.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { BY_NODE } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
@@ -55,7 +55,7 @@ export class Drains {
   }
 
   /** The members with the state of their drains. Pods and volumes of the nodes in `fresh` are read from the API server. */
-  async observe(context: DrainContext, fresh: ReadonlySet<string>): Promise<readonly Member[]> {
+  async observe(context: DrainContext, fresh: ReadonlySet<string>): Promise<readonly ClusterNode[]> {
     const batch = batchNodes(context)
     for (const node of this.#drains.keys()) if (!batch.has(node)) this.forget(node)
     if (this.#drains.size === 0) return context.members
@@ -98,10 +98,10 @@ export class Drains {
 
   #observed(context: DrainContext): (DrainObserved & NodeDrain)[] {
     const { cluster, session, members } = context
-    const holder = holderOf(cluster)
-    const restartedAt = momentOf(holder?.batch?.drainStartedAt, 0)
+    const lock = lockOf(cluster)
+    const restartedAt = momentOf(lock?.batch?.drainStartedAt, 0)
     const shared = {
-      successorWait: holder && successorWait(runFacts(context, holder, this.#deps.clock.now())),
+      successorWait: lock && successorWait(runFacts(context, lock, this.#deps.clock.now())),
       budgets: session.budgets.list(),
       daemonSets: namesOf(session.daemonSets.list()),
     }
@@ -134,4 +134,4 @@ export class Drains {
 }
 
 const batchNodes = ({ cluster }: DrainContext): ReadonlySet<string> =>
-  new Set(holderOf(cluster)?.batch?.nodes.map(({ name }) => name))
+  new Set(lockOf(cluster)?.batch?.nodes.map(({ name }) => name))

@@ -7,7 +7,7 @@ import { jobProgress } from '../../core/node-jobs/job-progress.ts'
 import { NODE_ANNOTATION, podsOf } from '../../core/node-jobs/node-pod.ts'
 import type { HookFacts, HookJob, NodesObserved } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { BATCHES_LABEL, HOOK_COMPONENT, hookNamespaces, OPERATION_LABEL } from '../../core/nodes/state/hooks.ts'
 import { PROVIDER_PATIENCE_MS } from '../../core/nodes/state/run-facts.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -31,11 +31,11 @@ export class HookJobs {
     observed: Pick<NodesObserved, 'cluster' | 'operation' | 'capabilities'>,
     session: ClusterSession | undefined,
   ): Promise<HookFacts> {
-    const holder = holderOf(observed.cluster)
-    if (session === undefined || holder?.uid !== observed.operation.metadata.uid) return {}
-    const { uid, batches = 0 } = holder
+    const lock = lockOf(observed.cluster)
+    if (session === undefined || lock?.uid !== observed.operation.metadata.uid) return {}
+    const { uid, batches = 0 } = lock
     const labelSelector = `${OPERATION_LABEL}=${uid},${BATCHES_LABEL} in (${Math.max(0, batches - 1)},${batches})`
-    const namespaces = hookNamespaces({ observed, holder })
+    const namespaces = hookNamespaces({ observed, lock })
     if (namespaces.length === 0) return { hookJobs: new Map() }
     try {
       const lists = await Promise.all(

@@ -8,7 +8,7 @@ import type { ClusterFacts, NodesObserved } from '../../core/nodes/model.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { fleetFacts } from '../../core/nodes/schedule/waves.ts'
 import { freezesFor } from '../../core/nodes/state/freeze.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { runFacts } from '../../core/nodes/state/run-facts.ts'
 import { isReplace } from '../../core/nodes/state/strategy.ts'
@@ -116,10 +116,10 @@ async function withDrains(
   goingDown: ReadonlySet<string>,
 ): Promise<ClusterFacts> {
   const { session, facts, cluster, operation } = seen
-  const holder = holderOf(cluster)
-  if (session === undefined || holder?.uid !== operation.metadata.uid) return facts
+  const lock = lockOf(cluster)
+  if (session === undefined || lock?.uid !== operation.metadata.uid) return facts
   const observed = { ...facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
-  const optedIn = optedInWorkloads(runFacts(observed, holder, clock.now()))
+  const optedIn = optedInWorkloads(runFacts(observed, lock, clock.now()))
   const refusedRestarts = await tryRestarts(session.client, optedIn, clock.now())
   return {
     ...facts,
@@ -130,14 +130,13 @@ async function withDrains(
 
 /** The groups with the operation's settings, if obstacles matter now: before a claim, and between the batches of a rotation. */
 function groupsToCheck(seen: ObservedCluster, { operation, cluster }: OperationSubject): WantedGroup[] | undefined {
-  const holder = cluster.status?.operation
+  const lock = cluster.status?.operation
   const { nodeGroups } = cluster.spec
   if (hasEnded(operation) || !operation.spec.settingsStored) return undefined
   const rotates = isReplace({ operation, capabilities: capabilitiesOf(seen) })
-  if (holder === undefined) return rotates || operation.spec.type === 'Scale' ? nodeGroups : undefined
-  if (!rotates || holder.uid !== operation.metadata.uid || (holder.batch ?? holder.outcome ?? holder.freeze))
-    return undefined
-  return nodeGroups.map((group) => ({ ...group, ...holder.wanted?.find(({ name }) => name === group.name) }))
+  if (lock === undefined) return rotates || operation.spec.type === 'Scale' ? nodeGroups : undefined
+  if (!rotates || lock.uid !== operation.metadata.uid || (lock.batch ?? lock.outcome ?? lock.freeze)) return undefined
+  return nodeGroups.map((group) => ({ ...group, ...lock.wanted?.find(({ name }) => name === group.name) }))
 }
 
 /** Asks the provider about the stored settings, until the rollout has pinned them. */
@@ -145,10 +144,10 @@ async function validateSettings(
   { link, target, facts }: ObservedCluster,
   { operation, cluster }: OperationSubject,
 ): Promise<Pick<NodesObserved, 'problems' | 'problemsError'>> {
-  const holder = cluster.status?.operation
+  const lock = cluster.status?.operation
   const { type, settingsStored } = operation.spec
   if (type !== 'Rollout' || !settingsStored || hasEnded(operation)) return {}
-  const isPinned = holder !== undefined && (holder.uid !== operation.metadata.uid || holder.wanted !== undefined)
+  const isPinned = lock !== undefined && (lock.uid !== operation.metadata.uid || lock.wanted !== undefined)
   if (isPinned) return {}
   if (link === undefined || !facts.machinesKnown) return { problems: 'unknown' }
   const { value, error } = await link.calls.run('validateSettings', () =>

@@ -9,7 +9,7 @@ import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/sta
 import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
 import { workOf } from '../../core/nodes/batches/pick-batch.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
-import type { Member } from '../../core/nodes/model.ts'
+import type { ClusterNode } from '../../core/nodes/model.ts'
 import { MOST_PREVIEWED_NODES, placementNotes } from '../../core/nodes/preview/planned-pods.ts'
 import { workloadNotes } from '../../core/nodes/preview/planned-workloads.ts'
 import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
@@ -38,7 +38,7 @@ interface PreviewSubject {
   readonly facts: RunFacts
   readonly session: ClusterSession
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
 }
 
 export async function previewDrains(
@@ -113,11 +113,11 @@ export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): 
 
 /** Returns undefined unless the operation has just claimed its cluster and has not started on any node. */
 function factsAtStart({ observed }: OperationView, now: number): RunFacts | undefined {
-  const holder = observed.cluster.status?.operation
-  if (holder?.uid !== observed.operation.metadata.uid) return undefined
-  const isNew = holder.batch === undefined && holder.done === undefined && holder.outcome === undefined
-  const drains = holder.scale !== undefined || holder.wanted !== undefined || holder.type === 'Upgrade'
-  return isNew && drains ? runFacts(observed, holder, now) : undefined
+  const lock = observed.cluster.status?.operation
+  if (lock?.uid !== observed.operation.metadata.uid) return undefined
+  const isNew = lock.batch === undefined && lock.done === undefined && lock.outcome === undefined
+  const drains = lock.scale !== undefined || lock.wanted !== undefined || lock.type === 'Upgrade'
+  return isNew && drains ? runFacts(observed, lock, now) : undefined
 }
 
 async function previewRun(
@@ -127,7 +127,7 @@ async function previewRun(
 ): Promise<readonly Note[]> {
   const facts = { ...start, observed: { ...start.observed, refusedRestarts: await previewRestarts(start, session) } }
   const { scheduling } = facts.observed
-  const { scale } = facts.holder
+  const { scale } = facts.lock
   const work = scale === undefined ? workOf(facts) : { queue: [], leftOut: [] }
   const members =
     scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)

@@ -91,7 +91,7 @@ export interface DrainFacts {
 }
 
 /** A machine with its Node, in its group. */
-export interface Member {
+export interface ClusterNode {
   /** Name of the Node; of the machine, for one without a Node. Never changes. */
   readonly name: string
   readonly group: string
@@ -146,7 +146,7 @@ export interface FleetPeer {
 
 /** The observed state of a cluster, without its spec or operation. */
 export interface ClusterFacts {
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
   /** Read together with the machines; empty for a provider without them. */
   readonly scalingGroups?: readonly ScalingGroupFacts[] | undefined
   /** This operation's failed requests, by `requestKey`. */

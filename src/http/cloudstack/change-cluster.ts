@@ -2,7 +2,7 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
-import { holderOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
 import { cancelAsCaller, startAsCaller, storeAsCaller } from '../clusters/caller-actions.ts'
 import { visibleOperation } from '../clusters/find-cluster.ts'
@@ -40,10 +40,10 @@ const rollout = (settings: SettingsChanges | undefined, maxUnavailable = 1) =>
   omitUndefined<OperationFields>({ type: 'Rollout', settings, maxUnavailable, allowLastWorker: true })
 
 async function cancel({ services, request, principal }: Call, cluster: ManagedCluster) {
-  const holder = holderOf(cluster)
-  if (holder?.type !== 'Rollout')
+  const lock = lockOf(cluster)
+  if (lock?.type !== 'Rollout')
     throw invalidParameter('cancelrollout', `no rollout is in progress; the cluster is ${stateOf(cluster)}`)
-  await cancelAsCaller(services, request, await visibleOperation(services, principal, holder.name))
+  await cancelAsCaller(services, request, await visibleOperation(services, principal, lock.name))
   return completedJob(cluster, 'Rollout')
 }
 

@@ -3,7 +3,7 @@ import { quantityOf } from '../../api/quantity.ts'
 import type { ManagedCluster, NodeSettings, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
-import { holderOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { cloudStackTime } from '../../net/cloudstack-signature.ts'
 
 /** Clients offer scale, upgrade and stop only for this type. */
@@ -15,7 +15,7 @@ export const timeOf = (timestamp: string | undefined): string | undefined =>
 export function clusterResponse(cluster: ManagedCluster, rows: readonly NodeRow[]): object {
   const { metadata, status: { capacity, lastError, version } = {} } = cluster
   const machines = rows.filter(({ machine }) => machine !== undefined)
-  const holder = holderOf(cluster)
+  const lock = lockOf(cluster)
   return {
     id: metadata.uid,
     name: metadata.name,
@@ -35,7 +35,7 @@ export function clusterResponse(cluster: ManagedCluster, rows: readonly NodeRow[
       zonename: zone,
       isetcdnode: type === 'etcd',
     })),
-    ...(holder && { jobid: holder.uid, jobstatus: 0 }),
+    ...(lock && { jobid: lock.uid, jobstatus: 0 }),
   }
 }
 

@@ -8,7 +8,7 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OPERATION_TYPES, type OperationType } from '../../api/v1alpha1/node-phases.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { mayOnCluster } from '../../core/access/rule.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { visibleClusters } from '../clusters/find-cluster.ts'
 import { clusterResponse, timeOf } from './cluster-response.ts'
@@ -73,7 +73,7 @@ async function findJob({ services, principal }: Call, jobid: string | undefined)
 
 /** Until the cluster is released too, so that the client's next command is not refused. */
 const isPending = ({ operation }: Job, cluster: ManagedCluster | undefined): boolean =>
-  operation !== undefined && (!hasEnded(operation) || (cluster && holderOf(cluster))?.uid === operation.metadata.uid)
+  operation !== undefined && (!hasEnded(operation) || (cluster && lockOf(cluster))?.uid === operation.metadata.uid)
 
 async function resultOf({ services }: Call, { operation, type }: Job, cluster: ManagedCluster | undefined) {
   const { phase = 'Succeeded', message = '', finishedAt } = operation?.status ?? {}

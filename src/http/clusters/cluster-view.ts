@@ -5,7 +5,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster } from '../../core/access/rule.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
-import { holderOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { rotationFields } from '../rotation/rotation-view.ts'
 import type { ClusterDetail, ClusterView } from './cluster-schema.ts'
 
@@ -35,8 +35,8 @@ export function clusterView(cluster: ManagedCluster, viewer?: Principal): Cluste
 }
 
 function holderView(cluster: ManagedCluster): ClusterView['operation'] {
-  const holder = holderOf(cluster)
-  return holder === undefined ? undefined : { name: holder.name, type: holder.type, since: holder.startedAt }
+  const lock = lockOf(cluster)
+  return lock === undefined ? undefined : { name: lock.name, type: lock.type, since: lock.startedAt }
 }
 
 function lastOperation({ status }: ManagedCluster): ClusterView['lastOperation'] {

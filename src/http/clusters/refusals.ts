@@ -2,16 +2,16 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { busyMessage } from '../../core/nodes/cluster/claim-cluster.ts'
 import type { Refusal, SettingsCheck } from '../../core/nodes/state/cluster-insight.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { refuseStoring } from '../../core/nodes/targets/store-settings.ts'
 import { ApiError } from '../errors.ts'
 import type { ClusterServices } from './cluster-services.ts'
 
 /** @throws ApiError `cluster_busy`, naming the holder */
 export function requireFree(cluster: ManagedCluster): void {
-  const holder = holderOf(cluster)
-  if (holder === undefined) return
-  const detail = busyMessage(cluster, holder, ': wait for it to finish, or cancel it')
+  const lock = lockOf(cluster)
+  if (lock === undefined) return
+  const detail = busyMessage(cluster, lock, ': wait for it to finish, or cancel it')
   throw new ApiError('cluster_busy', { detail, field: 'cluster' })
 }
 

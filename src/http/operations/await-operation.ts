@@ -2,7 +2,7 @@
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { ApiError, type ApiErrorReason } from '../errors.ts'
 import { waitForObject } from '../server/wait.ts'
@@ -41,7 +41,7 @@ async function until(
 
 export function holds({ clusters }: Pick<Stores, 'clusters'>, { metadata, spec }: NodeOperation): boolean {
   const cluster = clusters.peek(spec.clusterRef.name)
-  return cluster !== undefined && holderOf(cluster)?.uid === metadata.uid
+  return cluster !== undefined && lockOf(cluster)?.uid === metadata.uid
 }
 
 /** API errors for an operation that ended before it started, by reason. */

@@ -1,7 +1,7 @@
 /** Drives a new operation until it runs on its own or is rejected. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { writeSettings } from '../clusters/store-settings.ts'
 import { ApiError } from '../errors.ts'
@@ -42,8 +42,8 @@ async function storeFor(services: Stores, operation: NodeOperation, settings: Se
   const cluster = services.clusters.peek(operation.spec.clusterRef.name)
   if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'cluster' })
   await writeSettings(services, cluster, { settings, rollout: true }, async (current) => {
-    const holder = holderOf(current)
-    if (holder?.uid !== uid || holder?.outcome !== undefined)
+    const lock = lockOf(current)
+    if (lock?.uid !== uid || lock?.outcome !== undefined)
       throw endedAlready((await services.operations.read(name)) ?? operation)
   })
 }

@@ -5,7 +5,7 @@ import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-opera
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { freezeReason } from '../../core/nodes/state/freeze.ts'
-import { holderOf } from '../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import { nodesOf, reasonOf } from './operation-view.ts'
@@ -42,14 +42,14 @@ function nodeNote({ name, step, since, message }: OperationNode): NoteView {
 
 function aroundIt(operation: NodeOperation, cluster: ManagedCluster | undefined): NoteView[] {
   const { spec, metadata } = operation
-  const holder = cluster === undefined ? undefined : holderOf(cluster)
+  const lock = cluster === undefined ? undefined : lockOf(cluster)
   const freeze = cluster && freezeReason(cluster, cluster.status?.freezes ?? [])
   const notes: (NoteView | undefined)[] = [
     cluster === undefined
       ? note('OperationGone', `there is no ManagedCluster ${spec.clusterRef.name}`, 'Warning')
       : undefined,
-    holder !== undefined && holder.uid !== metadata.uid
-      ? note('ClusterBusy', `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}`)
+    lock !== undefined && lock.uid !== metadata.uid
+      ? note('ClusterBusy', `operation ${lock.name} (${lock.type}) holds the cluster since ${lock.startedAt}`)
       : undefined,
     freeze === undefined
       ? undefined

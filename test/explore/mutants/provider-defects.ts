@@ -24,7 +24,7 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
     name: 'restarted etcd machines are forgotten',
     breaks: 'restart',
     file: 'src/core/nodes/state/restart.ts',
-    find: 'run.holder.restarted?.includes(name)',
+    find: 'run.lock.restarted?.includes(name)',
     replace: 'false',
     worlds: ['nodes-restart-etcd'],
   },

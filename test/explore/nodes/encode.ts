@@ -2,7 +2,7 @@
 
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
-import type { OperationHolder } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { SimMember } from '../../simulate/nodes/world.ts'
 import { memberNamed } from '../../simulate/nodes/world.ts'
@@ -69,7 +69,7 @@ function ofFault({ fault, now }: World): string {
 }
 
 function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): string {
-  const holder = status?.operation
+  const lock = status?.operation
   const base = [
     spec.nodeGroups.map(({ settings }) => settings.offering).join(),
     spec.policy.freeze === undefined ? '' : 'F',
@@ -81,8 +81,8 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     status?.notRestarted?.map(({ name, bootId }) => name + bootId).join(),
     status?.lastOperation === undefined ? '' : status.lastOperation.name + status.lastOperation.phase,
   ]
-  if (holder === undefined) return base.join(';')
-  const batch = holder.batch
+  if (lock === undefined) return base.join(';')
+  const batch = lock.batch
   const nodes = (batch?.nodes ?? []).map(
     ({ name, bootId, before, restoring, failed, skipped, stopped, stopRequestedAt }) =>
       [
@@ -98,24 +98,24 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
   )
   return [
     ...base,
-    holder.name,
-    holder.from,
-    age(world, holder.wanted === undefined ? holder.startedAt : undefined),
-    holder.wanted?.map(({ settings }) => settings.offering).join(),
+    lock.name,
+    lock.from,
+    age(world, lock.wanted === undefined ? lock.startedAt : undefined),
+    lock.wanted?.map(({ settings }) => settings.offering).join(),
     age(world, batch?.startedAt),
     nodes.join(','),
-    world.cluster.spec.pace.bakeTime === undefined ? '' : age(world, holder.lastBatchAt),
-    age(world, holder.holdSince),
-    holder.done ?? 0,
-    holder.restarted,
-    holder.gone,
-    ...ofRecords(world, holder),
-    (holder.skipped ?? []).map(({ name }) => name).join(),
-    holder.outcome === undefined ? '' : holder.outcome.phase + holder.outcome.reason,
+    world.cluster.spec.pace.bakeTime === undefined ? '' : age(world, lock.lastBatchAt),
+    age(world, lock.holdSince),
+    lock.done ?? 0,
+    lock.restarted,
+    lock.gone,
+    ...ofRecords(world, lock),
+    (lock.skipped ?? []).map(({ name }) => name).join(),
+    lock.outcome === undefined ? '' : lock.outcome.phase + lock.outcome.reason,
   ].join(';')
 }
 
-const ofRecords = (world: World, { batch, evicted, workloads, daemons, gaps, soakUntil, repairs }: OperationHolder) => [
+const ofRecords = (world: World, { batch, evicted, workloads, daemons, gaps, soakUntil, repairs }: OperationLock) => [
   JSON.stringify([evicted, workloads, daemons]),
   gaps?.map(({ uid, since }) => [uid, since !== undefined]),
   soakUntil && Date.parse(soakUntil) > world.now,

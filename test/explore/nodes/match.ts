@@ -17,8 +17,8 @@ export function match(world: World): Match {
     if (frozen || (!reached && open.spec.type !== 'Destroy')) return 'excused'
     return { missing: `${open.metadata.name} is ${open.status?.phase ?? 'new'}` }
   }
-  const holder = cluster.status?.operation
-  if (holder !== undefined) return { missing: `${holder.name} has ended and still holds the cluster` }
+  const lock = cluster.status?.operation
+  if (lock !== undefined) return { missing: `${lock.name} has ended and still holds the cluster` }
   const held = operations.find(({ metadata }) => (metadata.finalizers ?? []).length > 0)
   if (held !== undefined) return { missing: `${held.metadata.name} has ended and keeps its finalizer` }
   const state = cluster.status?.state ?? 'Created'

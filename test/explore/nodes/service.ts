@@ -43,15 +43,15 @@ export function* serviceDisturbances(world: World): Generator<Step<World>> {
 }
 
 export function actOnService(before: World, after: World, action: NodeAction): World {
-  const holder = before.cluster.status?.operation
-  if (before.service === undefined || holder === undefined) return after
+  const lock = before.cluster.status?.operation
+  if (before.service === undefined || lock === undefined) return after
   const scene = {
     service: before.service,
     workers: workersOf(before),
-    holder,
-    operation: before.operations.find(({ metadata }) => metadata.uid === holder.uid)!,
+    lock,
+    operation: before.operations.find(({ metadata }) => metadata.uid === lock.uid)!,
     now: before.now,
-    observe: () => withPods(before, observeOperation(before, holder.name)!),
+    observe: () => withPods(before, observeOperation(before, lock.name)!),
   }
   const { service, violations } = effectOnService(scene, action)
   return { ...after, service, violations: [...after.violations, ...violations] }

@@ -9,7 +9,7 @@ import type { NodeFacts } from '../../../src/core/nodes/model.ts'
 import { releasedNode } from '../../../src/core/nodes/preview/projected-cluster.ts'
 import type { MachineAction, NodeAction, ProviderAction } from '../../../src/core/nodes/state/action.ts'
 import { isMachineAction, isProviderAction, requestKey } from '../../../src/core/nodes/state/action.ts'
-import { holderOf } from '../../../src/core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../../src/core/nodes/state/held-cluster.ts'
 import { isHeld } from '../../../src/core/nodes/state/node-progress.ts'
 import type { Host, RotationWorld } from './world.ts'
 import { changeHost, demand, isBlocked, isLive, typeOf, works } from './world.ts'
@@ -63,7 +63,7 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
 const hostNamed = ({ hosts }: RotationWorld, name: string): Host => hosts.find((host) => host.name === name)!
 
 function stillOld({ hosts, cluster }: RotationWorld): Host[] {
-  const { wanted, skipped } = holderOf(cluster)!
+  const { wanted, skipped } = lockOf(cluster)!
   return hosts.filter(
     (host) =>
       works(host) && host.image !== wanted?.[0]?.settings.image && !skipped?.some(({ name }) => name === host.name),
@@ -159,14 +159,14 @@ function storeStatus(world: RotationWorld, status: ManagedClusterStatus): Rotati
     return demand(next, !marked, 'N4: the operation ends and leaves a cordon or a taint')
   }
   const { batch, freeze, outcome } = status.operation
-  const completesBatch = batch === undefined && freeze === undefined && holderOf(world.cluster)?.batch !== undefined
+  const completesBatch = batch === undefined && freeze === undefined && lockOf(world.cluster)?.batch !== undefined
   if (outcome?.phase === 'Succeeded' || (completesBatch && !world.config.disturbances?.includes('kill')))
     return demand(
       next,
       world.hosts.every(({ etcd }) => etcd !== 'learner'),
       'L12: it goes on before the new member votes',
     )
-  const isClaim = status.operation.batch !== undefined && holderOf(world.cluster)?.batch === undefined
+  const isClaim = status.operation.batch !== undefined && lockOf(world.cluster)?.batch === undefined
   const { cancel, supersededBy } = world.operation.spec
   return demand(
     next,

@@ -2,7 +2,7 @@
 
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
-import { holderOf } from '../../../src/core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../../src/core/nodes/state/held-cluster.ts'
 import type { App, Place } from '../../simulate/nodes/apps.ts'
 import { bindings, evictFrom, guardsAfter, START_UP_TAINT, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
 import { withService } from '../services/observe.ts'
@@ -82,7 +82,7 @@ function rulesFor(world: RotationWorld, action: NodeAction): Rule[] {
       [!holdsData(world, host.name), `N11: ${host.name} is drained although it has to stay`],
       [!works(host) || world.apps?.every((app) => app.node !== host.name || hasPlace(world, app)), 'N9: no place'],
     ]
-  const isClaimed = holderOf(world.cluster)?.batch?.nodes.some(({ name }) => name === host.name)
+  const isClaimed = lockOf(world.cluster)?.batch?.nodes.some(({ name }) => name === host.name)
   const excludes = 'add' in action && action.add?.includes('loadBalancers')
   if (action.kind !== 'TerminateMachine')
     return [[isClaimed || !excludes, 'N12: a node outside the batch loses its traffic']]
@@ -104,7 +104,7 @@ function rulesFor(world: RotationWorld, action: NodeAction): Rule[] {
 
 /** Nobody can know beforehand that a successor will be smaller, or tainted. */
 function hasPlace(world: RotationWorld, app: App): boolean {
-  const { surge, nodes = [] } = holderOf(world.cluster)?.batch ?? {}
+  const { surge, nodes = [] } = lockOf(world.cluster)?.batch ?? {}
   const outside = world.hosts
     .filter((host) => !nodes.some(({ name }) => name === host.name))
     .map((host) => ({ ...placeOf(world, host), cordoned: false }))
@@ -114,7 +114,7 @@ function hasPlace(world: RotationWorld, app: App): boolean {
 
 function statusRules(world: RotationWorld, { status }: Extract<NodeAction, { kind: 'SetCluster' }>): Rule[] {
   const { hosts, apps = [], config } = world
-  const before = holderOf(world.cluster)
+  const before = lockOf(world.cluster)
   if (status.operation === undefined) {
     const guarded = hosts.filter((host) => works(host) && Object.values(host.node?.guards ?? {}).includes('ours'))
     return [[guarded.length === 0, 'N12: the operation ends and leaves a guard']]

@@ -8,7 +8,7 @@ import type { NodeOperationPlan } from '../../../src/core/nodes/cluster/plan-nod
 import { planNodeOperation } from '../../../src/core/nodes/cluster/plan-node-operation.ts'
 import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { isProviderAction } from '../../../src/core/nodes/state/action.ts'
-import { holderOf } from '../../../src/core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../../src/core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../../src/core/nodes/state/operation.ts'
 import type { Model, Step } from '../engine/model.ts'
 import { afterCrash, afterTick, encodeService, mended } from '../services/service.ts'
@@ -138,7 +138,7 @@ function repair(world: RotationWorld): Move {
       'L2: a cancelled operation does not end',
     ],
     [
-      isOver(world) || operation.status?.phase === 'Frozen' || holderOf(world.cluster)?.outcome,
+      isOver(world) || operation.status?.phase === 'Frozen' || lockOf(world.cluster)?.outcome,
       'L13: stuck without being frozen',
     ],
     [
@@ -171,9 +171,9 @@ function repair(world: RotationWorld): Move {
 /** A soak is far shorter than a tick, so it ends while the clock stands still. */
 function endOfSoak(world: RotationWorld): Move | undefined {
   const { cluster, now } = world
-  const holder = holderOf(cluster)
-  if (holder?.soakUntil === undefined || Date.parse(holder.soakUntil) <= now) return undefined
-  const operation = { ...holder, soakUntil: new Date(now).toISOString() }
+  const lock = lockOf(cluster)
+  if (lock?.soakUntil === undefined || Date.parse(lock.soakUntil) <= now) return undefined
+  const operation = { ...lock, soakUntil: new Date(now).toISOString() }
   return ['the soak ends', { ...world, cluster: { ...cluster, status: { ...cluster.status, operation } } }]
 }
 
@@ -223,7 +223,7 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
     // A machine that disappears before the rotation has labelled its Node is indistinguishable from one that the provider never had.
     kill: () =>
       world.hosts
-        .filter((host) => isLive(host) && host.node?.labels && !holderOf(cluster)?.outcome)
+        .filter((host) => isLive(host) && host.node?.labels && !lockOf(cluster)?.outcome)
         .map(({ name }) => [`somebody terminates ${name}`, changeHost(world, name, { state: 'Terminating' })]),
   }
   return special[what]?.() ?? [[what, { ...world, troubled: true, faults: [...world.faults, what as Fault] }]]

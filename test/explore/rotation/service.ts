@@ -33,10 +33,10 @@ export function* serviceDisturbances(world: RotationWorld): Generator<Move> {
 
 export function applyWithService(world: RotationWorld, action: NodeAction): RotationWorld {
   const after = applyWithPods(world, action)
-  const holder = world.cluster.status?.operation
-  if (world.service === undefined || holder === undefined) return after
+  const lock = world.cluster.status?.operation
+  if (world.service === undefined || lock === undefined) return after
   const observe = () => observeWithPods(world)
-  const scene = { ...world, service: world.service, workers: workersOf(world), holder, observe }
+  const scene = { ...world, service: world.service, workers: workersOf(world), lock, observe }
   const { service, violations } = effectOnService(scene, action)
   return { ...after, service, violations: [...after.violations, ...violations] }
 }

@@ -5,10 +5,10 @@ import type { ManagedCluster, ManagedClusterInput } from '../../../src/api/v1alp
 import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/node-group.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../../src/base/omit-undefined.ts'
-import type { DrainFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { ClusterNode, DrainFacts, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { MachineFailure, MachineState } from '../../../src/core/nodes/provider-facts.ts'
 import type { MachineAction } from '../../../src/core/nodes/state/action.ts'
-import { holderOf } from '../../../src/core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../../src/core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../../src/core/nodes/state/operation.ts'
 import { type App, NO_GUARDS } from '../../simulate/nodes/apps.ts'
 import { T0 } from '../../support/fixtures/builders.ts'
@@ -159,7 +159,7 @@ export function initialWorld(config: RotationConfig): RotationWorld {
 }
 
 export const isOver = ({ operation, cluster }: RotationWorld): boolean =>
-  hasEnded(operation) && holderOf(cluster) === undefined
+  hasEnded(operation) && lockOf(cluster) === undefined
 
 export const isLive = ({ state }: Host): boolean => state !== 'Gone' && state !== 'Terminating'
 
@@ -208,12 +208,12 @@ export function observeRotation(world: RotationWorld): NodesObserved {
   }
 }
 
-function memberOf(world: RotationWorld, host: Host): Member {
+function memberOf(world: RotationWorld, host: Host): ClusterNode {
   const { name, zone, image, state, node } = host
   const type = typeOf(world.config)
   const isListed = state !== 'Gone' && !world.faults.includes('providerDown')
   const details = { settings: { image }, createdAt: Date.parse(host.createdAt), undisturbed: world.late?.node !== name }
-  return omitUndefined<Member>({
+  return omitUndefined<ClusterNode>({
     name,
     zone,
     type,

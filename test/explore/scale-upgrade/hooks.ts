@@ -27,10 +27,10 @@ export function hookInvariants(
   const has = (moment: string, of = node) =>
     jobs.some((job) => job.when === moment && job.state === 'Succeeded' && (!of || job.node === of))
   const isChange = node !== undefined && action.kind !== 'ReleaseNode' && when !== 'BeforeOperation'
-  const holder = action.kind === 'SetCluster' ? action.status.operation : cluster.status?.operation
-  const startsBatch = holder?.batch !== undefined && cluster.status?.operation?.batch === undefined
+  const lock = action.kind === 'SetCluster' ? action.status.operation : cluster.status?.operation
+  const startsBatch = lock?.batch !== undefined && cluster.status?.operation?.batch === undefined
   const member = members.find(({ name }) => name === node)
-  const succeeds = holder === undefined && cluster.status?.operation?.outcome?.phase === 'Succeeded'
+  const succeeds = lock === undefined && cluster.status?.operation?.outcome?.phase === 'Succeeded'
   const hasFailure = jobs.some(({ state }) => state === 'Failed')
   return {
     'H1: a node is touched before the first hook has succeeded': !isChange || has('BeforeOperation', ''),
@@ -39,7 +39,7 @@ export function hookInvariants(
     'H2: the hook after a drain finds pods': when !== 'AfterDrain' || member?.pods === 'none',
     'H3: a node goes down before its hook has succeeded': !takesNodeDown(action) || has('AfterDrain'),
     'H4: a batch begins, or the operation ends, before the last hook of a node':
-      (!startsBatch && holder !== undefined) || (touched.length === 0 && !jobs.some(isOpen)),
+      (!startsBatch && lock !== undefined) || (touched.length === 0 && !jobs.some(isOpen)),
     'H4: the last hook runs beside an earlier one':
       when !== 'AfterNode' || !jobs.some((job) => isOpen(job) && job.when !== when),
     'H5: the operation goes on after a failed hook': !hasFailure || !(startsBatch || succeeds),

@@ -1,7 +1,7 @@
 /** A cluster that is scaled or upgraded, as an immutable value, and what the planners observe of it. */
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { DrainFacts, HookJob, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { ClusterNode, DrainFacts, HookJob, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { MachineFailure } from '../../../src/core/nodes/provider-facts.ts'
 import { CAN_RESTART, observedNodes } from '../../support/fixtures/node-builders.ts'
 
@@ -22,7 +22,7 @@ export interface Config {
   readonly hooks?: true
 }
 
-export interface SimMember extends Member {
+export interface SimMember extends ClusterNode {
   /** `blocked`: a disruption budget keeps them there until the operation has ended. */
   readonly pods: 'none' | 'some' | 'blocked'
   /** What the provider is doing with it. The planners cannot see this. */
@@ -86,7 +86,7 @@ const DRAINS: Record<SimMember['pods'], DrainFacts['outcome']> = {
 
 export function observe({ config, cluster, operation, members, memory, groupSize, jobs }: World): NodesObserved {
   const { clusterStepDone = false, failures, draining } = memory
-  const seen = members.map(({ pods, job: _hidden, ...member }): Member => {
+  const seen = members.map(({ pods, job: _hidden, ...member }): ClusterNode => {
     const { machine, name } = member
     const failure = failures[machine?.id ?? '']
     return {

@@ -1,6 +1,6 @@
 /** What an action does to the workload, and N14 to N18. They are judged by the true pods, never by what the operation has stored. */
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
-import type { OperationHolder } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { DrainAction } from '../../../src/core/drain/model.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
@@ -13,7 +13,7 @@ import { changePods, isLive, isReady, minAvailableOf, readyCount, updated } from
 interface Scene {
   readonly service: Service
   readonly workers: readonly Worker[]
-  readonly holder: OperationHolder
+  readonly lock: OperationLock
   readonly operation: NodeOperation
   readonly now: number
   readonly observe: () => NodesObserved
@@ -99,7 +99,7 @@ function canRecover(scene: Scene): boolean {
 }
 
 function takeDown(scene: Scene, node: string): Effect {
-  const { service, holder, workers } = scene
+  const { service, lock, workers } = scene
   const own = service.pods.filter((pod) => pod.node === node)
   const isDaemon = service.kind === 'DaemonSet'
   if (isDaemon && !own.some(isReady)) return effect(service)
@@ -110,27 +110,27 @@ function takeDown(scene: Scene, node: string): Effect {
   return effect(next, [
     [!isDaemon && own.length > 0, `C20: ${node} goes down with a pod on it`],
     [
-      holder.batch?.surge && isShort(next) && !isOverridden(scene),
+      lock.batch?.surge && isShort(next) && !isOverridden(scene),
       `${ruleOf(service)}: ${node} is terminated although web is short`,
     ],
   ])
 }
 
-const batchOf = ({ batch }: OperationHolder): string[] => batch?.nodes.map(({ name }) => name) ?? []
+const batchOf = ({ batch }: OperationLock): string[] => batch?.nodes.map(({ name }) => name) ?? []
 
 const lacksDaemon = ({ kind, wanted, pods }: Service, name: string): boolean =>
   kind === 'DaemonSet' &&
   wanted > 0 &&
   !pods.some(({ node, state }) => node === name && (state === 'Ready' || state === 'Broken'))
 
-function store(scene: Scene, next: OperationHolder): Effect {
-  const { service, holder, workers } = scene
-  const [was, is] = [batchOf(holder), batchOf(next)]
+function store(scene: Scene, next: OperationLock): Effect {
+  const { service, lock, workers } = scene
+  const [was, is] = [batchOf(lock), batchOf(next)]
   const up = workers.filter((worker) => worker.up).map(({ name }) => name)
   // To replace a node on which the DaemonSet fails is a repair.
   const claimed = up.filter((name) => is.includes(name) && !was.includes(name) && !lacksDaemon(service, name))
-  const done = up.filter((name) => was.includes(name) && !is.includes(name) && next.done !== holder.done)
-  const succeeds = holder.outcome === undefined && next.outcome?.phase === 'Succeeded'
+  const done = up.filter((name) => was.includes(name) && !is.includes(name) && next.done !== lock.done)
+  const succeeds = lock.outcome === undefined && next.outcome?.phase === 'Succeeded'
   const deferred = next.outcome?.reason === 'DamageRemains'
   const isHeld = isAutomatic(scene) && isBelow(service, service.damage)
   const overridable: Breach[] = [
@@ -144,7 +144,7 @@ function store(scene: Scene, next: OperationHolder): Effect {
     ...(isOverridden(scene) ? [] : overridable),
     [succeeds && deferred && !isHeld, 'N17: an operation is held without cause'],
     [claimed.some((name) => isBlocked(service, name)) && hasOtherWork(scene), 'N18: a blocked worker is not the last'],
-    ...failureBreaches(scene, failureOf(holder) === undefined ? failureOf(next) : undefined),
+    ...failureBreaches(scene, failureOf(lock) === undefined ? failureOf(next) : undefined),
   ])
 }
 
@@ -154,7 +154,7 @@ const isBlocked = ({ trouble, pods }: Service, name: string): boolean =>
 const hasOtherWork = ({ service, workers }: Scene): boolean =>
   workers.some(({ name, outdated }) => outdated && !isBlocked(service, name))
 
-const failureOf = ({ outcome, freeze }: OperationHolder): string | undefined =>
+const failureOf = ({ outcome, freeze }: OperationLock): string | undefined =>
   outcome?.phase === 'Failed' ? outcome.message : freeze?.message
 
 function failureBreaches(scene: Scene, message: string | undefined): Breach[] {
@@ -170,9 +170,9 @@ function failureBreaches(scene: Scene, message: string | undefined): Breach[] {
 }
 
 function release(scene: Scene): Effect {
-  const { service, holder, operation } = scene
+  const { service, lock, operation } = scene
   const owed = Math.max(service.before ?? 0, service.damage ?? 0)
-  const isCleared = holder.outcome?.phase === 'Succeeded' && !isAutomatic(scene)
+  const isCleared = lock.outcome?.phase === 'Succeeded' && !isAutomatic(scene)
   const damage = !isCleared && isBelow(service, owed) ? owed : undefined
   const isReported = operation.status?.message?.includes(`Without a Ready pod: ${service.kind} default/web`)
   return effect({ ...service, damage, before: undefined, hadGap: false, drains: [], restarted: false }, [

@@ -74,11 +74,11 @@ const ON_NODES: ReadonlySet<NodeAction['kind']> = new Set([
 
 function checkHolder<W extends NodesWorld>(world: W, { operation, uid }: Actor, { kind }: NodeAction): W {
   if (!ON_NODES.has(kind)) return world
-  const holder = world.cluster.status?.operation
+  const lock = world.cluster.status?.operation
   return blame(
     world,
-    holder?.uid === uid,
-    `N8: ${operation} does ${kind} while ${holder?.name ?? 'nobody'} holds the cluster`,
+    lock?.uid === uid,
+    `N8: ${operation} does ${kind} while ${lock?.name ?? 'nobody'} holds the cluster`,
   )
 }
 

@@ -17,8 +17,8 @@ import {
 
 /** N1: the nodes that are unavailable, for any reason, stay within the budget. N2: the other etcd members keep the quorum. */
 export function checkStop<W extends NodesWorld>(world: W, member: SimMember): W {
-  const holder = world.cluster.status?.operation
-  if (holder?.type !== 'Rollout') return world
+  const lock = world.cluster.status?.operation
+  if (lock?.type !== 'Rollout') return world
   const down = world.members.filter(
     (other) => other.group === member.group && other.name !== member.name && isMissed(other),
   )
@@ -63,8 +63,8 @@ function budgetIn(world: NodesWorld, { type, group: name }: SimMember): number {
   if (type !== 'worker') return 1
   const group = world.cluster.spec.nodeGroups.find((candidate) => candidate.name === name)
   const workers = world.members.filter((member) => member.type === 'worker').length
-  const holder = world.cluster.status?.operation
-  const operation = world.operations.find(({ metadata }) => metadata.uid === holder?.uid)
+  const lock = world.cluster.status?.operation
+  const operation = world.operations.find(({ metadata }) => metadata.uid === lock?.uid)
   if (workers === 1) return operation?.spec.allowLastWorker === true ? 1 : 0
   const size = world.members.filter((member) => member.group === name).length
   const asked = operation?.spec.maxUnavailable ?? group?.maxUnavailable ?? 1

@@ -8,10 +8,10 @@ import { omitUndefined } from '../../../src/base/omit-undefined.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
 import type {
   ClusterFacts,
+  ClusterNode,
   DrainFacts,
   EtcdFacts,
   ManagedClusterObserved,
-  Member,
   NodeFacts,
   NodesObserved,
 } from '../../../src/core/nodes/model.ts'
@@ -82,7 +82,7 @@ interface MemberQuery {
   readonly uid: string
 }
 
-function memberFacts(world: NodesWorld, seen: Seen, { member, shown, uid }: MemberQuery): Member {
+function memberFacts(world: NodesWorld, seen: Seen, { member, shown, uid }: MemberQuery): ClusterNode {
   const { name, type, group, zone } = member
   const node = shown?.node && { ...nodeFacts(name, shown.node), ...(member.machine.hung && { conditions: LONG_DEAD }) }
   return omitUndefined({

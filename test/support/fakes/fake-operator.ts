@@ -6,7 +6,7 @@ import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.t
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { planNodeOperation } from '../../../src/core/nodes/cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { ClusterNode, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
@@ -18,7 +18,7 @@ import type { MemoryKube } from './memory-kube.ts'
 
 const FINALIZER = 'kobe.kunobi.ninja/node-operation'
 
-const worker = (name: string): Member => ({
+const worker = (name: string): ClusterNode => ({
   name,
   group: 'workers',
   type: 'worker',

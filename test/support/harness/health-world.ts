@@ -3,7 +3,7 @@ import type { Deployment, StatefulSet } from '../../../src/api/builtin/apps.ts'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
 import type { KubeObject } from '../../../src/api/resource.ts'
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
-import type { ManagedCluster, NodeHealthCheck, OperationHolder } from '../../../src/api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, NodeHealthCheck, OperationLock } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { CheckInput } from '../../../src/controllers/cluster/health/check.ts'
 import {
   type CheckResult,
@@ -11,7 +11,7 @@ import {
   type HealthMonitor,
 } from '../../../src/controllers/cluster/health/monitor.ts'
 import type { ClusterSession } from '../../../src/controllers/cluster/sessions.ts'
-import type { HealthFacts, Member } from '../../../src/core/nodes/model.ts'
+import type { ClusterNode, HealthFacts } from '../../../src/core/nodes/model.ts'
 import type { Informer } from '../../../src/kube/cache/informer.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { FakeClock } from '../fakes/fake-clock.ts'
@@ -37,9 +37,9 @@ export interface HealthWorld {
   readonly objects: Map<string, KubeObject[]>
   /** The session, or undefined if the cluster's API is unreachable. */
   session: ClusterSession | undefined
-  members: readonly Member[]
+  members: readonly ClusterNode[]
   facts: Partial<CheckInput['facts']>
-  holder: OperationHolder | undefined
+  lock: OperationLock | undefined
   input(check: CheckSpec): CheckInput
   /** Returns the facts that are currently known. */
   look(check: CheckSpec): HealthFacts
@@ -48,7 +48,7 @@ export interface HealthWorld {
   secret(name: string, data: Readonly<Record<string, string>>): Promise<void>
 }
 
-export const HOLDER: OperationHolder = {
+export const HOLDER: OperationLock = {
   name: 'run',
   uid: 'run-uid',
   type: 'Rollout',
@@ -97,7 +97,7 @@ export function createHealthWorld(): HealthWorld {
     },
     members: [aMember('w1'), aMember('w2')],
     facts: {},
-    holder: undefined,
+    lock: undefined,
     input: (check) => sightOf(world, check),
     look: (check) => monitor.results(world.input(check))[0]!,
     async settled(check) {
@@ -114,7 +114,7 @@ export function createHealthWorld(): HealthWorld {
   return world
 }
 
-function sightOf({ members, facts, holder, session }: HealthWorld, check: CheckSpec): CheckInput {
+function sightOf({ members, facts, lock, session }: HealthWorld, check: CheckSpec): CheckInput {
   const bare = {
     members,
     ungrouped: [],
@@ -124,10 +124,10 @@ function sightOf({ members, facts, holder, session }: HealthWorld, check: CheckS
     serving: new Set<string>(),
     ...facts,
   }
-  return { cluster: clusterOf(check, holder), facts: bare, session }
+  return { cluster: clusterOf(check, lock), facts: bare, session }
 }
 
-function clusterOf(check: CheckSpec, holder: OperationHolder | undefined): ManagedCluster {
+function clusterOf(check: CheckSpec, lock: OperationLock | undefined): ManagedCluster {
   const cluster = withManagedClusterDefaults({
     metadata: { name: 'prod', namespace: NAMESPACE, uid: 'prod-uid' },
     spec: {
@@ -137,5 +137,5 @@ function clusterOf(check: CheckSpec, holder: OperationHolder | undefined): Manag
       healthChecks: [check as NodeHealthCheck],
     },
   })
-  return { ...cluster, ...(holder === undefined ? {} : { status: { operation: holder } }) }
+  return { ...cluster, ...(lock === undefined ? {} : { status: { operation: lock } }) }
 }

@@ -22,12 +22,12 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
   const known = new Map<string, { readonly run: string; readonly counts: Counts }>()
   return {
     async of({ cluster }, now) {
-      const holder = cluster.status?.operation
-      if (holder === undefined) return now
+      const lock = cluster.status?.operation
+      if (lock === undefined) return now
       const key = cluster.metadata.uid
       const remembered = known.get(key)
-      if (remembered?.run === holder.uid) return remembered.counts
-      const ref = { name: holder.name, namespace: cluster.metadata.namespace ?? '' }
+      if (remembered?.run === lock.uid) return remembered.counts
+      const ref = { name: lock.name, namespace: cluster.metadata.namespace ?? '' }
       const { metadata } = await client.get(NODE_OPERATIONS, ref)
       const written = parsed(metadata.annotations?.[Annotation.troubledBefore])
       const counts = written ?? new Map([...now].slice(0, MOST_WORKLOADS))
@@ -39,7 +39,7 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
           body: { metadata: { uid: metadata.uid, annotations } },
         })
       }
-      known.set(key, { run: holder.uid, counts })
+      known.set(key, { run: lock.uid, counts })
       return counts
     },
   }

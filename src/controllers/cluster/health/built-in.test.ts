@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { aMember } from '../../../../test/support/fixtures/node-builders.ts'
 import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/harness/health-world.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 
-const BATCH: OperationHolder = {
+const BATCH: OperationLock = {
   ...HOLDER,
   batch: { startedAt: HOLDER.startedAt, group: 'worker', nodes: [{ name: 'w1' }] },
 }
@@ -41,7 +41,7 @@ describe.each<[Type, [string, (world: HealthWorld) => void, string][]]>([
       ['machines of an external etcd have no node', (world) => (world.members = [aMember('e1')]), 'well'],
       [
         'nodes of the batch',
-        (world) => Object.assign(world, { members: [aMember('w1', { node: { ready: false } })], holder: BATCH }),
+        (world) => Object.assign(world, { members: [aMember('w1', { node: { ready: false } })], lock: BATCH }),
         'well',
       ],
       ['no data', (world) => (world.facts = { nodesKnown: false }), 'the nodes could not be read'],
@@ -58,8 +58,7 @@ describe.each<[Type, [string, (world: HealthWorld) => void, string][]]>([
       ],
       [
         'one that the run brings back',
-        (world) =>
-          Object.assign(world, { members: [aMember('w2', { machine: { state: 'Stopped' } })], holder: HOLDER }),
+        (world) => Object.assign(world, { members: [aMember('w2', { machine: { state: 'Stopped' } })], lock: HOLDER }),
         'well',
       ],
       ['no data', (world) => (world.facts = { machinesKnown: false }), 'the machines could not be read'],
@@ -106,7 +105,7 @@ describe.each<[Type, [string, (world: HealthWorld) => void, string][]]>([
         'no room in the middle of a batch',
         (world) => {
           budgets({ disruptionsAllowed: 0 })(world)
-          world.holder = BATCH
+          world.lock = BATCH
         },
         'well',
       ],

@@ -1,6 +1,6 @@
 /** A health check inspects a cluster and returns what is wrong with it. */
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { ClusterFacts, Member } from '../../../core/nodes/model.ts'
+import type { ClusterFacts, ClusterNode } from '../../../core/nodes/model.ts'
 import { isInLedger } from '../../../core/nodes/state/ledger.ts'
 import { isOrphan } from '../../../core/nodes/state/run-facts.ts'
 import type { ObjectRef } from '../../../kube/client/client.ts'
@@ -46,11 +46,11 @@ export function listed(names: readonly string[], what: string): CheckFailure {
 }
 
 /** An operation takes down the nodes of its batch and restores those that an earlier one left behind. Neither is a failure. */
-export function isWorkOfRun({ cluster }: CheckInput, member: Member): boolean {
-  const holder = cluster.status?.operation
-  if (holder === undefined) return false
+export function isWorkOfRun({ cluster }: CheckInput, member: ClusterNode): boolean {
+  const lock = cluster.status?.operation
+  if (lock === undefined) return false
   const { name, machine, node } = member
-  const isInBatch = holder.batch?.nodes.some((entry) => entry.name === name) ?? false
+  const isInBatch = lock.batch?.nodes.some((entry) => entry.name === name) ?? false
   return (
     isInBatch ||
     machine?.state === 'Stopped' ||

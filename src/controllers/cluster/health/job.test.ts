@@ -18,7 +18,7 @@ const CHECK = {
 const jobsOf = async ({ kube }: HealthWorld) => (await kube.list(JOBS, { namespace: 'default' })).items
 
 async function begun(world: HealthWorld) {
-  world.holder = HOLDER
+  world.lock = HOLDER
   world.look(CHECK)
   for (;;) {
     const [job] = await jobsOf(world)
@@ -100,7 +100,7 @@ describe('a Job', () => {
   it('that nobody waits for any more is deleted', async () => {
     const world = createHealthWorld()
     await begun(world)
-    world.holder = undefined
+    world.lock = undefined
     world.look(CHECK)
     while ((await jobsOf(world)).length > 0) await world.clock.settle()
     expect(world.checked).toEqual([])
@@ -117,7 +117,7 @@ describe('a Job', () => {
       metadata: { name: 'left', namespace: 'default', labels },
       spec: { template: { spec: { containers: [] } } },
     })
-    world.holder = HOLDER
+    world.lock = HOLDER
     world.look(CHECK)
     while ((await jobsOf(world)).some(({ metadata }) => metadata.name === 'left')) await world.clock.settle()
   })
@@ -126,9 +126,9 @@ describe('a Job', () => {
     ['no operation holds the cluster', undefined],
     ['the cluster is started as a whole', { ...HOLDER, type: 'Start' as const }],
     ['the run is over', { ...HOLDER, outcome: { phase: 'Failed' as const, reason: 'x', message: 'x' } }],
-  ])('is not created while %s', async (_, holder) => {
+  ])('is not created while %s', async (_, lock) => {
     const world = createHealthWorld()
-    world.holder = holder
+    world.lock = lock
     world.look(CHECK)
     await world.clock.settle()
     expect(world.kube.calls).toEqual([])

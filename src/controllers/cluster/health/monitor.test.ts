@@ -34,14 +34,11 @@ describe('a synchronous check', () => {
   })
 
   it.each<[string, (world: HealthWorld) => void]>([
-    ['a run begins', (world) => Object.assign(world, { holder: { ...HOLDER, startedAt: '2026-01-01T01:00:00Z' } })],
-    [
-      'a batch is done',
-      (world) => Object.assign(world, { holder: { ...HOLDER, lastBatchAt: '2026-01-01T00:30:00Z' } }),
-    ],
+    ['a run begins', (world) => Object.assign(world, { lock: { ...HOLDER, startedAt: '2026-01-01T01:00:00Z' } })],
+    ['a batch is done', (world) => Object.assign(world, { lock: { ...HOLDER, lastBatchAt: '2026-01-01T00:30:00Z' } })],
   ])('restarts the count when %s', async (_, happens) => {
     const world = createHealthWorld()
-    world.holder = HOLDER
+    world.lock = HOLDER
     world.look(NODES)
     await world.clock.advance(5_000)
     expect(world.look(NODES).passes).toBe(2)
@@ -64,7 +61,7 @@ describe('an asynchronous check', () => {
   it('never blocks: it does not pass before its first result, and each result triggers a reconcile', async () => {
     await using server = await startScriptedServer((_, response) => response.writeHead(200).end())
     const world = createHealthWorld()
-    world.holder = HOLDER
+    world.lock = HOLDER
     expect(world.look(http(server.url))).toEqual({ name: 'web', passes: 0, pending: true, message: 'no result yet' })
     while (world.told.length === 0) await world.clock.settle()
     expect(world.told).toEqual(['kobe-system/prod'])
@@ -102,10 +99,10 @@ describe('an asynchronous check', () => {
       response.writeHead(index === 0 ? 200 : 500).end()
     })
     const world = createHealthWorld()
-    world.holder = HOLDER
+    world.lock = HOLDER
     world.look(http(server.url))
     while (server.requests.length === 0) await world.clock.settle()
-    world.holder = { ...HOLDER, lastBatchAt: '2026-01-01T00:30:00Z' }
+    world.lock = { ...HOLDER, lastBatchAt: '2026-01-01T00:30:00Z' }
     const after = await world.settled(http(server.url))
     held.resolve()
     expect(after).toMatchObject({ passes: 0, message: `${server.url} answers 500, not 200` })

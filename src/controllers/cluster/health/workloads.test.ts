@@ -52,7 +52,7 @@ async function run(world: HealthWorld): Promise<void> {
     metadata: { name: HOLDER.name, namespace: NAMESPACE },
     spec: {} as never,
   })
-  world.holder = HOLDER
+  world.lock = HOLDER
 }
 
 /** Returns the check's message for these objects at its next run. */
@@ -130,7 +130,7 @@ describe('workloads', () => {
     expect(metadata.annotations).toEqual({ [Annotation.troubledBefore]: '{}' })
     const second = createHealthWorld()
     await second.kube.create(NODE_OPERATIONS, { metadata: { ...metadata }, spec: {} as never })
-    second.holder = HOLDER
+    second.lock = HOLDER
     expect(await told(second, 'pods', [pod('a', 'Crash')])).toMatch(/web \(1, 0 before the run\)$/)
   })
 

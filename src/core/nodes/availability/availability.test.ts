@@ -39,8 +39,8 @@ const web = (spec = {}, metadata = {}) => ({
 })
 const budget = (spec: object) => ({ metadata: { name: 'web', namespace: 'default' }, spec: { selector: {}, ...spec } })
 const OPTED_OUT = { deployments: [web({}, { annotations: { [Annotation.waitForReady]: 'false' } })] }
-const holder = { evicted: [{ uid: 'web-1' }], workloads: [{ uid: 'web', ready: 2 }] }
-const DRAINING = { batch: ['w1'], holder }
+const lock = { evicted: [{ uid: 'web-1' }], workloads: [{ uid: 'web', ready: 2 }] }
+const DRAINING = { batch: ['w1'], lock }
 
 function factsOf(
   pods: TrimmedPod[],
@@ -146,16 +146,16 @@ test.each([
     undefined,
   ],
 ])('the next batch after %s', (_title, objects, reason) => {
-  expect(recoveryProblem(factsOf([pod('a', 'w2')], objects, { holder }))?.reason).toBe(reason)
+  expect(recoveryProblem(factsOf([pod('a', 'w2')], objects, { lock }))?.reason).toBe(reason)
 })
 
 test.each([
   [
     'a health check that fails',
-    { spec: { healthChecks: [{ name: 'shop', type: 'http' }] }, holder: { batches: 1 } },
+    { spec: { healthChecks: [{ name: 'shop', type: 'http' }] }, lock: { batches: 1 } },
     'health check shop',
   ],
-  ['the soak', { holder: { soakUntil: formatTimestamp(T0 + 5_000) } }, 'must stay Ready'],
+  ['the soak', { lock: { soakUntil: formatTimestamp(T0 + 5_000) } }, 'must stay Ready'],
 ])('a restart does not succeed during %s', (_title, options, message) => {
   const { observed } = factsOf([], {}, options as HeldOptions, [aMember('w1', upToDate)])
   expect(planNodeOperation(observed, T0).status.message).toContain(message)
@@ -172,7 +172,7 @@ test.each([
   const lastState = crashed === undefined ? {} : { terminated: { exitCode: 137, ...at(crashed) } }
   const status = { ...daemon.status, containerStatuses: [{ state: { running: at(started) }, lastState }] }
   const daemons = { sets: ['agent'], nodes: [{ name: 'w1', lastStart: at(-600).startedAt }] }
-  const options = { batch: [{ name: 'w1', bootId: 'earlier' }], holder: { daemons } }
+  const options = { batch: [{ name: 'w1', bootId: 'earlier' }], lock: { daemons } }
   const facts = factsOf([{ ...daemon, status }], { daemonSets: [{ metadata: { uid: 'agent' } }] }, options)
   expect(daemonsProblem(facts, () => true)?.reason).toBe(reason)
 })

@@ -6,7 +6,7 @@ import { controllerOf, isDeleting } from '../../../api/resource.ts'
 import type { DaemonNode } from '../../../api/v1alpha1/availability-status.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
@@ -15,7 +15,7 @@ import { daemonRunsOn } from '../../placement/daemons.ts'
 import { nodeOf, restartedNode } from '../../placement/future-nodes.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -57,8 +57,8 @@ export function absentDaemons(
 }
 
 /** Returns `status.operation.daemons` for the claim of these nodes. */
-export function daemonsWith(facts: RunFacts, members: readonly Member[]): OperationHolder['daemons'] {
-  const { daemons, type } = facts.holder
+export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): OperationLock['daemons'] {
+  const { daemons, type } = facts.lock
   const awaited = awaitedDaemonSets(facts)
   if (type === 'Scale' || awaited.length === 0) return daemons
   const sets = new Set(daemons?.sets)
@@ -96,7 +96,7 @@ export function lostDaemons(
   facts: RunFacts,
   concerns: (node: string) => boolean,
 ): { set: DaemonSet; node: DaemonNode }[] {
-  const { sets = [], nodes = [] } = facts.holder.daemons ?? {}
+  const { sets = [], nodes = [] } = facts.lock.daemons ?? {}
   const awaited = awaitedDaemonSets(facts).filter(({ metadata }) => sets.includes(metadata.uid))
   return nodes
     .filter(({ name }) => concerns(name) && facts.byName.get(name)?.node?.ready)

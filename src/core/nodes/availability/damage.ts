@@ -7,7 +7,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
 import { isRolledBack } from '../limits/repair.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import type { Problem } from '../state/problem.ts'
@@ -41,11 +41,11 @@ function describeDamage(facts: RunFacts, { uid, name, revision, ready = 0, nodes
 
 /** Returns `status.damage` for the write that releases the cluster. */
 export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | undefined {
-  const { observed, holder } = facts
+  const { observed, lock } = facts
   if (phase === 'Succeeded' && !isAutomatic(observed.operation)) return undefined
   const { damage: earlier } = observed.cluster.status ?? {}
   if (observed.scheduling === undefined) return earlier
-  const since = holder.startedAt
+  const since = lock.startedAt
   const daemons = Map.groupBy(
     lostDaemons(facts, () => true),
     ({ set }) => set,
@@ -65,7 +65,7 @@ export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | und
 }
 
 /** Whether the member returns to settings that worked: the previous image, or a new target that other nodes of its group have kept. */
-function isReverted(facts: RunFacts, member: Member, { since }: Damage): boolean {
+function isReverted(facts: RunFacts, member: ClusterNode, { since }: Damage): boolean {
   if (isRolledBack(facts, member)) return true
   const { targetSince = '' } = facts.observed.cluster.status?.policy ?? {}
   const siblings = facts.byGroup.get(member.group) ?? []
@@ -73,7 +73,7 @@ function isReverted(facts: RunFacts, member: Member, { since }: Damage): boolean
 }
 
 /** Why an automatic operation must leave these nodes alone. Repairs and rollbacks are never held. */
-export function damageProblem(facts: RunFacts, going: readonly Member[]): Problem | undefined {
+export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const { observed } = facts
   const healthy = going.filter((member) => notInService(observed, member) === undefined)
   const remaining = (observed.cluster.status?.damage ?? [])

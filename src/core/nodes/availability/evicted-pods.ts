@@ -6,7 +6,7 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { controllerOf, isDeleting } from '../../../api/resource.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -20,7 +20,7 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { failureOf, hasCrashedBefore, isUnready, lacksNode } from './pod-health.ts'
 
-type Evicted = NonNullable<OperationHolder['evicted']>[number]
+type Evicted = NonNullable<OperationLock['evicted']>[number]
 
 /** The rules below concern only pods that are not simply Ready on a node. One scan of each observation finds them. */
 const unsettledIn = memoize(({ pods }: SchedulingFacts) =>
@@ -41,7 +41,7 @@ const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
 
 /** Returns what to store about these controllers before their first eviction. */
 export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evicted[] {
-  const known = new Map(facts.holder.evicted?.map((record) => [record.uid, record]))
+  const known = new Map(facts.lock.evicted?.map((record) => [record.uid, record]))
   const waiting = byController(facts, lacksNode)
   const unready = byController(facts, (pod) => isUnready(pod, facts.now))
   return uids.map(
@@ -53,7 +53,7 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
 
 /** Pods are counted, not matched by age: an older pod of the same controller may take the place that a successor needs. */
 export const displacedPods = memoize((facts: RunFacts): TrimmedPod[] => {
-  const { evicted = [] } = facts.holder
+  const { evicted = [] } = facts.lock
   if (evicted.length === 0) return []
   const waiting = byController(facts, lacksNode)
   const newestLast = (a: TrimmedPod, b: TrimmedPod): number =>
@@ -67,8 +67,8 @@ export const hasDisplacedPods = (facts: RunFacts): boolean =>
 
 /** Pods that the running batch evicted are still shutting down. */
 export function isEvicting(facts: RunFacts): boolean {
-  const { holder, entries } = facts
-  const evicted = new Set<string | undefined>(holder.evicted?.map(({ uid }) => uid))
+  const { lock, entries } = facts
+  const evicted = new Set<string | undefined>(lock.evicted?.map(({ uid }) => uid))
   return unsettledPods(facts).some(
     (pod) => isDeleting(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerOf(pod)?.uid),
   )
@@ -85,7 +85,7 @@ function isBehindForeignCordon(scheduling: SchedulingFacts, uncordoned: Readonly
 
 /** A bad node image often shows only in pods that are scheduled and then crash. What was broken before does not count. */
 export function failingProblem(facts: RunFacts): Problem | undefined {
-  const { evicted = [] } = facts.holder
+  const { evicted = [] } = facts.lock
   if (evicted.length === 0) return undefined
   const givenUp = podsGivenUp(facts.observed)
   const failing = byController(
@@ -106,7 +106,7 @@ export const excusedPods = memoize((facts: RunFacts): ReadonlySet<TrimmedPod> =>
   const { scheduling } = facts.observed
   const displaced = displacedPods(facts)
   if (scheduling === undefined || displaced.length === 0) return new Set()
-  const removes = facts.batch !== undefined && (facts.holder.type === 'Scale' || isReplace(facts.observed))
+  const removes = facts.batch !== undefined && (facts.lock.type === 'Scale' || isReplace(facts.observed))
   const later = removes ? withoutNodes(scheduling, [...facts.entries.keys()]) : undefined
   const givenUp = podsGivenUp(facts.observed)
   const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)

@@ -5,7 +5,7 @@ import { formatDuration } from '../../../api/duration.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Gap } from '../../../api/v1alpha1/availability-status.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { isLongJob } from '../../drain/filters.ts'
 import { ownerName } from '../../drain/pod.ts'
 import { someOf } from '../../some-of.ts'
@@ -14,7 +14,7 @@ import { isForced, momentOf } from '../state/run-facts.ts'
 import { jobDeadline } from './long-jobs.ts'
 import { findWorkload, isLive, isReadyPod, leavingNodes } from './workloads.ts'
 
-type Interrupted = NonNullable<OperationHolder['interrupted']>
+type Interrupted = NonNullable<OperationLock['interrupted']>
 
 /** How many workloads or Jobs a plan or a result names. */
 export const MOST_NAMED = 20
@@ -30,8 +30,8 @@ export function jobsToEnd(facts: RunFacts): Interrupted {
   })
 }
 
-function interruptedExcept({ holder, observed }: RunFacts, isSpared: (pod: TrimmedPod) => boolean): Interrupted {
-  const left = new Map(holder.interrupted?.map((one) => [one.uid, one]))
+function interruptedExcept({ lock, observed }: RunFacts, isSpared: (pod: TrimmedPod) => boolean): Interrupted {
+  const left = new Map(lock.interrupted?.map((one) => [one.uid, one]))
   if (left.size === 0) return []
   for (const pod of observed.scheduling?.pods ?? [])
     if (left.has(pod.metadata.uid) && !isDeleting(pod) && isSpared(pod)) left.delete(pod.metadata.uid)
@@ -47,9 +47,9 @@ const secondsOf = ({ since, seconds }: Gap, now: number): number =>
 
 /** Opens a gap for each recorded workload without a Ready pod, and closes those that are over. */
 export function currentGaps(facts: RunFacts): Gap[] {
-  const { holder, now } = facts
-  const gaps = new Map(holder.gaps?.map((gap) => [gap.uid, gap]))
-  for (const { uid } of [...(holder.gaps ?? []), ...(holder.workloads ?? [])]) {
+  const { lock, now } = facts
+  const gaps = new Map(lock.gaps?.map((gap) => [gap.uid, gap]))
+  for (const { uid } of [...(lock.gaps ?? []), ...(lock.workloads ?? [])]) {
     const workload = findWorkload(facts, uid)
     const gap = gaps.get(uid)
     if (workload?.wanted && !workload.pods.some((pod) => isReadyPod(facts, pod)))
@@ -61,8 +61,8 @@ export function currentGaps(facts: RunFacts): Gap[] {
 
 /** The sentences for the result of an operation. */
 export function describeInterruptions(facts: RunFacts): string[] {
-  const { holder, now } = facts
-  const gaps = (holder.gaps ?? [])
+  const { lock, now } = facts
+  const gaps = (lock.gaps ?? [])
     .toSorted((a, b) => secondsOf(b, now) - secondsOf(a, now))
     .map(
       (gap) =>

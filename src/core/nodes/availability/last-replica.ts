@@ -11,7 +11,7 @@ import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -37,7 +37,7 @@ import {
 /** The pods that the drains of the batch must not evict yet, by UID. */
 export const keptPods = memoize(
   (facts: RunFacts): ReadonlyMap<string, { readonly pod: TrimmedPod; readonly workload: Workload }> => {
-    const stored = new Map(facts.holder.workloads?.map(({ uid, ready }) => [uid, ready]))
+    const stored = new Map(facts.lock.workloads?.map(({ uid, ready }) => [uid, ready]))
     const kept = leavingWorkloads(facts).flatMap((workload) => {
       const pods = awaitingRestart(facts, workload) ?? lastReplicas(facts, workload, stored.get(workload.uid) ?? 0)
       return pods.map((pod) => [pod.metadata.uid, { pod, workload }] as const)
@@ -102,8 +102,8 @@ function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
 }
 
 /** After a scale-down or a replacement with surge, no node comes back that the pod could wait for. */
-function waitsForBatch({ observed: { scheduling }, holder, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
-  if (scheduling === undefined || holder.type === 'Scale' || batch?.surge) return false
+function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
+  if (scheduling === undefined || lock.type === 'Scale' || batch?.surge) return false
   return (
     judgePod(scheduling, pod).verdict !== 'Fits' &&
     judgePod(scheduling, pod, { uncordoned: new Set(entries.keys()) }).verdict !== 'DoesNotFit'
@@ -111,7 +111,7 @@ function waitsForBatch({ observed: { scheduling }, holder, batch, entries }: Run
 }
 
 /** What the node's drain waits for, if it keeps a pod. */
-export function keptProblem(facts: RunFacts, member: Member): Problem | undefined {
+export function keptProblem(facts: RunFacts, member: ClusterNode): Problem | undefined {
   // An operator that has just taken over has not planned the drain yet.
   const isKept = (pod: TrimmedPod): boolean =>
     member.drain === undefined ? nodeNameOf(pod) === member.name : keptByDrain(member).includes(podName(pod))
@@ -140,7 +140,7 @@ export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodP
 }
 
 /** The nodes that must go in a later batch, because a DaemonSet would have no Ready pod left. */
-export function nodesSharingDaemons(facts: RunFacts, members: readonly Member[]): string[] {
+export function nodesSharingDaemons(facts: RunFacts, members: readonly ClusterNode[]): string[] {
   const { scheduling } = facts.observed
   if (scheduling === undefined) return []
   const names = new Set(members.map(({ name }) => name))

@@ -8,10 +8,10 @@ import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../some-of.ts'
 import { isWork } from '../limits/work.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { isCordonedInAdvance, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
@@ -20,43 +20,43 @@ import { isReplace } from '../state/strategy.ts'
 import { pendingProblem } from './evicted-pods.ts'
 
 /** Epoch milliseconds; undefined if the operation does not postpone nodes. Neither new jobs nor a new operation extend it. */
-export function jobDeadline(facts: RunFacts, member: Member): number | undefined {
+export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {
   const { waitCompleted } = facts.spec.drain
   if (waitCompleted === undefined && !isReplace(facts.observed)) return undefined
-  const since = momentOf(waitingSince(facts, member) ?? facts.holder.startedAt, facts.now)
+  const since = momentOf(waitingSince(facts, member) ?? facts.lock.startedAt, facts.now)
   return since + (parseDuration(waitCompleted?.timeout ?? DEFAULT_JOB_TIMEOUT) ?? 0)
 }
 
 /** A wait from before the node's last boot, or for another target, was for work that is no longer due. */
-function waitingSince({ observed }: RunFacts, { name, node }: Member): string | undefined {
+function waitingSince({ observed }: RunFacts, { name, node }: ClusterNode): string | undefined {
   const { jobWaits, policy } = observed.cluster.status ?? {}
   const { since = '', bootId = '' } = jobWaits?.find((one) => one.name === name) ?? {}
   return policy !== undefined && policy.targetSince <= since && bootId === node?.bootId ? since : undefined
 }
 
 /** Returns `status.jobWaits` for the write that releases the cluster. `next` are the nodes whose turn has come. */
-export function jobWaitsAfter(facts: RunFacts, next: readonly Member[]): ManagedClusterStatus['jobWaits'] {
-  const { observed, holder } = facts
+export function jobWaitsAfter(facts: RunFacts, next: readonly ClusterNode[]): ManagedClusterStatus['jobWaits'] {
+  const { observed, lock } = facts
   const waiting = new Set(isAutomatic(observed.operation) ? next.filter((member) => isPostponed(facts, member)) : [])
   const waits = observed.members.flatMap((member) => {
-    const since = waitingSince(facts, member) ?? (waiting.has(member) ? holder.startedAt : undefined)
+    const since = waitingSince(facts, member) ?? (waiting.has(member) ? lock.startedAt : undefined)
     // An upgrade need not change the boot ID.
-    if (since === undefined || (holder.type === 'Upgrade' && !isWork(facts, member))) return []
+    if (since === undefined || (lock.type === 'Upgrade' && !isWork(facts, member))) return []
     return { name: member.name, since, ...(member.node?.bootId && { bootId: member.node.bootId }) }
   })
   return waits.length === 0 ? undefined : waits.slice(0, MAX_RECORDED)
 }
 
-export const isCordonedForJobs = (facts: RunFacts, member: Member): boolean =>
+export const isCordonedForJobs = (facts: RunFacts, member: ClusterNode): boolean =>
   member.node !== undefined &&
   isCordonedInAdvance(member.node) &&
   jobDeadline(facts, member) !== undefined &&
   isWork(facts, member)
 
 /** A job that started on a waiting node would get only the rest of the deadline. No more nodes are cordoned than a batch may have. */
-function cordonForJobs(facts: RunFacts, next: readonly Member[]): NodeAction[] {
+function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeAction[] {
   if (facts.observed.operation.spec.cordonAllOld) return []
-  const nodesOf = (members: readonly Member[]): NodeFacts[] => members.flatMap(({ node }) => node ?? [])
+  const nodesOf = (members: readonly ClusterNode[]): NodeFacts[] => members.flatMap(({ node }) => node ?? [])
   const others = nodesOf(facts.observed.members.filter((member) => !next.includes(member) && isServing(member)))
   const busy = nodesOf(next.filter((member) => member.node?.cordon === 'none' && isPostponed(facts, member)))
   const mayCordon = next.length < facts.schedulableWorkers && pendingProblem(facts) === undefined
@@ -66,11 +66,11 @@ function cordonForJobs(facts: RunFacts, next: readonly Member[]): NodeAction[] {
   ]
 }
 
-export const isPostponed = (facts: RunFacts, member: Member): boolean =>
+export const isPostponed = (facts: RunFacts, member: ClusterNode): boolean =>
   (member.workload?.longJobs.length ?? 0) > 0 && isServing(member) && facts.now < (jobDeadline(facts, member) ?? 0)
 
 /** Undefined if none of these nodes is postponed. */
-export function jobsProblem(facts: RunFacts, members: readonly Member[]): Problem | undefined {
+export function jobsProblem(facts: RunFacts, members: readonly ClusterNode[]): Problem | undefined {
   const busy = members.filter((member) => isPostponed(facts, member))
   if (busy.length === 0) return undefined
   const jobs = someOf(busy.flatMap(({ workload }) => workload?.longJobs ?? []))
@@ -79,17 +79,20 @@ export function jobsProblem(facts: RunFacts, members: readonly Member[]): Proble
 }
 
 /** This wait has its own deadline: `nodeTimeout` does not apply. */
-export function awaitJobs(facts: RunFacts, { members }: { readonly members: readonly Member[] }): Step | undefined {
+export function awaitJobs(
+  facts: RunFacts,
+  { members }: { readonly members: readonly ClusterNode[] },
+): Step | undefined {
   const problem = jobsProblem(facts, members)
   const cordons = cordonForJobs(facts, members)
   if (problem === undefined)
     return cordons.length === 0
       ? undefined
       : { actions: cordons, reason: NodeReason.Uncordoning, message: 'uncordoning nodes that still run long jobs' }
-  const { holdSince, ...holder } = facts.holder
+  const { holdSince, ...lock } = facts.lock
   return {
     ...report(problem.reason, `waiting for long jobs: ${problem.message}`),
-    actions: holdSince === undefined ? cordons : [setHolder(facts.observed.cluster, holder)],
+    actions: holdSince === undefined ? cordons : [setLock(facts.observed.cluster, lock)],
 
     wakeAt: [facts.now + POLL_MS],
   }

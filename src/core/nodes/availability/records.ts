@@ -2,12 +2,12 @@
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { MAX_EVICTED, MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
-import type { Batch, OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { isDead } from '../limits/repair.ts'
-import type { Member } from '../model.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import type { ClusterNode } from '../model.ts'
+import { setLock } from '../state/held-cluster.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
@@ -22,33 +22,33 @@ import { leavingControllers, leavingNodes, leavingWorkloads, readyPods, unreadab
 
 /** Returns the write that updates the records, if they have changed, and otherwise the step. */
 export function withRecords(facts: RunFacts, step: Step): Step {
-  const { holder, observed } = facts
-  if (holder.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
+  const { lock, observed } = facts
+  if (lock.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
   const { actions = [], notes = [], wakeAt = [] } = step
   const evicts = actions.some(({ kind }) => kind === 'DrainNode')
   const updated = currentRecords(facts, evicts)
-  if (!sameStatus(holder, updated)) {
+  if (!sameStatus(lock, updated)) {
     // The notes of a write that has to wait would announce it too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
-    return { ...step, notes: isPostponed ? [] : notes, actions: [setHolder(observed.cluster, updated)] }
+    return { ...step, notes: isPostponed ? [] : notes, actions: [setLock(observed.cluster, updated)] }
   }
   return {
     ...step,
     actions: evicts ? [...actions, ...restartActions(facts)] : actions,
     notes: [...notes, ...restartNotes(facts)],
-    wakeAt: [...wakeAt, soakProblem(facts) && momentOf(holder.soakUntil, 0)],
+    wakeAt: [...wakeAt, soakProblem(facts) && momentOf(lock.soakUntil, 0)],
   }
 }
 
-function currentRecords(facts: RunFacts, evicts: boolean): OperationHolder {
-  const { holder } = facts
-  return omitUndefined<OperationHolder>({
-    ...holder,
+function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
+  const { lock } = facts
+  return omitUndefined<OperationLock>({
+    ...lock,
     ...(evicts && baselines(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
     gaps: bounded(currentGaps(facts)),
-    soakUntil: holder.soakUntil ?? soakEnd(facts),
-    batch: holder.batch && batchRecords(facts, holder.batch, evicts),
+    soakUntil: lock.soakUntil ?? soakEnd(facts),
+    batch: lock.batch && batchRecords(facts, lock.batch, evicts),
   })
 }
 
@@ -72,7 +72,7 @@ function withLatest<T extends { uid: string }>(stored: T[] | undefined, records:
 
 /** A workload's number never falls, and it rises if the workload has grown since an earlier eviction. */
 function baselines(facts: RunFacts) {
-  const { evicted, workloads } = facts.holder
+  const { evicted, workloads } = facts.lock
   const stored = new Map(workloads?.map(({ uid, ready }) => [uid, ready]))
   const numbers = leavingWorkloads(facts).flatMap((workload) => {
     const { uid, wanted } = workload
@@ -101,18 +101,18 @@ const LONGEST_SOAK_MS = 30_000
 
 /** Undefined until the workloads and DaemonSets of the first batch have recovered. */
 function soakEnd(facts: RunFacts): string | undefined {
-  const { holder, spec, batch, now } = facts
-  if ((holder.workloads ?? holder.daemons) === undefined || spec.pace.canary === 'Off') return undefined
+  const { lock, spec, batch, now } = facts
+  if ((lock.workloads ?? lock.daemons) === undefined || spec.pace.canary === 'Off') return undefined
   const isDrained = batch?.surge && [...leavingNodes(facts).values()].some(({ drain }) => drain?.outcome === 'Drained')
   if ((batch !== undefined && !isDrained) || strandedProblem(facts) !== undefined) return undefined
-  return new Date(now + Math.min(LONGEST_SOAK_MS, (now - momentOf(holder.startedAt, now)) * SOAK_SHARE)).toISOString()
+  return new Date(now + Math.min(LONGEST_SOAK_MS, (now - momentOf(lock.startedAt, now)) * SOAK_SHARE)).toISOString()
 }
 
 /** Returns the claim with which a batch of these nodes starts. It forgets the oldest records, to stay small in a large cluster. */
-export function beforeBatch(facts: RunFacts, members: readonly Member[]): OperationHolder {
-  const { holdSince: _over, evicted, workloads, repairs, ...holder } = facts.holder
-  return omitUndefined<OperationHolder>({
-    ...holder,
+export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): OperationLock {
+  const { holdSince: _over, evicted, workloads, repairs, ...lock } = facts.lock
+  return omitUndefined<OperationLock>({
+    ...lock,
     evicted: evicted?.slice(-MAX_RECORDED),
     workloads: workloads?.slice(-MAX_RECORDED),
     daemons: isReplace(facts.observed) ? undefined : daemonsWith(facts, members),

@@ -37,7 +37,7 @@ export const strandedProblem = (facts: RunFacts): Problem | undefined =>
   recoveryProblem(facts, overridesOf(facts.observed).allowNoRoom ? new Set(displacedPods(facts)) : undefined)
 
 /** A pod without a readiness probe is Ready until its first crash, so the first successors are watched for a moment. */
-export function soakProblem({ holder: { soakUntil }, now }: RunFacts): Problem | undefined {
+export function soakProblem({ lock: { soakUntil }, now }: RunFacts): Problem | undefined {
   if (now >= momentOf(soakUntil, 0)) return undefined
   return { reason: NodeReason.Baking, message: `the pods of the first batch must stay Ready until ${soakUntil}` }
 }
@@ -62,7 +62,7 @@ export function shortfall(
 export function shortWorkloads(facts: RunFacts, excused = excusedPods(facts)): { workload: Workload; ready: number }[] {
   const givenUp = podsGivenUp(facts.observed)
   const isExcused = (pod: TrimmedPod): boolean => excused.has(pod) || givenUp.has(podName(pod))
-  return (facts.holder.workloads ?? []).flatMap(({ uid, ready }) => {
+  return (facts.lock.workloads ?? []).flatMap(({ uid, ready }) => {
     const workload = findWorkload(facts, uid)
     return workload !== undefined && shortfall(facts, workload, ready, isExcused) > 0 ? { workload, ready } : []
   })

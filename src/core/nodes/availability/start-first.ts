@@ -17,7 +17,7 @@ import { placeAdditionalPod } from '../../placement/place-pods.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { Note } from '../../plan.ts'
 import { placementRequest } from '../limits/room.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -135,7 +135,7 @@ const isGivenUp = (facts: RunFacts, workload: Workload): boolean =>
     causeOfShortage(facts, workload).reason !== NodeReason.PodsNotReady)
 
 /** `namespace/name` of the pods that the node's drain would evict if it did not have to keep them. */
-export const keptByDrain = ({ drain }: Member): readonly string[] =>
+export const keptByDrain = ({ drain }: ClusterNode): readonly string[] =>
   drain?.blockers?.find(({ cause }) => cause === 'AwaitsSuccessor')?.pods ?? []
 
 export const optedInWorkloads = (facts: RunFacts, among = leavingWorkloads(facts)): DeploymentWorkload[] =>

@@ -12,7 +12,7 @@ import { budgetsOf } from '../../drain/budgets.ts'
 import { ownerName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing } from '../state/run-facts.ts'
@@ -103,7 +103,7 @@ export function creationRefusal({ observed }: RunFacts, { uid, object }: Workloa
 }
 
 /** The nodes of the batch that are still to be drained. A node that is down runs no pods. */
-export const leavingNodes = memoize(({ batch, byName }: RunFacts): ReadonlyMap<string, Member> => {
+export const leavingNodes = memoize(({ batch, byName }: RunFacts): ReadonlyMap<string, ClusterNode> => {
   const members = (batch?.nodes ?? []).flatMap(({ name, bootId, failed, skipped, withdrawn }) => {
     const member = byName.get(name)
     const isLeaving = (failed ?? skipped ?? withdrawn) === undefined && member?.node?.bootId === bootId

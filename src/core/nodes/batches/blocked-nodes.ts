@@ -11,7 +11,7 @@ import { startsFirst } from '../availability/start-first.ts'
 import { allWorkloads, budgetsCovering, nodeNameOf, podsByController } from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { roomProblem } from '../limits/room.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced } from '../state/run-facts.ts'
 
@@ -60,7 +60,7 @@ function findUndrainable(facts: RunFacts, { pods: all, budgets }: SchedulingFact
 }
 
 /** 0 if nothing is known against the node, 1 if its drain is expected to fail, 2 if it has failed, and 3 if it cannot even begin. */
-export function blockageOf(facts: RunFacts): (member: Member) => number {
+export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
   const undrainable = undrainableNodes(facts)
   const failed = new Set(cluster.status?.failedNodes)
@@ -72,7 +72,7 @@ export function blockageOf(facts: RunFacts): (member: Member) => number {
 }
 
 /** Returns true if it finds that the node's pods have no place, which `blockageOf` reports from then on. */
-export function discoverNoRoom(facts: RunFacts, member: Member): boolean {
+export function discoverNoRoom(facts: RunFacts, member: ClusterNode): boolean {
   const { scheduling } = facts.observed
   const known = scheduling && findingsOf(scheduling).withoutRoom
   if (known === undefined || known.has(member.name) || known.size >= MOST_WITHOUT_ROOM) return false

@@ -9,26 +9,26 @@ import {
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { resolveAmount } from '../limits/budget.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { orderedGroups, pickBatch, workOf } from './pick-batch.ts'
 
-function factsOf(members: readonly Member[], options: HeldOptions = {}) {
+function factsOf(members: readonly ClusterNode[], options: HeldOptions = {}) {
   const observed = heldNodes(members, options)
   return runFacts(observed, observed.cluster.status!.operation!, T0)
 }
 
-function pick(members: readonly Member[], options: HeldOptions = {}): string[] | undefined {
+function pick(members: readonly ClusterNode[], options: HeldOptions = {}): string[] | undefined {
   const facts = factsOf(members, options)
   return pickBatch(facts, workOf(facts))?.members.map(({ name }) => name)
 }
 
-const leftOut = (members: readonly Member[], options: HeldOptions = {}) =>
+const leftOut = (members: readonly ClusterNode[], options: HeldOptions = {}) =>
   workOf(factsOf(members, options)).leftOut.map(({ name, reason }) => [name, reason])
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
-const some = (...names: string[]): Member[] => names.map((name) => aMember(name))
-const workers = (number: number): Member[] => some(...Array.from({ length: number }, (_none, at) => `w${at + 1}`))
+const some = (...names: string[]): ClusterNode[] => names.map((name) => aMember(name))
+const workers = (number: number): ClusterNode[] => some(...Array.from({ length: number }, (_none, at) => `w${at + 1}`))
 
 describe('order', () => {
   const names = (options: HeldOptions = {}) => orderedGroups(factsOf([], options)).map(({ name }) => name)
@@ -134,7 +134,7 @@ describe('what goes first', () => {
 })
 
 describe('types that can lose no node', () => {
-  it.each<[string, Member[], string[]]>([
+  it.each<[string, ClusterNode[], string[]]>([
     ['one control node', some('c1', 'w1', 'w2'), ['c1']],
     ['two control nodes with etcd on them', some('c1', 'c2', 'w1', 'w2'), ['c1', 'c2']],
     ['one machine of etcd', some('e1', 'c1', 'c2', 'w1', 'w2'), ['e1']],

@@ -13,7 +13,7 @@ import { notRestarted } from '../limits/not-restarted.ts'
 import { isDead } from '../limits/repair.ts'
 import { placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { completedRestart, isRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
@@ -31,7 +31,7 @@ export interface Work {
 const TYPES = ['etcd', 'control', 'worker'] as const
 
 /** The groups in the order in which they are worked on. */
-export function orderedGroups({ spec, holder }: RunFacts): NodeGroup[] {
+export function orderedGroups({ spec, lock }: RunFacts): NodeGroup[] {
   const left = new Set(spec.nodeGroups)
   const ordered: NodeGroup[] = []
   for (const entry of [...spec.order, ...TYPES]) {
@@ -42,13 +42,13 @@ export function orderedGroups({ spec, holder }: RunFacts): NodeGroup[] {
     }
   }
   // No kubelet may be newer than an API server, whatever `order` says.
-  if (holder.type === 'Upgrade') ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
+  if (lock.type === 'Upgrade') ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
   return ordered
 }
 
 export function workOf(facts: RunFacts): Work {
   const leftOut: LeftOut[] = []
-  const queue: { group: NodeGroup; candidates: Member[] }[] = []
+  const queue: { group: NodeGroup; candidates: ClusterNode[] }[] = []
   for (const group of orderedGroups(facts)) {
     const work = (facts.byGroup.get(group.name) ?? []).filter((member) => isWork(facts, member))
     const candidates = work.filter((member) => {
@@ -62,10 +62,10 @@ export function workOf(facts: RunFacts): Work {
   return { queue: inStages(facts, queue), leftOut: [...leftOut, ...notRestarted(facts)] }
 }
 
-const inOrder = (candidates: readonly Member[]): Member[] =>
+const inOrder = (candidates: readonly ClusterNode[]): ClusterNode[] =>
   candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : Number(a.name > b.name)))
 
-function rankOf(member: Member): number {
+function rankOf(member: ClusterNode): number {
   if (isStopped(member)) return 0
   if (!isServing(member)) return 1
   if (member.node?.mark !== undefined) return 2
@@ -74,7 +74,7 @@ function rankOf(member: Member): number {
 
 export interface BatchSelection {
   readonly group: NodeGroup
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
   /** Why the batch is not larger, with the numbers. */
   readonly message: string
 }
@@ -88,14 +88,14 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   const blockage = blockageOf(facts)
   for (;;) {
     const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))
-    const isNext = (member: Member): boolean => blockage(member) === least
+    const isNext = (member: ClusterNode): boolean => blockage(member) === least
     const stage = stages.find(({ candidates }) => candidates.some(isNext)) ?? first
     const open = stage.candidates.filter(isNext)
     if (!open.slice(0, 1).some((member) => discoverNoRoom(facts, member))) return pickFrom(facts, stage, open)
   }
 }
 
-function pickFrom(facts: RunFacts, next: Stage, open: readonly Member[]): BatchSelection {
+function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): BatchSelection {
   const { group, candidates } = next
   const eligible = eligibleIn(facts, { group, candidates: open })
   const surge = surgeSize(facts, next)
@@ -111,7 +111,7 @@ function pickFrom(facts: RunFacts, next: Stage, open: readonly Member[]): BatchS
   const unavailable = unavailableIn(facts, group.name)
   const size = Math.min(budget, MAX_BATCH, canarySize(facts, group, candidates))
   const names = new Set(unavailable.map(({ name }) => name))
-  const affordable: Member[] = []
+  const affordable: ClusterNode[] = []
   let down = unavailable.length
   for (const candidate of sparingOneWorker(facts, eligible)) {
     if (affordable.length >= size) break
@@ -128,7 +128,7 @@ function pickFrom(facts: RunFacts, next: Stage, open: readonly Member[]): BatchS
 }
 
 /** Nodes that cannot go together may still go one by one. A single node is kept, so that the preflight says what blocks it. */
-function safeTogether(facts: RunFacts, members: readonly Member[]): readonly Member[] {
+function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {
   if (members.length <= 1) return members
   const placements = placementsOf(facts, members)
   const blocked = new Set([
@@ -142,13 +142,13 @@ function safeTogether(facts: RunFacts, members: readonly Member[]): readonly Mem
   return rest.length === 0 ? members.slice(0, 1) : safeTogether(facts, rest)
 }
 
-function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly Member[] {
+function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly ClusterNode[] {
   const dead = candidates.filter((member) => isDead(facts, member))
   return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, candidates))
 }
 
 /** The budget counts cordoned workers too, so it alone would let one batch take all that are schedulable. */
-function sparingOneWorker(facts: RunFacts, candidates: readonly Member[]): readonly Member[] {
+function sparingOneWorker(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
   if (facts.schedulableWorkers === facts.counts.worker) return candidates
   let left = Math.max(1, facts.schedulableWorkers - 1)
   return candidates.filter((member) => !isSchedulableWorker(member) || !isServing(member) || left-- > 0)
@@ -165,7 +165,7 @@ function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
 }
 
 /** A drain moves one pod with a volume at a time. Two drains would move two. */
-function oneStatefulNode({ observed }: RunFacts, candidates: readonly Member[]): readonly Member[] {
+function oneStatefulNode({ observed }: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
   const first = isReplace(observed) ? candidates.find(({ workload }) => workload?.stateful) : undefined
   return first === undefined
     ? candidates
@@ -178,18 +178,18 @@ const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
     (member) => isServing(member) && !differs(facts, member) && (!isRestart(facts) || completedRestart(facts, member)),
   )
 
-function canarySize(facts: RunFacts, group: NodeGroup, candidates: readonly Member[]): number {
+function canarySize(facts: RunFacts, group: NodeGroup, candidates: readonly ClusterNode[]): number {
   const { canary } = facts.spec.pace
   if (canary === 'Off' || !isUntried(facts, group)) return candidates.length
   return canary === 'One' ? 1 : new Set(candidates.map(({ zone }) => zone)).size
 }
 
-function oneZoneEach(facts: RunFacts, group: NodeGroup, candidates: readonly Member[]): readonly Member[] {
+function oneZoneEach(facts: RunFacts, group: NodeGroup, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
   if (facts.spec.pace.canary !== 'OnePerZone' || !isUntried(facts, group)) return candidates
   const seen = new Set<string | undefined>()
   return candidates.filter(({ zone }) => !seen.has(zone) && seen.add(zone))
 }
 
 /** The boot ID before the restart, against which the restart is verified. */
-export const bootIdOf = (member: Member): { bootId?: string } =>
+export const bootIdOf = (member: ClusterNode): { bootId?: string } =>
   hasNode(member) && member.node !== undefined ? { bootId: member.node.bootId } : {}

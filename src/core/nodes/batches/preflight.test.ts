@@ -8,11 +8,11 @@ import {
   stopped,
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
-import type { EtcdFacts, Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, EtcdFacts, NodesObserved } from '../model.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { preflight } from './preflight.ts'
 
-function problems(members: readonly Member[], going: readonly string[], options: HeldOptions = {}): string[] {
+function problems(members: readonly ClusterNode[], going: readonly string[], options: HeldOptions = {}): string[] {
   const observed = heldNodes(members, options)
   const facts = runFacts(observed, observed.cluster.status!.operation!, T0)
   const chosen = members.filter(({ name }) => going.includes(name))
@@ -22,10 +22,10 @@ function problems(members: readonly Member[], going: readonly string[], options:
 const stacked = [...['c1', 'c2', 'c3'].map((name) => aMember(name)), aMember('w1'), aMember('w2')]
 const external = ['e1', 'e2', 'e3', 'c1', 'c2', 'w1', 'w2'].map((name) => aMember(name))
 
-const replaced = (members: readonly Member[], ...by: Member[]): Member[] =>
+const replaced = (members: readonly ClusterNode[], ...by: ClusterNode[]): ClusterNode[] =>
   members.map((member) => by.find(({ name }) => name === member.name) ?? member)
 
-const etcd = (members: readonly Member[], change: (facts: EtcdFacts) => EtcdFacts): Partial<NodesObserved> => ({
+const etcd = (members: readonly ClusterNode[], change: (facts: EtcdFacts) => EtcdFacts): Partial<NodesObserved> => ({
   etcd: change(healthyEtcd(members)),
 })
 
@@ -42,7 +42,7 @@ describe('the rest of the cluster', () => {
     for (const name of ['e1', 'c1', 'w1']) expect(problems(external, [name])).toEqual([])
   })
 
-  it.each<[string, Member, string]>([
+  it.each<[string, ClusterNode, string]>([
     ['a stopped machine', aMember('w2', { ...upToDate, machine: { ...upToDate.machine, state: 'Stopped' } }), ''],
     [
       'a machine on its way',

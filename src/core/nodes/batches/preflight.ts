@@ -15,7 +15,7 @@ import { dataProblem } from '../limits/local-data.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from '../limits/quorum.ts'
 import { isRepair } from '../limits/repair.ts'
 import { roomProblem } from '../limits/room.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import { overridesOf } from '../state/overrides.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
@@ -25,13 +25,13 @@ import { isReplace } from '../state/strategy.ts'
 interface PreflightInput {
   readonly facts: RunFacts
   /** The members to take down. */
-  readonly going: readonly Member[]
+  readonly going: readonly ClusterNode[]
   readonly names: ReadonlySet<string>
   /** All other members, except leftovers of an earlier run that this run will bring back. */
-  readonly others: readonly Member[]
+  readonly others: readonly ClusterNode[]
 }
 
-export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] {
+export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Problem[] {
   const { members } = facts.observed
   const unreadable = missingData(facts.observed)
   if (unreadable !== undefined) return [unreadable]
@@ -52,7 +52,7 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
 }
 
 /** Only between batches. Nodes that are out of service go regardless: they may be why the pods have no place. */
-const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly Member[]): boolean =>
+const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly ClusterNode[]): boolean =>
   batch === undefined && going.some((member) => notInService(observed, member) === undefined)
 
 type Check = (question: PreflightInput) => Problem | undefined
@@ -124,7 +124,7 @@ function mayBeOwnDoing(facts: RunFacts, type: NodeHealthCheck['type']): boolean 
 }
 
 /** Returns the NotReady nodes that block the batch: all that are not workers, and this group's workers if they exceed its budget. */
-function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: readonly Member[]): Member[] {
+function beyondBudget(facts: RunFacts, going: readonly ClusterNode[], notReady: readonly ClusterNode[]): ClusterNode[] {
   const group = going[0]?.group ?? ''
   const down = notReady.filter((member) => member.group === group).length
   const isCovered = !going.some(isServing) || down + going.length <= budgetOf(facts, group)
@@ -132,11 +132,11 @@ function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: reado
 }
 
 /** Whether the machine is already down, so that working on it costs no capacity. */
-const isDown = ({ machine }: Member): boolean =>
+const isDown = ({ machine }: ClusterNode): boolean =>
   machine === undefined || machine.state === 'Stopped' || machine.state === 'Terminating'
 
 /** Removing an etcd member cannot be undone, so etcd has to confirm that a stopped machine is down. */
-function hasNoVoteToLose({ observed }: RunFacts, member: Member): boolean {
+function hasNoVoteToLose({ observed }: RunFacts, member: ClusterNode): boolean {
   const { machine } = member
   if (!isReplace(observed) || machine?.state !== 'Stopped') return isDown(member)
   return observed.etcd?.members.every(({ machineId, healthy }) => machineId !== machine.id || !healthy) ?? false

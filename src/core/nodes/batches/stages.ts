@@ -6,7 +6,7 @@
 
 import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing } from '../state/run-facts.ts'
@@ -14,7 +14,7 @@ import { isReplace } from '../state/strategy.ts'
 
 export interface Stage {
   readonly group: NodeGroup
-  readonly candidates: readonly Member[]
+  readonly candidates: readonly ClusterNode[]
   /** Stages of workers with the same value may change places, because `order` does not rank them. */
   readonly tier?: string | undefined
 }
@@ -25,10 +25,10 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   const replaces = isReplace(facts.observed)
   // An upgrade keeps its order, because no kubelet may be newer than an API server.
   const downGoFirst =
-    facts.holder.type !== 'Upgrade' && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
+    facts.lock.type !== 'Upgrade' && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
   const stages = groups.flatMap(({ group, candidates }, index) => {
     const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
-    const positionOf = (member: Member): number => {
+    const positionOf = (member: ClusterNode): number => {
       if (downGoFirst && !isServing(member)) return index - groups.length
       if (goesLast(facts, member)) return groups.length
       return isPostponed(facts, member) ? endOfType : index
@@ -57,16 +57,16 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
 const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
   spec.order.findIndex((entry) => entry === name || entry === type)
 
-const goesLast = (facts: RunFacts, member: Member): boolean =>
+const goesLast = (facts: RunFacts, member: ClusterNode): boolean =>
   isReplace(facts.observed) && member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
 
-function tierOf({ observed }: RunFacts, member: Member): number {
+function tierOf({ observed }: RunFacts, member: ClusterNode): number {
   if (isReplace(observed) && notInService(observed, member) !== undefined) return DOWN
   return isServing(member) ? (member.workload?.tier ?? 0) : 0
 }
 
 /** The zone with the most nodes left goes next, which needs no memory of earlier batches. */
-function acrossZones(members: readonly Member[]): Member[] {
+function acrossZones(members: readonly ClusterNode[]): ClusterNode[] {
   return [...Map.groupBy(members, ({ zone }) => zone ?? '')]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, own]) => own.map((member, index) => ({ member, left: own.length - index })))

@@ -2,7 +2,7 @@
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
-import type { ManagedCluster, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import { type OperationOutcome, OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -13,7 +13,7 @@ import { obstacleRefusal } from '../replace/obstacles.ts'
 import { replaceRefusal } from '../replace/refusal.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { entryOf, OPERATION_STATES } from '../state/cluster-state.ts'
-import { holderOf, setCluster, stateOf } from '../state/held-cluster.ts'
+import { lockOf, setCluster, stateOf } from '../state/held-cluster.ts'
 import { RESTART_SETTINGS } from '../state/out-of-date.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { overrideNotes, overrideRefusal } from '../state/overrides.ts'
@@ -73,9 +73,9 @@ function passingState(observed: NodesObserved): string | undefined {
   const state = stateOf(cluster)
   // This is just when someone retries after a repair.
   if (state === 'Recovering') return missingData(observed) === undefined ? 'the cluster is recovering' : undefined
-  // An outdated CRD keeps the state of a claim and drops its holder. The scanner waits for an operation that has started.
+  // An outdated CRD keeps the state of a claim and drops its lock. The scanner waits for an operation that has started.
   const hasTried = hasFinalizer(observed) && operation.status?.startedAt === undefined
-  const isOrphaned = holderOf(cluster) === undefined && OPERATION_STATES.has(state) && state !== 'Destroying'
+  const isOrphaned = lockOf(cluster) === undefined && OPERATION_STATES.has(state) && state !== 'Destroying'
   return hasTried && isOrphaned ? `the cluster is ${state}, but no operation holds it` : undefined
 }
 
@@ -86,7 +86,7 @@ const hasFinalizer = ({ operation }: NodesObserved): boolean =>
 function waitOrRefuse(observed: NodesObserved, now: number): Step | undefined {
   const unchecked = cannotCheckYet(observed)
   if (unchecked !== undefined) return waitOrFail(observed, unchecked, now)
-  const obstacle = obstacleRefusal(runFacts(observed, newHolder(observed, now), now))
+  const obstacle = obstacleRefusal(runFacts(observed, newLock(observed, now), now))
   if (obstacle === undefined) return undefined
   return obstacle.reason === NodeReason.NoData
     ? waitOrFail(observed, obstacle.message, now)
@@ -124,8 +124,8 @@ const over = (phase: OperationOutcome, reason: NodeReason, message: string): Ste
 export function refusal(observed: NodesObserved): Problem | undefined {
   const { operation, cluster } = observed
   const { type } = operation.spec
-  const holder = holderOf(cluster)
-  if (holder !== undefined) return { reason: NodeReason.ClusterBusy, message: busyMessage(cluster, holder) }
+  const lock = lockOf(cluster)
+  if (lock !== undefined) return { reason: NodeReason.ClusterBusy, message: busyMessage(cluster, lock) }
   if (cluster.metadata.deletionTimestamp !== undefined)
     return { reason: NodeReason.StateRefused, message: 'the ManagedCluster is being deleted' }
   if (observed.providerMissing !== undefined) return missingData(observed)
@@ -135,14 +135,10 @@ export function refusal(observed: NodesObserved): Problem | undefined {
 }
 
 /** A frozen operation never finishes by itself, so waiting for it is no advice. */
-export function busyMessage(
-  { metadata, spec, status }: ManagedCluster,
-  holder: OperationHolder,
-  otherwise = '',
-): string {
-  const isFrozen = (holder.freeze ?? spec.policy.freeze ?? status?.freezes?.[0]) !== undefined
+export function busyMessage({ metadata, spec, status }: ManagedCluster, lock: OperationLock, otherwise = ''): string {
+  const isFrozen = (lock.freeze ?? spec.policy.freeze ?? status?.freezes?.[0]) !== undefined
   const advice = isFrozen ? `: it is frozen, so cancel it first with \`kobe node cancel ${metadata.name}\`` : otherwise
-  return `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}${advice}`
+  return `operation ${lock.name} (${lock.type}) holds the cluster since ${lock.startedAt}${advice}`
 }
 
 function refusalOfType(observed: NodesObserved): Problem | undefined {
@@ -181,7 +177,7 @@ function unchangeable({ cluster, capabilities }: NodesObserved): string | undefi
   return undefined
 }
 
-function newHolder(observed: NodesObserved, now: number): OperationHolder {
+function newLock(observed: NodesObserved, now: number): OperationLock {
   const { operation, cluster } = observed
   const { type, settingsStored } = operation.spec
   const state = stateOf(cluster)
@@ -201,12 +197,12 @@ function newHolder(observed: NodesObserved, now: number): OperationHolder {
 /** Claims the cluster in a single write, which decides between competing operations. */
 function take(observed: NodesObserved, now: number): Step {
   const { operation, cluster } = observed
-  const holder = newHolder(observed, now)
-  const { type, entered } = holder
+  const lock = newLock(observed, now)
+  const { type, entered } = lock
   const state = stateOf(cluster)
   const status = {
     ...cluster.status,
-    operation: holder,
+    operation: lock,
     ...(type === 'Upgrade' ? { upgrade: { version: withLeadingV(operation.spec.version ?? '') } } : {}),
     ...(entered === undefined ? {} : { state: entered }),
     ...(type === 'Rollout' ? { rotation: 'Rotate' as const } : {}),
@@ -222,17 +218,17 @@ function take(observed: NodesObserved, now: number): Step {
 }
 
 /** Pins the current settings. Later changes to the spec apply to the next run. */
-export function wantedNow({ cluster }: NodesObserved): NonNullable<OperationHolder['wanted']> {
+export function wantedNow({ cluster }: NodesObserved): NonNullable<OperationLock['wanted']> {
   return cluster.spec.nodeGroups.map(({ name, settings }) => ({ name, settings: settings satisfies Settings }))
 }
 
 /** Any other operation fails on a busy cluster; a requested rotation waits for the one that it supersedes. */
 function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefined {
-  const holder = holderOf(cluster)
-  if (holder === undefined || storedRequest(operation) === undefined) return undefined
+  const lock = lockOf(cluster)
+  if (lock === undefined || storedRequest(operation) === undefined) return undefined
   return {
     phase: 'Pending',
     reason: NodeReason.ClusterBusy,
-    message: `waiting for operation ${holder.name} to release the cluster`,
+    message: `waiting for operation ${lock.name} to release the cluster`,
   }
 }

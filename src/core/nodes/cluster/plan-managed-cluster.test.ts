@@ -8,10 +8,10 @@ import {
   stopped,
   upToDate,
 } from '../../../../test/support/fixtures/node-builders.ts'
-import type { ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
-import type { ManagedClusterObserved, Member } from '../model.ts'
+import type { ClusterNode, ManagedClusterObserved } from '../model.ts'
 import { planManagedCluster } from './plan-managed-cluster.ts'
 
 const well = ['c1', 'c2', 'c3', 'w1', 'w2'].map((name) => aMember(name))
@@ -19,7 +19,7 @@ const sick = [...well.slice(0, 4), aMember('w2', { node: { ready: false } })]
 
 const observed = (
   status: ManagedClusterStatus,
-  members: readonly Member[] = well,
+  members: readonly ClusterNode[] = well,
   operations: NodeOperation[] = [],
 ): ManagedClusterObserved => ({
   ...observedNodes(members),
@@ -27,7 +27,7 @@ const observed = (
   operations,
 })
 
-const holder: OperationHolder = {
+const lock: OperationLock = {
   name: 'roll',
   uid: 'op-1',
   type: 'Rollout',
@@ -36,7 +36,7 @@ const holder: OperationHolder = {
   entered: 'Updating',
 }
 
-const next = (state: ClusterState, members: readonly Member[]) =>
+const next = (state: ClusterState, members: readonly ClusterNode[]) =>
   planManagedCluster(observed({ state }, members), T0).status.state
 
 describe('the scanner', () => {
@@ -54,9 +54,9 @@ describe('the scanner', () => {
   })
 
   it('a cluster that an operation holds keeps its state, whatever its health', () => {
-    const held = observed({ state: 'Updating', operation: holder }, sick, [aNodeOperation()])
+    const held = observed({ state: 'Updating', operation: lock }, sick, [aNodeOperation()])
     const { status } = planManagedCluster(held, T0)
-    expect(status).toMatchObject({ state: 'Updating', operation: holder, rotation: 'Rotate' })
+    expect(status).toMatchObject({ state: 'Updating', operation: lock, rotation: 'Rotate' })
   })
 
   it('a cluster whose machines are all stopped is Stopped at the first reconcile', () => {
@@ -97,7 +97,7 @@ describe('the scanner', () => {
 
 describe('operations that will never end', () => {
   it('a cluster held by an operation that is gone goes to Alert, and says so', () => {
-    const { status, notes } = planManagedCluster(observed({ state: 'Updating', operation: holder }), T0)
+    const { status, notes } = planManagedCluster(observed({ state: 'Updating', operation: lock }), T0)
     expect(status).toMatchObject({
       state: 'Alert',
       lastError: 'OperationGone: operation roll was deleted before it finished',
@@ -107,10 +107,10 @@ describe('operations that will never end', () => {
     expect(notes[0]).toMatchObject({ reason: 'OperationGone', level: 'Warning' })
   })
 
-  it('an operation with the same name and another UID is not the holder', () => {
+  it('an operation with the same name and another UID is not the lock', () => {
     const namesake = aNodeOperation({}, { metadata: { name: 'roll', uid: 'op-2' } })
     expect(
-      planManagedCluster(observed({ state: 'Updating', operation: holder }, well, [namesake]), T0).status.state,
+      planManagedCluster(observed({ state: 'Updating', operation: lock }, well, [namesake]), T0).status.state,
     ).toBe('Alert')
   })
 
@@ -125,7 +125,7 @@ describe('operations that will never end', () => {
   })
 
   it('a claim is dropped without touching a state that the operation did not set', () => {
-    const { status } = planManagedCluster(observed({ state: 'Destroying', operation: holder }), T0)
+    const { status } = planManagedCluster(observed({ state: 'Destroying', operation: lock }), T0)
     expect(status.state).toBe('Destroying')
   })
 
@@ -148,7 +148,7 @@ describe('conditions', () => {
     ['an unhealthy one is Stalled', observed({ state: 'Alert' }, sick), ['Stalled Unhealthy']],
     [
       'one that is worked on is Reconciling',
-      observed({ state: 'Updating', operation: holder }, sick, [aNodeOperation()]),
+      observed({ state: 'Updating', operation: lock }, sick, [aNodeOperation()]),
       ['Reconciling Operating'],
     ],
     ['a stopped one is Ready', observed({ state: 'Stopped' }), ['Ready Stopped']],

@@ -10,7 +10,7 @@
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.ts'
-import type { GroupStatus, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { GroupStatus, ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -18,7 +18,7 @@ import { type Finding, withFindings } from '../../findings.ts'
 import type { Note, Plan } from '../../plan.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
-import type { ManagedClusterObserved, Member } from '../model.ts'
+import type { ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { OPERATION_STATES } from '../state/cluster-state.ts'
 import { rotationState } from '../state/freeze.ts'
@@ -86,12 +86,12 @@ interface StateChange {
 /** The cluster is in the state of an operation that will never end. */
 function orphaned({ cluster, operations, members }: ManagedClusterObserved): StateChange | undefined {
   const state = stateOf(cluster)
-  const holder = cluster.status?.operation
-  if (holder !== undefined) {
-    if (operations.some(({ metadata }) => metadata.uid === holder.uid)) return undefined
-    const lastError = `${NodeReason.OperationGone}: operation ${holder.name} was deleted before it finished${leftBehind(members)}`
+  const lock = cluster.status?.operation
+  if (lock !== undefined) {
+    if (operations.some(({ metadata }) => metadata.uid === lock.uid)) return undefined
+    const lastError = `${NodeReason.OperationGone}: operation ${lock.name} was deleted before it finished${leftBehind(members)}`
     // Leave only the state that the operation itself set. A half-destroyed cluster stays Destroying.
-    const leaves = holder.entered === state && state !== ClusterState.Destroying
+    const leaves = lock.entered === state && state !== ClusterState.Destroying
     const next = leaves ? ClusterState.Alert : state
     return { state: next, lastError, drops: true, notes: [note(NodeReason.OperationGone, lastError, 'Warning')] }
   }
@@ -106,7 +106,7 @@ function orphaned({ cluster, operations, members }: ManagedClusterObserved): Sta
 }
 
 /** The scanner never touches a node: the next rollout puts these back in use. */
-function leftBehind(members: readonly Member[]): string {
+function leftBehind(members: readonly ClusterNode[]): string {
   const held = members.filter(({ node }) => node !== undefined && isHeld(node))
   return held.length === 0 ? '' : `; cordoned or marked by it: ${named(held)}`
 }
@@ -151,14 +151,14 @@ interface Findings {
 
 function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Findings): ManagedClusterStatus {
   const { cluster, ungrouped, healthReports = [] } = observed
-  const { operation: holder, sameClusterAs, ungrouped: _recounted, ...before } = cluster.status ?? {}
+  const { operation: lock, sameClusterAs, ungrouped: _recounted, ...before } = cluster.status ?? {}
 
-  const operation = move?.drops ? undefined : holder
+  const operation = move?.drops ? undefined : lock
   const state = move?.state ?? stateOf(cluster)
   return omitUndefined({
     ...before,
     ...counted(observed),
-    ...(holder === undefined && settledLedger(observed)),
+    ...(lock === undefined && settledLedger(observed)),
     upgrade: unfinishedUpgrade(observed),
     healthChecks: healthReports.length === 0 ? undefined : [...healthReports],
     sameClusterAs: observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs,
@@ -168,12 +168,12 @@ function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Find
     rotation: rotationState(cluster, omitUndefined({ ...before, operation })),
     lastError: move?.lastError ?? before.lastError,
     ungrouped: firstFew(ungrouped),
-    ...(move?.drops && holder !== undefined ? { lastOperation: goneOperation(holder, now) } : {}),
+    ...(move?.drops && lock !== undefined ? { lastOperation: goneOperation(lock, now) } : {}),
     conditions: conditionsOf(observed, { state, problem, now }),
   })
 }
 
-const goneOperation = ({ name, uid }: OperationHolder, now: number) => ({
+const goneOperation = ({ name, uid }: OperationLock, now: number) => ({
   name,
   uid,
   phase: 'Failed' as const,
@@ -194,7 +194,9 @@ function groupsOf(observed: ManagedClusterObserved): GroupStatus[] {
     const own = members.filter(({ group }) => group === name)
     const ready = own.filter(isServing).length
     const wanted = withGroupImage(observed, name, settings)
-    const differing = own.filter((member: Member) => settingsDrift(member.machine?.settings, wanted).length > 0).length
+    const differing = own.filter(
+      (member: ClusterNode) => settingsDrift(member.machine?.settings, wanted).length > 0,
+    ).length
     return { name, type, nodes: own.length, ready, outOfDate: differing, unavailable: own.length - ready }
   })
 }
@@ -203,15 +205,15 @@ function conditionsOf(
   { cluster }: ManagedClusterObserved,
   { state, problem, now }: { state: ClusterState; problem: Problem | undefined; now: number },
 ): Condition[] {
-  const holder = cluster.status?.operation
-  const operating = holder !== undefined && OPERATION_STATES.has(state)
+  const lock = cluster.status?.operation
+  const operating = lock !== undefined && OPERATION_STATES.has(state)
   const cause = causeOf(state, problem)
   const isSupported = problem?.reason !== NodeReason.Unsupported
   const ready = isSupported && (state === ClusterState.Running || state === ClusterState.Stopped)
   const moving = isSupported && (operating || state === ClusterState.Recovering || state === ClusterState.Created)
   const doing = {
     reason: NodeReason.Operating,
-    message: holder === undefined ? state : `operation ${holder.name}: ${state}`,
+    message: lock === undefined ? state : `operation ${lock.name}: ${state}`,
   }
   const stalled = !moving && !ready
   return withFindings(

@@ -15,14 +15,14 @@ import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterInput, ManagedClusterStatus, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationInput } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { planNodeOperation } from './plan-node-operation.ts'
 
 const members = ['c1', 'c2', 'c3', 'w1', 'w2'].map((name) => aMember(name))
 const enter = (over: Partial<NodesObserved> = {}) => planNodeOperation(observedNodes(members, over), T0)
 const withWorkers = (settings: NodeSettings) =>
   aManagedCluster({ nodeGroups: [{ name: 'worker', type: 'worker', settings }] })
-const holder = {
+const lock = {
   name: 'other',
   uid: 'op-9',
   type: 'Rollout',
@@ -47,8 +47,8 @@ describe('taking the cluster', () => {
     ])
   })
 
-  it('the loser fails without touching the cluster, and names the holder', () => {
-    const cluster = aManagedCluster({}, { state: 'Updating', operation: holder })
+  it('the loser fails without touching the cluster, and names the lock', () => {
+    const cluster = aManagedCluster({}, { state: 'Updating', operation: lock })
     const { actions, status } = enter({ cluster })
     expect(actions).toEqual([])
     expect(status).toMatchObject({
@@ -58,7 +58,7 @@ describe('taking the cluster', () => {
   })
 
   it('an operation with the same name and another UID is a different operation', () => {
-    const cluster = aManagedCluster({}, { state: 'Updating', operation: { ...holder, name: 'roll' } })
+    const cluster = aManagedCluster({}, { state: 'Updating', operation: { ...lock, name: 'roll' } })
     expect(enter({ cluster }).status.phase).toBe('Failed')
   })
 
@@ -113,7 +113,7 @@ describe('taking the cluster', () => {
     expect(status.conditions?.find(({ type }) => type === 'Stalled')?.status).toBe('True')
   })
 
-  it('waits for the scanner if an outdated CRD has kept the state of its claim without the holder', () => {
+  it('waits for the scanner if an outdated CRD has kept the state of its claim without the lock', () => {
     const { actions, status, requeueAfterMs } = enter({ cluster: aManagedCluster({}, { state: 'Updating' }) })
     expect(actions).toEqual([])
     expect(status.phase).toBe('Pending')
@@ -122,7 +122,7 @@ describe('taking the cluster', () => {
 
   it.each<[string, ClusterState, Partial<NodeOperationInput>]>([
     ['it has not tried to claim it', 'Updating', { metadata: { name: 'roll', finalizers: [] } }],
-    ['the scanner waits for it in turn', 'Updating', { status: { startedAt: holder.startedAt } }],
+    ['the scanner waits for it in turn', 'Updating', { status: { startedAt: lock.startedAt } }],
     ['the scanner never leaves that state', 'Destroying', {}],
   ])('is refused by a state that nobody holds if %s', (_name, state, over) => {
     const { status } = enter({ cluster: aManagedCluster({}, { state }), operation: aNodeOperation({}, over) })
@@ -220,18 +220,18 @@ describe('N7: frozen', () => {
 })
 
 describe('between two batches', () => {
-  const sick: Member[] = [...members.slice(0, 4), aMember('w2', { ...upToDate, node: { ready: false } })]
+  const sick: ClusterNode[] = [...members.slice(0, 4), aMember('w2', { ...upToDate, node: { ready: false } })]
   const since = { holdSince: '2026-01-05T12:00:00Z' }
 
   it('the other nodes must be healthy, and the start of the wait is recorded', () => {
     const { actions, status } = planNodeOperation(heldNodes(sick), T0)
     expect(actions[0]).toMatchObject({ status: { operation: since } })
     expect(status.message).toBe('waiting: 1 other node is not Ready: w2')
-    expect(planNodeOperation(heldNodes(sick, { holder: since }), T0).actions).toEqual([])
+    expect(planNodeOperation(heldNodes(sick, { lock: since }), T0).actions).toEqual([])
   })
 
   it('when that takes longer than nodeTimeout the run has failed', () => {
-    const { actions } = planNodeOperation(heldNodes(sick, { holder: since }), T0 + 30 * MINUTE)
+    const { actions } = planNodeOperation(heldNodes(sick, { lock: since }), T0 + 30 * MINUTE)
     expect(actions[0]).toMatchObject({
       status: { operation: { outcome: { phase: 'Failed', reason: 'PreflightFailed' } } },
     })
@@ -240,7 +240,7 @@ describe('between two batches', () => {
   it('waits for bakeTime', () => {
     const options = {
       spec: { pace: { bakeTime: '2m', canary: 'Off' as const } },
-      holder: { lastBatchAt: '2026-01-05T12:00:00Z' },
+      lock: { lastBatchAt: '2026-01-05T12:00:00Z' },
     }
     expect(planNodeOperation(heldNodes(members, options), T0 + MINUTE).status.message).toContain('2m of bake time')
     expect(planNodeOperation(heldNodes(members, options), T0 + 2 * MINUTE).actions[0]).toHaveProperty(
@@ -257,14 +257,14 @@ describe('between two batches', () => {
 })
 
 describe('Start and Stop', () => {
-  const power = (type: 'Start' | 'Stop', nodes: readonly Member[], now = T0) => {
+  const power = (type: 'Start' | 'Stop', nodes: readonly ClusterNode[], now = T0) => {
     const entered = type === 'Start' ? ('Starting' as const) : ('Stopping' as const)
-    const held = heldNodes(nodes, { operation: { type }, holder: { type, entered } })
+    const held = heldNodes(nodes, { operation: { type }, lock: { type, entered } })
     return planNodeOperation(held, now).actions.map((action) =>
       'node' in action ? `${action.kind} ${action.node}` : action.kind,
     )
   }
-  const down = (...names: string[]): Member[] => names.map((name) => aMember(name, stopped))
+  const down = (...names: string[]): ClusterNode[] => names.map((name) => aMember(name, stopped))
 
   it('a start goes etcd, control, workers, each tier when the one before it runs', () => {
     expect(power('Start', down('w1', 'c1', 'e1'))).toEqual(['StartMachine e1'])
@@ -285,7 +285,7 @@ describe('Start and Stop', () => {
 })
 
 describe('5,000 nodes', () => {
-  const many: Member[] = [
+  const many: ClusterNode[] = [
     ...['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate)),
     ...Array.from({ length: 5_000 }, (_none, at) => aMember(`w${at}-${'x'.repeat(40)}`)),
   ]

@@ -29,7 +29,7 @@ import { withHooks } from '../run/with-hooks.ts'
 import { planScale } from '../scale/plan-scale.ts'
 import type { NodeAction } from '../state/action.ts'
 import { cancellation, isCancelled, withCancellation } from '../state/cancellation.ts'
-import { holderOf, setHolder } from '../state/held-cluster.ts'
+import { lockOf, setLock } from '../state/held-cluster.ts'
 import { hasEnded } from '../state/operation.ts'
 import { end, fail } from '../state/outcome.ts'
 import { nodeDeadline, type RunFacts, runFacts } from '../state/run-facts.ts'
@@ -42,9 +42,9 @@ import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } fr
 export type NodeOperationPlan = Plan<NodeAction, NodeOperationStatus>
 
 export function planNodeOperation(observed: NodesObserved, now: number): NodeOperationPlan {
-  const holder = holderOf(observed.cluster)
-  const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid
-  const facts = mine ? withDeadNodesDrained(runFacts(observed, holder, now)) : undefined
+  const lock = lockOf(observed.cluster)
+  const mine = lock !== undefined && lock.uid === observed.operation.metadata.uid
+  const facts = mine ? withDeadNodesDrained(runFacts(observed, lock, now)) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
   const step =
     facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planGuarded(facts)))
@@ -60,7 +60,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
 function stayFrozen(facts: RunFacts, step: Step): Step {
   const { phase, conditions } = facts.observed.operation.status ?? {}
   if (phase !== OperationPhase.Frozen || step.phase !== undefined) return step
-  const goesOn = !isCancelled(facts.observed) && facts.holder.outcome === undefined && facts.holder.freeze === undefined
+  const goesOn = !isCancelled(facts.observed) && facts.lock.outcome === undefined && facts.lock.freeze === undefined
   if (goesOn && freezesOf(facts).length === 0) return step
   const reason = conditions?.find(({ type }) => type === ConditionType.Ready)?.reason as NodeReason | undefined
   return { ...step, phase, reason: reason ?? NodeReason.Frozen }
@@ -70,7 +70,7 @@ function stayFrozen(facts: RunFacts, step: Step): Step {
 function afterTheEnd({ operation }: NodesObserved, facts: RunFacts | undefined): NodeOperationPlan {
   const status = operation.status ?? {}
   if (facts !== undefined) {
-    const outcome = facts.holder.outcome ?? outcomeOf(status)
+    const outcome = facts.lock.outcome ?? outcomeOf(status)
     const back = releaseActions(facts)
     const actions = back.length > 0 ? back : [lastAction(facts, outcome)]
     return { actions, notes: [note(NodeReason.Released, 'releasing the cluster')], status }
@@ -90,9 +90,9 @@ const planGuarded = (facts: RunFacts): Step =>
   withCancellation(facts.observed, withHooks(facts, protectData(facts, withRecords(facts, planHeld(facts)))))
 
 function planHeld(facts: RunFacts): Step {
-  const { outcome, type, batch } = facts.holder
+  const { outcome, type, batch } = facts.lock
   if (outcome !== undefined) return planRelease(facts, outcome)
-  if (facts.holder.scale !== undefined) return planScale(facts, facts.holder.scale)
+  if (facts.lock.scale !== undefined) return planScale(facts, facts.lock.scale)
   if (type === 'Upgrade') return planUpgrade(facts)
   if (type !== 'Rollout') return planPower(facts)
   const storing = whileStoring(facts)
@@ -103,14 +103,14 @@ function planHeld(facts: RunFacts): Step {
 
 /** The cluster is held while its requester stores the settings; they are fixed once that is done. */
 function whileStoring(facts: RunFacts): Step | undefined {
-  const { observed, holder, now } = facts
-  if (holder.wanted !== undefined) return undefined
+  const { observed, lock, now } = facts
+  if (lock.wanted !== undefined) return undefined
   const giveUp = (phase: Outcome['phase'], message: string): Step =>
     end(facts, { phase, reason: NodeReason.StoringSettings, message })
   const stopped = cancellation(observed, 'before the settings were stored')
   if (isCancelled(observed)) return giveUp(stopped.phase, stopped.message)
   const { settingsStored } = observed.operation.spec
-  const until = nodeDeadline(facts, holder.startedAt)
+  const until = nodeDeadline(facts, lock.startedAt)
   const unchecked = settingsStored ? cannotCheckYet(observed) : undefined
   if (unchecked !== undefined) return now < until ? waitForData(unchecked, now) : giveUp('Failed', unchecked)
   if (settingsStored) return pinSettings(facts)
@@ -121,12 +121,12 @@ function whileStoring(facts: RunFacts): Step | undefined {
 /** A provider that cannot tell its obstacles refuses nothing here: the first batch waits for it. */
 function pinSettings(facts: RunFacts): Step {
   const { observed, now } = facts
-  const holder = { ...facts.holder, wanted: wantedNow(observed) }
-  const refused = settingsRefusal(observed) ?? obstacleRefusal(runFacts(observed, holder, now))
+  const lock = { ...facts.lock, wanted: wantedNow(observed) }
+  const refused = settingsRefusal(observed) ?? obstacleRefusal(runFacts(observed, lock, now))
   if (refused !== undefined && refused.reason !== NodeReason.NoData) return fail(facts, refused)
   const message = 'the settings of the groups are fixed for this run'
   return {
-    actions: [setHolder(observed.cluster, holder)],
+    actions: [setLock(observed.cluster, lock)],
     reason: NodeReason.StoringSettings,
     message,
   }

@@ -1,7 +1,7 @@
 /** How many nodes of a group may be unavailable at a time, whatever the cause, and how many are. */
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../state/node-progress.ts'
 import { hasNode, isServing, type RunFacts } from '../state/run-facts.ts'
 
@@ -36,10 +36,10 @@ export function groupBudget(group: NodeGroup | undefined, { asked, members, work
 }
 
 /** Members of the group that do not serve: a stale Ready of a node that this run took down does not count. */
-export const unavailableIn = (facts: RunFacts, group: string): Member[] =>
+export const unavailableIn = (facts: RunFacts, group: string): ClusterNode[] =>
   (facts.byGroup.get(group) ?? []).filter((member) => !isServing(member) || isComingBack(facts, member))
 
-function isComingBack(facts: RunFacts, member: Member): boolean {
+function isComingBack(facts: RunFacts, member: ClusterNode): boolean {
   const entry = facts.entries.get(member.name)
   return entry !== undefined && hasNode(member) && !hasRestarted(entry, member) && !neverWentDown(facts, entry, member)
 }

@@ -1,11 +1,11 @@
 /** Why a node cannot be replaced safely. Such nodes are left out and named; the others are still replaced. */
 
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { isInLedger, scalingGroupOf } from '../state/ledger.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { holdsEtcd } from './quorum.ts'
 
-export function cannotReplace(facts: RunFacts, member: Member): string | undefined {
+export function cannotReplace(facts: RunFacts, member: ClusterNode): string | undefined {
   const { observed } = facts
   const { capabilities } = observed
   if (holdsEtcd(facts, member) && !capabilities.etcdMembership)
@@ -21,7 +21,7 @@ export function cannotReplace(facts: RunFacts, member: Member): string | undefin
 }
 
 /** A machine in the ledger is a replacement that never joined. Any other may be a Node under another name, or of another cluster. */
-const mayRunUnseenPods = ({ observed }: RunFacts, member: Member): boolean =>
+const mayRunUnseenPods = ({ observed }: RunFacts, member: ClusterNode): boolean =>
   member.type !== 'etcd' &&
   member.machine?.state === 'Running' &&
   member.node === undefined &&

@@ -3,7 +3,7 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
-import type { ClusterFacts, Member } from '../model.ts'
+import type { ClusterFacts, ClusterNode } from '../model.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing } from '../state/run-facts.ts'
 import { isAtVersion, isBehind } from '../state/version.ts'
@@ -33,7 +33,7 @@ export function clusterProblem(facts: ClusterFacts): Problem | undefined {
 /** A Job that failed may have left its node half upgraded, however healthy it looks. That needs attention until the upgrade is resumed. */
 export function halfUpgraded(
   { spec, status }: ManagedCluster,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   failedNodes = status?.failedNodes,
 ): Problem | undefined {
   const target = status?.upgrade?.version
@@ -47,7 +47,7 @@ export function halfUpgraded(
 }
 
 /** Cores and memory of the machines of control and worker nodes, as they are now: offerings change under a run. */
-export function capacityOf(members: readonly Member[]): { cpu: number; memory: string } {
+export function capacityOf(members: readonly ClusterNode[]): { cpu: number; memory: string } {
   let cpu = 0
   let memoryMiB = 0
   for (const { type, machine } of members) {

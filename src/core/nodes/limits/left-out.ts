@@ -1,7 +1,7 @@
 /** The nodes that an operation skips, and why. It rolls all others, and reports these in `lastError` at the end. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../some-of.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { isAlive, surgeRoom } from '../state/ledger.ts'
 import { isRestart, restartUndecided } from '../state/restart.ts'
 import {
@@ -26,7 +26,7 @@ export interface LeftOut {
 }
 
 /** Why a node with work is left out of the whole run. */
-export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
+export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const { operation } = facts.observed
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
@@ -41,7 +41,7 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
   return protection(facts, member)
 }
 
-function protection(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
+function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const veto = disruptionVeto(member, isDead(facts, member))
   if (veto !== undefined) return { reason: NodeReason.DoNotDisrupt, message: `it ${veto}` }
   const data = dataAtRisk(facts.observed, [member])
@@ -50,34 +50,34 @@ function protection(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | un
 }
 
 /** Returns why the node must not be disrupted, as a clause that follows its name. Pods on a dead node do not count. */
-export function disruptionVeto({ node, workload }: Member, dead = node?.ready === false): string | undefined {
+export function disruptionVeto({ node, workload }: ClusterNode, dead = node?.ready === false): string | undefined {
   if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
   const pods = dead ? [] : (workload?.protectedPods ?? [])
   return pods.length === 0 ? undefined : `runs pods that are annotated do-not-disrupt: ${someOf(pods)}`
 }
 
-function providerLimit(facts: RunFacts, member: Member): string | undefined {
+function providerLimit(facts: RunFacts, member: ClusterNode): string | undefined {
   const skipped = member.type === 'worker' ? undefined : facts.observed.capabilities.controlPlaneSkipped
   return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : undefined)
 }
 
-function leavesNoWorker(facts: RunFacts, member: Member): boolean {
+function leavesNoWorker(facts: RunFacts, member: ClusterNode): boolean {
   const { observed, counts, schedulableWorkers } = facts
   const isLast = counts.worker === 1 || (schedulableWorkers === 1 && isSchedulableWorker(member))
   if (member.type !== 'worker' || !isLast || isDead(facts, member)) return false
   return isReplace(observed) ? isServing(member) && surgeRoom(observed, member.group) === 0 : !isStopped(member)
 }
 
-const skipMessage = ({ holder }: RunFacts, { name }: Member): string =>
-  holder.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
+const skipMessage = ({ lock }: RunFacts, { name }: ClusterNode): string =>
+  lock.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
 
 /** Whether an earlier run left the node stopped, dead or marked, and this run is going to bring it back. */
-export const isLeftover = (facts: RunFacts, member: Member): boolean =>
+export const isLeftover = (facts: RunFacts, member: ClusterNode): boolean =>
   (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member) || isDead(facts, member)) &&
   isWork(facts, member) &&
   leavesOut(facts, member) === undefined
 
-const isBeyondRepair = (facts: RunFacts, member: Member): boolean =>
+const isBeyondRepair = (facts: RunFacts, member: ClusterNode): boolean =>
   isReplace(facts.observed) && (!isAlive(member) || member.machine?.state === 'Error' || hasFailedToJoin(facts, member))
 
 /** Nodes of the group for which the provider cannot tell whether they need a restart. */

@@ -4,7 +4,7 @@ import { claimsOf, podName } from '../../drain/pod.ts'
 import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn, retainedOn } from '../../placement/only-copies.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
 import type { Note } from '../../plan.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
@@ -15,11 +15,11 @@ import { isReplace } from '../state/strategy.ts'
 const terminates = (observed: NodesObserved): boolean => observed.operation.spec.type === 'Scale' || isReplace(observed)
 
 /** A provider's list may be incomplete, so a machine counts as gone only when its Node is silent too. */
-const canLoseData = ({ machine, node }: Member): boolean =>
+const canLoseData = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined ? node?.ready === true : machine.state !== 'Terminating'
 
 /** What the operation would lose with these machines, if they go together. */
-export function copiesAtRisk(observed: NodesObserved, going: readonly Member[]): OnlyCopy[] {
+export function copiesAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): OnlyCopy[] {
   const { scheduling } = observed
   if (scheduling === undefined || !terminates(observed)) return []
   const { discardVolumes = [] } = overridesOf(observed)
@@ -30,7 +30,7 @@ export function copiesAtRisk(observed: NodesObserved, going: readonly Member[]):
     .filter(({ volume }) => !discardVolumes.includes(volume))
 }
 
-export function dataAtRisk(observed: NodesObserved, going: readonly Member[]): Problem | undefined {
+export function dataAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): Problem | undefined {
   const copies = copiesAtRisk(observed, going)
   if (copies[0] === undefined) return undefined
   const advice = `move the data, or give it up with --discard-volume ${copies[0].volume}`
@@ -38,7 +38,7 @@ export function dataAtRisk(observed: NodesObserved, going: readonly Member[]): P
 }
 
 /** Like `dataAtRisk`, but volumes that cannot be listed are a problem too. That may be temporary, so no node is skipped for it. */
-export function dataProblem(observed: NodesObserved, going: readonly Member[]): Problem | undefined {
+export function dataProblem(observed: NodesObserved, going: readonly ClusterNode[]): Problem | undefined {
   const { scheduling } = observed
   if (scheduling === undefined || scheduling.volumes !== undefined) return dataAtRisk(observed, going)
   if (!terminates(observed) || !going.some((member) => member.node !== undefined && canLoseData(member)))

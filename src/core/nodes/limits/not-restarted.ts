@@ -17,7 +17,7 @@ const openRecords = ({ observed, byName }: RunFacts): Records =>
 
 /** `status.notRestarted` after a batch in which these nodes failed. */
 export function notRestartedAfter(facts: RunFacts, failed: readonly BatchNode[]): Records | undefined {
-  if (facts.holder.type !== 'Rollout' || isRestart(facts)) return facts.observed.cluster.status?.notRestarted
+  if (facts.lock.type !== 'Rollout' || isRestart(facts)) return facts.observed.cluster.status?.notRestarted
   const added = failed.flatMap(({ name, bootId, stopRequestedAt }) => {
     const member = facts.byName.get(name)
     const isChanged = stopRequestedAt !== undefined && member?.machine !== undefined && !differs(facts, member)
@@ -29,7 +29,7 @@ export function notRestartedAfter(facts: RunFacts, failed: readonly BatchNode[])
 }
 
 export function notRestarted(facts: RunFacts): LeftOut[] {
-  if (facts.holder.type !== 'Rollout') return []
+  if (facts.lock.type !== 'Rollout') return []
   return openRecords(facts).flatMap(({ name }) => {
     const member = facts.byName.get(name)
     if (member === undefined || facts.entries.has(name) || !isRunning(member)) return []

@@ -23,7 +23,7 @@ import type { SchedulingFacts } from '../../placement/model.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { lastAction } from '../run/release.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { roomProblem } from './room.ts'
@@ -52,7 +52,7 @@ function withPods(observed: NodesObserved, objects: Partial<SchedulingFacts>): N
   return { ...observed, members, scheduling, capabilities: { ...CAN_RESTART, replace: true } }
 }
 
-const held = (objects: Partial<SchedulingFacts>, options: HeldOptions = {}, members: Member[] = workers) =>
+const held = (objects: Partial<SchedulingFacts>, options: HeldOptions = {}, members: ClusterNode[] = workers) =>
   withPods(heldNodes(members, options), objects)
 
 function nextBatch(observed: NodesObserved) {
@@ -70,8 +70,8 @@ function nextBatch(observed: NodesObserved) {
 
 function pass(observed: NodesObserved, now = T0) {
   const { actions, status } = planNodeOperation(observed, now)
-  const holder = actions.find((action) => action.kind === 'SetCluster')?.status.operation
-  return { kinds: actions.map(({ kind }) => kind), holder, message: status.message }
+  const lock = actions.find((action) => action.kind === 'SetCluster')?.status.operation
+  return { kinds: actions.map(({ kind }) => kind), lock, message: status.message }
 }
 
 const scale = (objects: Partial<SchedulingFacts>, spec: Partial<NodeOperationSpec>) =>
@@ -80,7 +80,7 @@ const scale = (objects: Partial<SchedulingFacts>, spec: Partial<NodeOperationSpe
 const removing = (more: object = {}, operation: Partial<NodeOperationSpec> = {}): HeldOptions => ({
   batch: [{ name: 'w1', bootId: 'boot-1', machineId: 'm-w1' }],
   operation: { type: 'Scale', nodes: ['w1'], ...operation },
-  holder: {
+  lock: {
     type: 'Scale',
     evicted: [{ uid: 'app' }],
     scale: { group: 'worker', from: 3, to: 2, nodes: ['w1'], ...more },
@@ -113,7 +113,7 @@ describe('room for evicted pods', () => {
     const members = [aMember('w1', { node: { labels } }), launchedWith ? launched : aMember('w2'), aMember('w3')]
     const nodes = [placementNode('w1', { labels }), placementNode('w2'), placementNode('w3')]
     const pods = [placementPod('app', 'w1', { nodeSelector: labels })]
-    const options = { operation: { ...REPLACE, maxSurge: 0 }, holder: { startedAt: NOW } }
+    const options = { operation: { ...REPLACE, maxSurge: 0 }, lock: { startedAt: NOW } }
     const observed = held({ nodes, pods }, options, members)
     const inGroup = { ...observed, capabilities: { ...observed.capabilities, scalingGroups: true } }
     const facts = runFacts(inGroup, observed.cluster.status!.operation!, T0)
@@ -143,21 +143,21 @@ describe('room for evicted pods', () => {
 
 describe('evicted pods', () => {
   const pending = { pods: [placementPod('app', undefined)] }
-  const holder = { evicted: [{ uid: 'app' }] }
+  const lock = { evicted: [{ uid: 'app' }] }
 
   test('have their controllers stored before the eviction, with the pods that were pending already', () => {
     const pods = [placementPod('app-1', 'w1', { owner: 'app' }), placementPod('app-2', undefined, { owner: 'app' })]
     const members = [taken('w1', 'InProgress'), ...workers.slice(1)]
     const first = pass(held({ pods }, { batch: ['w1'] }, members))
-    expect(first).toMatchObject({ kinds: ['SetCluster'], holder: { evicted: [{ uid: 'app', pending: 1 }] } })
-    expect(pass(held({ pods }, { batch: ['w1'], holder: first.holder! }, members)).kinds).toEqual(['DrainNode'])
+    expect(first).toMatchObject({ kinds: ['SetCluster'], lock: { evicted: [{ uid: 'app', pending: 1 }] } })
+    expect(pass(held({ pods }, { batch: ['w1'], lock: first.lock! }, members)).kinds).toEqual(['DrainNode'])
   })
 
   test.each([
-    ['hold the next batch', { holder }, ['PodsPending']],
-    ['unless they were pending before', { holder: { evicted: [{ uid: 'app', pending: 1 }] } }, []],
-    ['or belong to another controller', { holder: { evicted: [{ uid: 'other' }] } }, []],
-    ['or the operation allows it', { holder, operation: { overrides: { allowPendingPods: true } } }, []],
+    ['hold the next batch', { lock }, ['PodsPending']],
+    ['unless they were pending before', { lock: { evicted: [{ uid: 'app', pending: 1 }] } }, []],
+    ['or belong to another controller', { lock: { evicted: [{ uid: 'other' }] } }, []],
+    ['or the operation allows it', { lock, operation: { overrides: { allowPendingPods: true } } }, []],
   ])('%s', (_title, options, reasons) => {
     expect(nextBatch(held(pending, options)).reasons).toEqual(reasons)
   })
@@ -167,11 +167,11 @@ describe('evicted pods', () => {
   })
 
   test.each([
-    ['that crash hold the next batch', 'CrashLoopBackOff', { holder }, ['PodsFailing']],
-    ['as do those whose image cannot be pulled', 'ImagePullBackOff', { holder }, ['PodsFailing']],
-    ['but not those that are starting', 'ContainerCreating', { holder }, []],
-    ['or were broken before', 'CrashLoopBackOff', { holder: { evicted: [{ uid: 'app', unready: 1 }] } }, []],
-    ['or are allowed to', 'CrashLoopBackOff', { holder, operation: { overrides: { allowPendingPods: true } } }, []],
+    ['that crash hold the next batch', 'CrashLoopBackOff', { lock }, ['PodsFailing']],
+    ['as do those whose image cannot be pulled', 'ImagePullBackOff', { lock }, ['PodsFailing']],
+    ['but not those that are starting', 'ContainerCreating', { lock }, []],
+    ['or were broken before', 'CrashLoopBackOff', { lock: { evicted: [{ uid: 'app', unready: 1 }] } }, []],
+    ['or are allowed to', 'CrashLoopBackOff', { lock, operation: { overrides: { allowPendingPods: true } } }, []],
   ])('%s', (_title, reason, options, reasons) => {
     expect(nextBatch(held(waitingFor(reason), options)).reasons).toEqual(reasons)
   })
@@ -184,7 +184,7 @@ describe('evicted pods', () => {
     ['or an init container that has succeeded since', { state: exited(0), lastState: exited(1) }, []],
   ])('%s', (_title, container, reasons) => {
     const pods = [{ ...placementPod('app', 'w2'), status: { containerStatuses: [container] } }]
-    expect(nextBatch(held({ pods }, { holder })).reasons).toEqual(reasons)
+    expect(nextBatch(held({ pods }, { lock })).reasons).toEqual(reasons)
   })
 
   test.each([
@@ -195,24 +195,24 @@ describe('evicted pods', () => {
     const state = { running: { startedAt: new Date(T0 - ranMs).toISOString() } }
     const containerStatuses = [{ ready: true, state, lastState: exited(exitCode) }]
     const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses }
-    expect(nextBatch(held({ pods: [{ ...placementPod('app', 'w2'), status }] }, { holder })).reasons).toEqual(reasons)
+    expect(nextBatch(held({ pods: [{ ...placementPod('app', 'w2'), status }] }, { lock })).reasons).toEqual(reasons)
   })
 
   test('that crash keep the operation from succeeding', () => {
-    const options = { holder: { ...holder, holdSince: NOW } }
+    const options = { lock: { ...lock, holdSince: NOW } }
     const observed = held(waitingFor('CrashLoopBackOff'), options, [aMember('w2', upToDate)])
-    expect(pass(observed, T0 + 1_800_000).holder?.outcome).toMatchObject({ phase: 'Failed', reason: 'PodsFailing' })
+    expect(pass(observed, T0 + 1_800_000).lock?.outcome).toMatchObject({ phase: 'Failed', reason: 'PodsFailing' })
   })
 
   test('record those that were not Ready before the eviction', () => {
     const pods = [placementPod('app-1', 'w1', { owner: 'app' }), ...waitingFor('CrashLoopBackOff').pods]
     const members = [taken('w1', 'InProgress'), ...workers.slice(1)]
-    expect(pass(held({ pods }, { batch: ['w1'] }, members)).holder?.evicted).toEqual([{ uid: 'app', unready: 1 }])
+    expect(pass(held({ pods }, { batch: ['w1'] }, members)).lock?.evicted).toEqual([{ uid: 'app', unready: 1 }])
   })
 
   test('fail a restart after nodeTimeout, also after its last batch, with the reason of the scheduler', () => {
-    const observed = held(pending, { holder: { ...holder, holdSince: NOW } }, [aMember('w1', upToDate)])
-    expect(pass(observed, T0 + 1_800_000).holder?.outcome).toEqual({
+    const observed = held(pending, { lock: { ...lock, holdSince: NOW } }, [aMember('w1', upToDate)])
+    expect(pass(observed, T0 + 1_800_000).lock?.outcome).toEqual({
       phase: 'Failed',
       reason: 'PodsPending',
       message: 'blocked for 1800s: evicted pods have no node: default/app (no room)',
@@ -224,7 +224,7 @@ describe('evicted pods', () => {
       kinds: [],
       message: expect.stringContaining('default/app'),
     })
-    expect(pass(held({}, removing(), drained)).holder?.scale?.removingSince).toBe(NOW)
+    expect(pass(held({}, removing(), drained)).lock?.scale?.removingSince).toBe(NOW)
   })
 
   test.each([
@@ -234,13 +234,13 @@ describe('evicted pods', () => {
     ['http', {}, {}, []],
     ['http', {}, { overrides: { skipHealthChecks: ['check'] } }, ['SetCluster']],
   ] as const)('and a failing %s check: case %#', (type, objects, operation, kinds) => {
-    const options = { batch: ['w1'], holder, operation, spec: { healthChecks: [{ name: 'check', type }] } }
+    const options = { batch: ['w1'], lock, operation, spec: { healthChecks: [{ name: 'check', type }] } }
     expect(pass(held(objects, options as HeldOptions, drained)).kinds).toEqual(kinds)
   })
 
   test('a batch that runs out of time in a pause names the check', () => {
     const observed = held({}, { batch: ['w1'], spec: { healthChecks: [{ name: 'p99', type: 'http' }] } }, drained)
-    expect(pass(observed, T0 + 1_800_000).holder?.batch?.nodes[0]?.failed).toMatchObject({
+    expect(pass(observed, T0 + 1_800_000).lock?.batch?.nodes[0]?.failed).toMatchObject({
       reason: 'HealthCheckFailing',
       message: expect.stringMatching(/^paused: health check p99.*not done within/),
     })
@@ -275,13 +275,13 @@ describe('local data', () => {
 
   test('refuses a scale-down by name, and steers one by size', () => {
     expect(scale(data, { nodes: ['w1'] }).message).toContain(NAMES)
-    expect(scale({ volumes: [localVolume('pv-3', 'w3', 'data')] }, { size: 2 }).holder?.scale?.nodes).toEqual(['w2'])
+    expect(scale({ volumes: [localVolume('pv-3', 'w3', 'data')] }, { size: 2 }).lock?.scale?.nodes).toEqual(['w2'])
   })
 
   test('that appears after the drain still stops a scale-down', () => {
     const options = removing({ removingSince: NOW })
     expect(pass(held({}, options, drained)).kinds).toEqual(['TerminateMachine'])
-    expect(pass(held({ volumes: data.volumes }, options, drained)).holder?.outcome).toMatchObject({
+    expect(pass(held({ volumes: data.volumes }, options, drained)).lock?.outcome).toMatchObject({
       phase: 'Failed',
       reason: 'LocalData',
     })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import { preflight } from '../batches/preflight.ts'
-import type { EtcdMemberFacts, Member } from '../model.ts'
+import type { ClusterNode, EtcdMemberFacts } from '../model.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { quorumOf } from './quorum.ts'
 
@@ -16,10 +16,10 @@ function* grid(size: number): Generator<State[]> {
   }
 }
 
-const memberOf = (name: string, state: State): Member =>
+const memberOf = (name: string, state: State): ClusterNode =>
   aMember(name, state === 'down' ? { machine: { state: 'Stopping' }, node: { ready: false } } : {})
 
-function listed(member: Member, state: State): EtcdMemberFacts[] {
+function listed(member: ClusterNode, state: State): EtcdMemberFacts[] {
   if (state === 'removed') return []
   const id = member.machine?.id
   return [

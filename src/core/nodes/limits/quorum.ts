@@ -1,13 +1,13 @@
 /** Whether etcd can lose one member. Also what makes a type of node impossible to roll. */
 import { plural } from '../../../base/plural.ts'
-import type { ClusterFacts, EtcdMemberFacts, Member } from '../model.ts'
+import type { ClusterFacts, ClusterNode, EtcdMemberFacts } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
 export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
 
 /** Returns why no node of this type may go down, or undefined if one may. */
-export function cannotLose(type: Member['type'], counts: RunFacts['counts']): string | undefined {
+export function cannotLose(type: ClusterNode['type'], counts: RunFacts['counts']): string | undefined {
   const external = counts.etcd > 0
   if (type === 'etcd' && counts.etcd < 3)
     return `${plural(counts.etcd, 'etcd node has', 'etcd nodes have')} no quorum without one of them`
@@ -18,11 +18,11 @@ export function cannotLose(type: Member['type'], counts: RunFacts['counts']): st
 }
 
 /** Whether etcd runs on it. */
-export const holdsEtcd = (facts: RunFacts, { type }: Pick<Member, 'type'>): boolean =>
+export const holdsEtcd = (facts: RunFacts, { type }: Pick<ClusterNode, 'type'>): boolean =>
   type === (facts.externalEtcd ? 'etcd' : 'control')
 
 /** Returns why taking this member down would risk the quorum, if it would. Missing data counts as a risk. */
-export function quorumRisk(facts: RunFacts, member: Member): string | undefined {
+export function quorumRisk(facts: RunFacts, member: ClusterNode): string | undefined {
   const { etcd } = facts.observed
   if (etcd === undefined) return etcdUnknown(facts.observed)
   if (!etcd.ready) return 'etcd does not report ready'
@@ -46,7 +46,7 @@ export function firstEtcdComplaint(members: readonly EtcdMemberFacts[]): string 
 }
 
 /** The members of etcd must match the machines by ID. A new machine with an old name is not a member yet. */
-function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leaving?: Member): string | undefined {
+function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leaving?: ClusterNode): string | undefined {
   const ids = new Set(members.flatMap(({ machineId, voter }) => (machineId !== undefined && voter ? [machineId] : [])))
   const stranger = members.find(({ machineId }) => machineId === undefined || !isOurs(facts, machineId))
   if (stranger !== undefined) return `etcd has a member ${stranger.name} that is none of the machines`
@@ -60,7 +60,7 @@ const isOurs = (facts: RunFacts, machineId: string): boolean =>
   facts.observed.members.some((member) => member.machine?.id === machineId && holdsEtcd(facts, member))
 
 /** Whether all members of etcd are healthy, except those that are down and will be brought back next. */
-export function etcdHealthy({ observed }: RunFacts, comesNext: (member: Member) => boolean): boolean {
+export function etcdHealthy({ observed }: RunFacts, comesNext: (member: ClusterNode) => boolean): boolean {
   const { etcd, members } = observed
   if (etcd === undefined || !etcd.ready) return false
   const sick = etcd.members.filter(({ healthy }) => !healthy)

@@ -17,19 +17,19 @@ import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 
 const MINUTE = 60_000
 const capabilities = { ...CAN_RESTART, replace: true, etcdMembership: true }
 const REPLACE = { strategy: 'Replace' } as const
 const FAILING = { healthChecks: [{ name: 'nodes', type: 'nodesReady' as const }] }
 
-function down(name: string, minutes: number, options: MemberOptions = {}): Member {
+function down(name: string, minutes: number, options: MemberOptions = {}): ClusterNode {
   const conditions = [{ type: 'Ready', status: 'Unknown', lastTransitionTime: formatTimestamp(T0 - minutes * MINUTE) }]
   return aMember(name, { ...options, node: { ready: false, conditions } })
 }
 
-const held = (members: Member[], options: HeldOptions = {}) =>
+const held = (members: ClusterNode[], options: HeldOptions = {}) =>
   heldNodes(members, { ...options, over: { capabilities, ...options.over } })
 
 const withStatus = (observed: NodesObserved, status: ManagedClusterStatus): NodesObserved => ({
@@ -99,7 +99,7 @@ describe('dead nodes', () => {
 
   test('are dead at once in a rollback, and not in a rotation to a third image', () => {
     const on = (image: string) => ({ machine: { settings: { image } } })
-    const to = (image: string, members: Member[]) =>
+    const to = (image: string, members: ClusterNode[]) =>
       held(members, {
         operation: REPLACE,
         spec: { nodeGroups: [{ name: 'worker', type: 'worker', settings: { image } }] },
@@ -139,7 +139,7 @@ describe('dead nodes', () => {
 
 describe('a worker that is not Ready and is not selected', () => {
   const nodeGroups = ['worker', 'gpu'].map((name) => ({ name, type: 'worker' as const, settings: { offering: 'v2' } }))
-  const roll = (unready: Member, unreadyWorkers: 'BlockAll' | 'CountInGroup') =>
+  const roll = (unready: ClusterNode, unreadyWorkers: 'BlockAll' | 'CountInGroup') =>
     next(
       held([aMember('w1'), aMember('w2'), aMember('w3'), unready], {
         operation: { groups: ['worker'], maxUnavailable: 2 },
@@ -172,7 +172,7 @@ describe('scaling an unhealthy cluster', () => {
     const { scale } = ask({ nodes: ['w3'] }).written!.operation!
     const options = {
       operation: { type: 'Scale' as const, nodes: ['w3'] },
-      holder: { type: 'Scale' as const, scale: scale! },
+      lock: { type: 'Scale' as const, scale: scale! },
     }
     expect(next(held(members, options)).batch).toEqual(['w3'])
     expect(ask({ nodes: ['w1'] }).message).toContain('only workers that are not Ready can be removed, not w1')
@@ -181,7 +181,7 @@ describe('scaling an unhealthy cluster', () => {
   test('adds capacity under a freeze, and says that a frozen operation has to be cancelled first', () => {
     const { operation } = ask({ size: 5 }).written!
     const over = { freezes: [{ name: 'f', reason: 'holidays' }] }
-    const scaling = held(members, { operation: { type: 'Scale', size: 5 }, holder: operation!, over })
+    const scaling = held(members, { operation: { type: 'Scale', size: 5 }, lock: operation!, over })
     expect(next(scaling).written?.operation?.scale?.creatingSince).toBeDefined()
     const freeze = { reason: 'NodeTimeout', message: '', at: formatTimestamp(T0) }
     const { message } = ask({ size: 5 }, { state: 'Updating', operation: { ...operation!, uid: 'other', freeze } })
@@ -204,7 +204,7 @@ test('a node that never booted with its new settings is named until it has', () 
   const entry = { name: 'w1', bootId: 'boot-1', stopRequestedAt: formatTimestamp(T0), failed }
   const members = [aMember('w1', upToDate), aMember('w2', upToDate)]
   const { notRestarted = [] } = next(held(members, { batch: [entry] })).written!
-  const again = (on: Member[]) => planNodeOperation(withStatus(held(on), { notRestarted }), T0)
+  const again = (on: ClusterNode[]) => planNodeOperation(withStatus(held(on), { notRestarted }), T0)
   expect(again(members).notes[0]?.message).toContain('restart it with `kobe node rollout prod --restart --node w1`')
   expect(again(members).status.message).not.toContain('up to date')
   expect(again([aMember('w1', { ...upToDate, node: { bootId: 'boot-2' } })]).status.message).toBe(

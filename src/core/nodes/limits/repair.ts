@@ -7,7 +7,7 @@ import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { BlockCause } from '../../drain/model.ts'
-import type { DrainFacts, Member } from '../model.ts'
+import type { ClusterNode, DrainFacts } from '../model.ts'
 import { isInLedger, notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
@@ -15,9 +15,9 @@ import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget, runFacts }
 import { isReplace } from '../state/strategy.ts'
 
 /** An upgrade repairs nothing: it needs every node. */
-export function isDead(facts: RunFacts, member: Member): boolean {
+export function isDead(facts: RunFacts, member: ClusterNode): boolean {
   const { node, machine } = member
-  if (node?.ready !== false || facts.holder.type === 'Upgrade' || !facts.observed.machinesKnown) return false
+  if (node?.ready !== false || facts.lock.type === 'Upgrade' || !facts.observed.machinesKnown) return false
   if (machine === undefined || isNamed(facts, member) || isRolledBack(facts, member)) return true
   const since = node.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? node.createdAt
   const deadAfterMs = parseDuration(facts.spec.repair?.deadAfter ?? DEFAULT_DEAD_AFTER) ?? Number.POSITIVE_INFINITY
@@ -25,20 +25,23 @@ export function isDead(facts: RunFacts, member: Member): boolean {
 }
 
 /** Whether the operation names this node explicitly. */
-export function isNamed({ observed }: RunFacts, { name, machine }: Member): boolean {
+export function isNamed({ observed }: RunFacts, { name, machine }: ClusterNode): boolean {
   const { selector, nodes = selector?.names ?? [] } = observed.operation.spec
   return nodes.some((one) => one === name || one === machine?.name || one === machine?.id)
 }
 
 /** Whether the member has the last rotation's image, and this rotation returns to the previous image. */
-export function isRolledBack(facts: RunFacts, member: Member): boolean {
+export function isRolledBack(facts: RunFacts, member: ClusterNode): boolean {
   const change = facts.observed.cluster.status?.imageChanges?.find(({ group }) => group === member.group)
   if (change === undefined || change.to !== member.machine?.settings.image) return false
   return change.from === replacementTarget(facts, member).settings.image
 }
 
 /** `status.imageChanges` once this node is claimed. A rollback leaves the record as it is, since its later batches need it. */
-export function imageChangesWith(facts: RunFacts, member: Member | undefined): ManagedClusterStatus['imageChanges'] {
+export function imageChangesWith(
+  facts: RunFacts,
+  member: ClusterNode | undefined,
+): ManagedClusterStatus['imageChanges'] {
   const { imageChanges } = facts.observed.cluster.status ?? {}
   if (member === undefined || isRolledBack(facts, member)) return imageChanges
   const { group } = member
@@ -49,7 +52,7 @@ export function imageChangesWith(facts: RunFacts, member: Member | undefined): M
 }
 
 /** Whether these nodes are dead, or replacements that never went into service. One that is still booting may be among them. */
-export const isRepair = (facts: RunFacts, going: readonly Member[]): boolean =>
+export const isRepair = (facts: RunFacts, going: readonly ClusterNode[]): boolean =>
   going.every((member) => notInService(facts.observed, member) !== undefined) &&
   going.some((member) => isDead(facts, member) || (isReplace(facts.observed) && hasFailedToJoin(facts, member)))
 
@@ -62,13 +65,13 @@ const isStuck = ({ outcome, blockers = [] }: DrainFacts): boolean =>
 
 /** A dead node is drained as far as that works. Its own pods use up their disruption budgets, and it detaches no volume. */
 export function withDeadNodesDrained(facts: RunFacts): RunFacts {
-  const { observed, holder, now } = facts
-  const isOver = (member: Member): boolean =>
+  const { observed, lock, now } = facts
+  const isOver = (member: ClusterNode): boolean =>
     member.drain !== undefined && isStuck(member.drain) && isDead(facts, member)
   if (!observed.members.some(isOver)) return facts
   const drain: DrainFacts = { outcome: 'Drained', message: 'the node is dead, so its remaining pods go down with it' }
   const members = observed.members.map((member) => (isOver(member) ? { ...member, drain } : member))
-  return runFacts({ ...observed, members }, holder, now)
+  return runFacts({ ...observed, members }, lock, now)
 }
 
 const MAX_DOWN_SHARE = 0.2
@@ -89,4 +92,4 @@ export function tooManyDead(facts: RunFacts): Problem | undefined {
 }
 
 /** Whether the operation has taken down a node that was not dead. Only then does its success depend on the rest of the cluster. */
-export const hasDisrupted = ({ holder: { batches = 0, repairs = 0 } }: RunFacts): boolean => batches > repairs
+export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): boolean => batches > repairs

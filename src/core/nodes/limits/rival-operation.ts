@@ -7,7 +7,7 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { NodesObserved } from '../model.ts'
-import { holderOf } from '../state/held-cluster.ts'
+import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 
 /** The operation of another ManagedCluster that this one must yield to. */
@@ -18,7 +18,7 @@ export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesO
   })
   const rival = duplicates.find((other) => claimedBefore(other, cluster))
   if (rival !== undefined)
-    return busy(`operation ${holderOf(rival)?.name} of ManagedCluster ${rival.metadata.name} is working on it`)
+    return busy(`operation ${lockOf(rival)?.name} of ManagedCluster ${rival.metadata.name} is working on it`)
   if (foreignMark === undefined) return undefined
   const { operation, node, until } = foreignMark
   return busy(
@@ -27,7 +27,7 @@ export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesO
 }
 
 function claimedBefore(other: ManagedCluster, own: ManagedCluster): boolean {
-  const [theirs, ours] = [holderOf(other), holderOf(own)]
+  const [theirs, ours] = [lockOf(other), lockOf(own)]
   if (theirs === undefined) return false
   if (ours === undefined) return true
   if (theirs.outcome !== undefined) return false

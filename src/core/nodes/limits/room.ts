@@ -8,7 +8,7 @@ import { memoize } from '../../../base/memoize.ts'
 import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
 import { notInService } from '../state/ledger.ts'
 import { overridesOf } from '../state/overrides.ts'
@@ -19,9 +19,9 @@ import { isSpareMember, surges } from '../state/surge.ts'
 import { podsGivenUp } from './local-data.ts'
 import { isWork } from './work.ts'
 
-export function placementRequest(facts: RunFacts, going: readonly Member[]): PlacementRequest {
+export function placementRequest(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
   const { observed } = facts
-  const namesOf = (members: readonly Member[]): Set<string> => new Set(members.map(({ name }) => name))
+  const namesOf = (members: readonly ClusterNode[]): Set<string> => new Set(members.map(({ name }) => name))
   return {
     leaving: going.map(({ name }) => name),
     notInService: namesOf(observed.members.filter((member) => notInService(observed, member) !== undefined)),
@@ -32,13 +32,13 @@ export function placementRequest(facts: RunFacts, going: readonly Member[]): Pla
   }
 }
 
-function futureRoom(facts: RunFacts, going: readonly Member[]): Pick<PlacementRequest, 'coming' | 'afterwards'> {
-  const { observed, batch, holder } = facts
-  const nodesOf = (members: readonly Member[]): PlacementNode[] =>
+function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<PlacementRequest, 'coming' | 'afterwards'> {
+  const { observed, batch, lock } = facts
+  const nodesOf = (members: readonly ClusterNode[]): PlacementNode[] =>
     members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
   // The replacements of a running batch with surge have joined, so they are judged as they are.
-  if (holder.type === 'Scale' || batch?.surge) return {}
-  const restarted = (member: Member): PlacementNode[] =>
+  if (lock.type === 'Scale' || batch?.surge) return {}
+  const restarted = (member: ClusterNode): PlacementNode[] =>
     nodesOf([member]).map((node) =>
       member.node?.cordon === 'foreign' ? cordonedNode(restartedNode(node)) : restartedNode(node),
     )
@@ -53,11 +53,15 @@ function futureRoom(facts: RunFacts, going: readonly Member[]): Pick<PlacementRe
  * In a scaling group Kobe does not carry labels over, and cannot read which ones the launch settings provide. So it checks the nodes that
  * joined during this operation: a label that none of them has counts as lost.
  */
-function withoutLostLabels(facts: RunFacts, member: Member, node: PlacementNode): { labels?: Record<string, string> } {
+function withoutLostLabels(
+  facts: RunFacts,
+  member: ClusterNode,
+  node: PlacementNode,
+): { labels?: Record<string, string> } {
   const { labels: atRisk } = facts.observed.capabilities.scalingGroups ? inheritanceOf(member) : {}
   if (atRisk === undefined) return {}
   const launched = (facts.byGroup.get(member.group) ?? []).filter(
-    (one) => (one.node?.createdAt ?? '') >= facts.holder.startedAt && isServing(one) && !isWork(facts, one),
+    (one) => (one.node?.createdAt ?? '') >= facts.lock.startedAt && isServing(one) && !isWork(facts, one),
   )
   if (launched.length === 0) return {}
   const stays = ([key, value]: [string, string]): boolean =>
@@ -66,14 +70,14 @@ function withoutLostLabels(facts: RunFacts, member: Member, node: PlacementNode)
 }
 
 /** Placing pods is expensive in a large cluster, so a drain that only waits does not ask. A node that is down runs no pods. */
-const isAboutToEvict = (member: Member): boolean =>
+const isAboutToEvict = (member: ClusterNode): boolean =>
   isServing(member) && (member.drain?.outcome ?? 'InProgress') === 'InProgress' && member.drain?.actions?.length !== 0
 
 /** The choice of a batch and its preflight ask about the same nodes, one after the other. */
 const lastPlaced = memoize((_facts: RunFacts): { nodes?: string; placements: PodPlacement[] } => ({ placements: [] }))
 
 /** Where the pods would go that these nodes are about to evict. */
-export function placementsOf(facts: RunFacts, going: readonly Member[]): PodPlacement[] {
+export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): PodPlacement[] {
   const { scheduling } = facts.observed
   const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
   if (scheduling === undefined || evicting.size === 0) return []
@@ -91,7 +95,7 @@ export function podsWithoutRoom({ observed }: RunFacts, placements: readonly Pod
   return placements.filter(({ verdict, pod }) => verdict === 'DoesNotFit' && !givenUp.has(pod))
 }
 
-export function roomProblem(facts: RunFacts, going: readonly Member[]): Problem | undefined {
+export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const unplaced = describeUnplaced(podsWithoutRoom(facts, placementsOf(facts, going)))
   if (unplaced === undefined) return undefined
   return { reason: NodeReason.NoRoom, message: `${unplaced}: make room, or start again with --allow-no-room` }

@@ -1,6 +1,6 @@
 /** Which members an operation still has to restart or replace. */
 
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { restartReason } from '../state/restart.ts'
 import {
   differs,
@@ -14,16 +14,16 @@ import {
 import { isReplace } from '../state/strategy.ts'
 import { isDead, isNamed } from './repair.ts'
 
-const needsRestart = (facts: RunFacts, member: Member): boolean =>
+const needsRestart = (facts: RunFacts, member: ClusterNode): boolean =>
   differs(facts, member) || restartReason(facts, member) !== undefined
 
 /** A rotation replaces a dead node even if it is up to date: a worker always, any other node if it was named. */
-export const needsRepair = (facts: RunFacts, member: Member): boolean =>
+export const needsRepair = (facts: RunFacts, member: ClusterNode): boolean =>
   isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
 
 /** Whether this run has to roll the member, because it differs or is stopped. Marks alone are removed before any batch. */
-export function isWork(facts: RunFacts, member: Member): boolean {
-  if (facts.holder.type === 'Upgrade') return differs(facts, member)
+export function isWork(facts: RunFacts, member: ClusterNode): boolean {
+  if (facts.lock.type === 'Upgrade') return differs(facts, member)
   const replaces = isReplace(facts.observed)
   if (replaces && hasFailedToJoin(facts, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false

@@ -10,7 +10,7 @@ import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { DEFAULT_LOAD_BALANCER_DELAY } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Cordon, Member, NodeFacts, NodeGuards } from '../model.ts'
+import type { ClusterNode, Cordon, NodeFacts, NodeGuards } from '../model.ts'
 import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../state/action.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
@@ -68,7 +68,7 @@ export function unguardNode(node: NodeFacts): NodeWrite | undefined {
 }
 
 /** What a drained node still waits for; undefined once the load balancers have had their time. A node that is down gets no traffic anyway. */
-export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: Member): string | undefined {
+export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: ClusterNode): string | undefined {
   const { loadBalancers, excludedAt } = node?.guards ?? {}
   if (!node?.ready || loadBalancers !== 'ours' || excludedAt === undefined) return undefined
   const byDefault = observed.scheduling?.hasLoadBalancer ? DEFAULT_LOAD_BALANCER_DELAY : '0s'

@@ -5,7 +5,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import type { BatchSelection } from '../batches/pick-batch.ts'
 import { workOf } from '../batches/pick-batch.ts'
-import type { Member, NodeFacts, RotationLabel } from '../model.ts'
+import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import type { NodeAction, NodeWrite } from '../state/action.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
 import { carryOver } from '../state/inheritance.ts'
@@ -55,7 +55,7 @@ const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({
 
 function forNodes(
   facts: RunFacts,
-  actionFor: (node: NodeFacts, member: Member) => NodeAction | undefined,
+  actionFor: (node: NodeFacts, member: ClusterNode) => NodeAction | undefined,
 ): NodeAction[] {
   return facts.observed.members
     .flatMap((member) => (member.node && actionFor(member.node, member)) ?? [])
@@ -77,7 +77,7 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node, member) => unguardNode(node) ?? unmark(facts, node, member))
 
-function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | undefined {
+function unmark(facts: RunFacts, node: NodeFacts, member: ClusterNode): NodeAction | undefined {
   if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)
   const rotation = labelAtRest(facts, node, member)
   // A replacement may have joined after its batch was given up.
@@ -88,7 +88,7 @@ function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | 
 }
 
 /** Returns undefined to keep the node's label. A node can be outdated even if the operation does not select it. */
-function labelAtRest(facts: RunFacts, node: NodeFacts, member: Member): RotationLabel | undefined {
+function labelAtRest(facts: RunFacts, node: NodeFacts, member: ClusterNode): RotationLabel | undefined {
   const { observed, wanted, groups } = facts
   const isOutdated = (): boolean =>
     replacementReasons(member, { settings: groups.get(member.group)?.settings ?? {} }).length > 0

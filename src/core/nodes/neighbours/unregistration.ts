@@ -10,7 +10,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { ManagedClusterObserved, NodeFacts } from '../model.ts'
 import { type NodeWrite, releaseNode } from '../state/action.ts'
-import { holderOf, stateOf } from '../state/held-cluster.ts'
+import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { hasEnded } from '../state/operation.ts'
 import { momentOf, nodeTimeoutMs, PROVIDER_PATIENCE_MS } from '../state/run-facts.ts'
@@ -23,7 +23,7 @@ import { untaintNode } from './node-labels.ts'
  */
 export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedClusterObserved): NodeWrite[] {
   // The same marks may belong to the operation of a second registration, which takes them off when it ends.
-  if (foreignMark !== undefined || duplicates.some((other) => holderOf(other) !== undefined)) return []
+  if (foreignMark !== undefined || duplicates.some((other) => lockOf(other) !== undefined)) return []
   const cleanUp = (node: NodeFacts): NodeWrite | undefined => {
     if (isHeld(node)) return releaseNode(node)
     return untaintNode(node) ?? unguardNode(node)
@@ -34,7 +34,7 @@ export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedC
 /** Returns undefined to leave the finalizer as it is. An operation adds it with its claim. */
 export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: boolean): boolean | undefined {
   const { cluster, operations, nodesKnown } = observed
-  if (hasFootprint || holderOf(cluster) !== undefined || cleanUpNodes(observed).length > 0) return true
+  if (hasFootprint || lockOf(cluster) !== undefined || cleanUpNodes(observed).length > 0) return true
   const mayHaveLeftNodes = !nodesKnown && cluster.status?.lastError !== undefined
   return mayHaveLeftNodes || !operations.every(hasEnded) ? undefined : false
 }
@@ -49,7 +49,7 @@ export interface Obstacle {
 export function stuck({ cluster }: ManagedClusterObserved, why: string): Required<Obstacle> {
   const { metadata, status } = cluster
   const since = Math.max(momentOf(metadata.deletionTimestamp, 0), momentOf(status?.lastOperation?.finishedAt, 0))
-  const giveUpAt = since + (holderOf(cluster) === undefined ? PROVIDER_PATIENCE_MS : nodeTimeoutMs(cluster))
+  const giveUpAt = since + (lockOf(cluster) === undefined ? PROVIDER_PATIENCE_MS : nodeTimeoutMs(cluster))
   return { message: `${why}; at ${formatTimestamp(giveUpAt)} the deletion goes ahead without cleaning up`, giveUpAt }
 }
 
@@ -57,13 +57,13 @@ export function stuck({ cluster }: ManagedClusterObserved, why: string): Require
 export const isDestroyed = ({ cluster }: ManagedClusterObserved): boolean =>
   stateOf(cluster) === ClusterState.Destroying &&
   cluster.status?.lastOperation?.phase === 'Succeeded' &&
-  !holderOf(cluster)
+  !lockOf(cluster)
 
 /** What keeps the cleanup from starting. */
 export function cleanUpObstacle(observed: ManagedClusterObserved): Obstacle | undefined {
   const { cluster, operations, nodesKnown, nodesError } = observed
   if (!nodesKnown && nodesError !== undefined) return stuck(observed, `the nodes could not be read: ${nodesError}`)
-  const running = holderOf(cluster)?.name ?? operations.find((operation) => !hasEnded(operation))?.metadata.name
+  const running = lockOf(cluster)?.name ?? operations.find((operation) => !hasEnded(operation))?.metadata.name
   if (running !== undefined) return { message: `operation ${running} is cancelled, and gives its nodes back first` }
   return nodesKnown ? undefined : { message: 'the nodes have not been read yet' }
 }

@@ -19,12 +19,12 @@ export function dryRun(observed: Omit<NodesObserved, 'operation'>, options: Oper
     spec: { ...options, clusterRef: { name } },
   })
   const asked = { ...observed, health: healthAtStart(observed), operation }
-  const holder = {
+  const lock = {
     ...metadata,
     type: options.type,
     startedAt: formatTimestamp(now),
     from: stateOf(cluster),
     wanted: options.type === 'Rollout' ? wantedNow(asked) : [],
   }
-  return runFacts(asked, holder, now)
+  return runFacts(asked, lock, now)
 }

@@ -5,7 +5,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
 import { jobCheckNotes } from '../limits/foreseen-health.ts'
-import type { ManagedClusterObserved, Member } from '../model.ts'
+import type { ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { freezesOf } from '../run/plan-next.ts'
 import type { PlannedBatch } from '../state/cluster-insight.ts'
@@ -70,7 +70,7 @@ function unreportedNotes({ observed, spec }: RunFacts): Note[] {
 }
 
 /** A scaling group launches its machines from a template, so what was set on a Node by hand may be lost. */
-function inheritanceNotes({ observed }: RunFacts, planned: readonly Member[]): Note[] {
+function inheritanceNotes({ observed }: RunFacts, planned: readonly ClusterNode[]): Note[] {
   const isLost = observed.capabilities.scalingGroups === true
   const message = isReplace(observed) ? describeInheritance(planned, isLost) : undefined
   return message === undefined ? [] : [note(NodeReason.Provisioning, message, isLost ? 'Warning' : 'Info')]
@@ -88,4 +88,4 @@ function imageNotes(facts: RunFacts): Note[] {
 }
 
 /** Its machine accepts no request until its current transition ends. */
-const isBusy = (member: Member): boolean => !isRunning(member) && !isStopped(member)
+const isBusy = (member: ClusterNode): boolean => !isRunning(member) && !isStopped(member)

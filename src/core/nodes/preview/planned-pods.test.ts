@@ -15,7 +15,7 @@ import {
   schedulingFacts,
 } from '../../../../test/support/fixtures/placement.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 import { planRollout } from './rollout-plan.ts'
 
@@ -24,7 +24,7 @@ const WORKERS = ['w1', 'w2', 'w3']
 function plan(
   facts: Partial<SchedulingFacts>,
   request: RolloutRequest = {},
-  workers: readonly Member[] = WORKERS.map((name) => aMember(name)),
+  workers: readonly ClusterNode[] = WORKERS.map((name) => aMember(name)),
 ): RolloutPlan {
   const members = [...['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate)), ...workers]
   const scheduling = schedulingFacts({ nodes: workers.map(({ name }) => placementNode(name)), ...facts })

@@ -29,14 +29,14 @@ import {
   readyPods,
 } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced, isServing } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import { allowsSurge, isReplace } from '../state/strategy.ts'
 
 interface DrainedTogether {
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
   readonly placements: readonly PodPlacement[]
 }
 

@@ -9,7 +9,7 @@ import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch
 import { preflight } from '../batches/preflight.ts'
 import type { Stage } from '../batches/stages.ts'
 import { roomProblem } from '../limits/room.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { spent } from '../run/plan-next.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
@@ -18,7 +18,7 @@ import { createProjection, type ProjectedCluster } from './projected-cluster.ts'
 export interface PredictedBatch {
   readonly group: string
   /** As they are now, in the order in which they are claimed. */
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
   /** What must be fixed before the batch can be claimed. */
   readonly waitsFor: readonly Problem[]
   /** Where its pods go, including those that an earlier batch moved to its nodes. */

@@ -6,7 +6,7 @@ import type { PodPlacement } from '../../placement/model.ts'
 import { projectPlacement } from '../../placement/place-pods.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import { placementRequest } from '../limits/room.ts'
-import type { EtcdFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
+import type { ClusterNode, EtcdFacts, NodeFacts, NodesObserved } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { releaseNode } from '../state/action.ts'
 import { changesOf } from '../state/out-of-date.ts'
@@ -19,7 +19,7 @@ export interface ProjectedCluster {
   /** The projected state after the batches so far. */
   readonly facts: RunFacts
   /** Treats these members as restarted: up to date, Ready, without Kobe's cordon or mark. Returns where their pods went. */
-  renew(members: readonly Member[]): readonly PodPlacement[]
+  renew(members: readonly ClusterNode[]): readonly PodPlacement[]
   /** Assumes that all other members have recovered and that health checks pass. */
   assumeRecovered(except: ReadonlySet<string>): void
 }
@@ -33,7 +33,7 @@ export function createProjection(start: RunFacts): ProjectedCluster {
   const pods = start.observed.scheduling && projectPlacement(start.observed.scheduling)
   let facts: RunFacts = { ...start, byName, byGroup, observed: { ...start.observed, members, scheduling: pods?.facts } }
   let previewed = 0
-  const replace = (next: Member): void => {
+  const replace = (next: ClusterNode): void => {
     members[places.get(next.name) ?? members.length] = next
     byName.set(next.name, next)
     const own = byGroup.get(next.group) ?? []
@@ -65,11 +65,11 @@ export function createProjection(start: RunFacts): ProjectedCluster {
   }
 }
 
-function renewedMember(facts: RunFacts, member: Member): Member {
+function renewedMember(facts: RunFacts, member: ClusterNode): ClusterNode {
   const { drain: _over, ...rest } = recovered(member)
   const { machine, node } = rest
   if (machine === undefined) return rest
-  if (isReplace(facts.observed) || facts.holder.type === 'Upgrade') return replacedMember(facts, rest, machine)
+  if (isReplace(facts.observed) || facts.lock.type === 'Upgrade') return replacedMember(facts, rest, machine)
   const wanted = changesOf(machine, wantedOf(facts, member))
   const disk = Math.max(machine.settings.rootDiskSizeGB ?? 0, wanted.rootDiskSizeGB ?? 0)
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
@@ -81,7 +81,7 @@ function renewedMember(facts: RunFacts, member: Member): Member {
 }
 
 /** The upgraded node, or the replacement under the name of its predecessor. */
-function replacedMember(facts: RunFacts, member: Member, machine: MachineFacts): Member {
+function replacedMember(facts: RunFacts, member: ClusterNode, machine: MachineFacts): ClusterNode {
   const { settings, version = member.node?.kubeletVersion ?? '' } = replacementTarget(facts, member)
   return omitUndefined({
     ...member,
@@ -102,7 +102,7 @@ export function releasedNode(marked: NodeFacts, restartId = releaseNode(marked).
   return restartId === undefined ? released : { ...released, annotations: { [Annotation.restartId]: restartId } }
 }
 
-function recovered(member: Member): Member {
+function recovered(member: ClusterNode): ClusterNode {
   const { name, type } = member
   const machine: MachineFacts = { id: name, name, type, settings: {}, ...member.machine, state: 'Running' }
   if (!hasNode(member)) return { ...member, machine }
@@ -110,10 +110,10 @@ function recovered(member: Member): Member {
   return { ...member, machine, node: { ...bare, ...member.node, ready: true } }
 }
 
-const servingWith = ({ observed }: RunFacts, members: readonly Member[]): ReadonlySet<string> =>
+const servingWith = ({ observed }: RunFacts, members: readonly ClusterNode[]): ReadonlySet<string> =>
   new Set([...observed.serving, ...members.filter(({ type }) => type === 'control').map(({ name }) => name)])
 
-function etcdWith({ observed }: RunFacts, back: readonly Member[]): EtcdFacts | undefined {
+function etcdWith({ observed }: RunFacts, back: readonly ClusterNode[]): EtcdFacts | undefined {
   const { etcd } = observed
   if (etcd === undefined) return undefined
   const ids = new Set(back.map(({ machine }) => machine?.id))

@@ -16,12 +16,12 @@ import {
 import { seededRandom } from '../../../../test/support/fixtures/seeded-random.ts'
 import type { ManagedClusterInput, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 import { planRollout, type RolloutObserved, withFindings } from './rollout-plan.ts'
 
 const observed = (
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   spec: Partial<ManagedClusterInput['spec']> = {},
   over: Partial<RolloutObserved> = {},
 ): RolloutObserved => ({
@@ -34,14 +34,15 @@ const observed = (
   ...over,
 })
 
-const named = (names: readonly string[], over: MemberOptions = {}): Member[] => names.map((name) => aMember(name, over))
+const named = (names: readonly string[], over: MemberOptions = {}): ClusterNode[] =>
+  names.map((name) => aMember(name, over))
 const control = named(['c1', 'c2', 'c3'])
 const doneControl = named(['c1', 'c2', 'c3'], upToDate)
 
 const orderOf = ({ batches }: RolloutPlan): string[][] => batches.map(({ nodes }) => nodes.map(({ name }) => name))
 
 const plan = (
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   request: RolloutRequest = {},
   spec: Partial<ManagedClusterInput['spec']> = {},
   over: Partial<RolloutObserved> = {},

@@ -17,7 +17,7 @@ import { retainedDataNotes } from '../limits/local-data.ts'
 import { isDead } from '../limits/repair.ts'
 import { placementRequest, roomProblem } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
-import type { Freeze, ManagedClusterObserved, Member, NodesObserved, ObstacleFacts } from '../model.ts'
+import type { ClusterNode, Freeze, ManagedClusterObserved, NodesObserved, ObstacleFacts } from '../model.ts'
 import type { Capabilities, ProviderProblems, Settings } from '../provider-facts.ts'
 import { obstacleNotes, obstacleRefusal } from '../replace/obstacles.ts'
 import { healthyLeftovers } from '../run/plan-next.ts'
@@ -30,7 +30,7 @@ import type {
   RolloutPlan,
   RolloutRequest,
 } from '../state/cluster-insight.ts'
-import { holderOf, stateOf } from '../state/held-cluster.ts'
+import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { notInService } from '../state/ledger.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { restartReason } from '../state/restart.ts'
@@ -110,7 +110,7 @@ export function factsOf(
   const { settings: _storedInCluster, groups, ...rest } = request
   const options = omitUndefined<OperationOptions>({ type: 'Rollout', groups: groups?.slice(), ...rest })
   const facts = dryRun({ ...observed, cluster }, options, now)
-  const { observed: asked, holder } = facts
+  const { observed: asked, lock } = facts
   const back = new Set(
     healthyLeftovers(facts)
       .filter((member) => inProgressBy(facts, member) === undefined)
@@ -120,7 +120,7 @@ export function factsOf(
   const members = asked.members.map((member) =>
     back.has(member.name) && member.node !== undefined ? { ...member, node: releasedNode(member.node) } : member,
   )
-  return { facts: runFacts({ ...asked, members }, holder, now), unknown }
+  return { facts: runFacts({ ...asked, members }, lock, now), unknown }
 }
 
 const canTell = ({ machinesKnown, nodesKnown }: RolloutObserved): boolean => machinesKnown && nodesKnown
@@ -130,7 +130,7 @@ function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRe
   const entering = refusal(facts.observed)
   if (entering !== undefined) return [entering, ...blind]
   if (observed.upgradeError !== undefined) return [{ reason: NodeReason.NoData, message: observed.upgradeError }]
-  const ofSettings = facts.holder.type === 'Rollout' ? settingsRefusals(observed, facts, request) : []
+  const ofSettings = facts.lock.type === 'Rollout' ? settingsRefusals(observed, facts, request) : []
   // Invalid settings would be reported a second time, as an obstacle.
   return [...(ofSettings.length > 0 ? ofSettings : [obstacleRefusal(facts) ?? []].flat()), ...blind]
 }
@@ -187,12 +187,12 @@ function scaleBatches(facts: RunFacts, pace: Pace): PlannedBatches {
 }
 
 /** Name of the running operation, if the node is in its batch. */
-function inProgressBy({ observed }: RunFacts, { name }: Member): string | undefined {
-  const holder = holderOf(observed.cluster)
-  return holder?.batch?.nodes.some((entry) => entry.name === name) ? holder.name : undefined
+function inProgressBy({ observed }: RunFacts, { name }: ClusterNode): string | undefined {
+  const lock = lockOf(observed.cluster)
+  return lock?.batch?.nodes.some((entry) => entry.name === name) ? lock.name : undefined
 }
 
-function plannedNode(facts: RunFacts, member: Member): PlannedNode {
+function plannedNode(facts: RunFacts, member: ClusterNode): PlannedNode {
   const causes = reasonsToUpdate(facts, member).concat(restartReason(facts, member) ?? [])
   const running = inProgressBy(facts, member)
   if (running !== undefined)
@@ -224,7 +224,7 @@ function plannedGroup(facts: RunFacts, work: Work, { name, type }: NodeGroup): P
   })
 }
 
-function whySkipped(facts: RunFacts, leftOut: readonly LeftOut[], own: readonly Member[]): string | undefined {
+function whySkipped(facts: RunFacts, leftOut: readonly LeftOut[], own: readonly ClusterNode[]): string | undefined {
   const names = new Set(own.map(({ name }) => name))
   const why = new Set(leftOut.filter(({ name }) => names.has(name)).map(({ message }) => message))
   if (why.size > 0) return [...why].join('; ')

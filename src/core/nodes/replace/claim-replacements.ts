@@ -13,7 +13,7 @@ import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../batches/
 import { leavesOut } from '../limits/left-out.ts'
 import { imageChangesWith } from '../limits/repair.ts'
 import { needsRepair } from '../limits/work.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import {
   aliveIn,
@@ -52,7 +52,7 @@ export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | 
 }
 
 /** For each spare: its predecessor if that is due now, otherwise the spare itself. */
-function resolveSpares(facts: RunFacts, next: readonly Member[]): Member[] {
+function resolveSpares(facts: RunFacts, next: readonly ClusterNode[]): ClusterNode[] {
   return replacementsOf(facts.observed).flatMap((replacement) => {
     const spare = successorOf(facts.observed, replacement)
     if (spare === undefined || !isSpare(facts.observed, replacement)) return []
@@ -61,7 +61,7 @@ function resolveSpares(facts: RunFacts, next: readonly Member[]): Member[] {
 }
 
 /** A scaling group that is next anyway uses its surplus as surge. */
-function surplusOfGroups({ observed }: RunFacts, next: readonly Member[]): Member[] {
+function surplusOfGroups({ observed }: RunFacts, next: readonly ClusterNode[]): ClusterNode[] {
   return (observed.scalingGroups ?? []).flatMap((group) => {
     const alive = aliveIn(observed, group.name)
     const hasSurplus = Math.min(alive.length, group.size) > baseSize(observed, group)
@@ -92,7 +92,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   return { ...report(NodeReason.BatchClaimed, message), actions: [setCluster(observed.cluster, status)] }
 }
 
-const entryFor = (facts: RunFacts, member: Member): BatchNode =>
+const entryFor = (facts: RunFacts, member: ClusterNode): BatchNode =>
   omitUndefined({
     name: member.name,
     ...bootIdOf(member),
@@ -100,7 +100,7 @@ const entryFor = (facts: RunFacts, member: Member): BatchNode =>
     surplus: isSurplus(facts, member) || undefined,
   })
 
-const isSurplus = (facts: RunFacts, member: Member): boolean =>
+const isSurplus = (facts: RunFacts, member: ClusterNode): boolean =>
   hasMachine(member) && !differs(facts, member) && (isInLedger(facts.observed, member) || !needsRepair(facts, member))
 
 function withSurge(facts: RunFacts, { group, surge, nodes, startedAt }: Batch): Ledger {
@@ -129,7 +129,7 @@ function firstLaunchedAhead(facts: RunFacts, group: string): string | undefined 
   return times.length === 0 ? undefined : formatTimestamp(Math.min(...times))
 }
 
-function withReplacements(facts: RunFacts, members: readonly Member[]): Ledger {
+function withReplacements(facts: RunFacts, members: readonly ClusterNode[]): Ledger {
   const ledger = settledLedger(facts.observed)
   const toReplace = members.filter((member) => !isSpareMember(facts, member))
   // A failed replacement hands its place in the ledger to its own successor.
@@ -143,7 +143,7 @@ function withReplacements(facts: RunFacts, members: readonly Member[]): Ledger {
 }
 
 /** The name depends on the predecessor only, so a request whose outcome was never learned cannot lead to a second machine. */
-function replacementFor({ observed }: RunFacts, member: Member): Replacement {
+function replacementFor({ observed }: RunFacts, member: ClusterNode): Replacement {
   const { name, group, zone, machine, node } = member
   const { metadata } = observed.cluster
   const suffix = [name, node?.uid ?? machine?.id]

@@ -4,12 +4,12 @@ import type { Taint } from '../../../api/builtin/node.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { healthyDaemonSets } from '../../placement/daemons.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { inheritanceOf, lastingTaints } from '../state/inheritance.ts'
 import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../state/ledger.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-export function withExpectations(facts: RunFacts, members: readonly Member[], { replacements, surges }: Ledger) {
+export function withExpectations(facts: RunFacts, members: readonly ClusterNode[], { replacements, surges }: Ledger) {
   const { observed } = facts
   return {
     replacements: replacements?.map((replacement) => {
@@ -42,12 +42,12 @@ function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
  * The list outlives an operation whose ledger is still open. Otherwise the next operation would take a DaemonSet that fails on a
  * replacement for one that was unhealthy all along.
  */
-function daemonSetsBefore({ observed, holder }: RunFacts, members: readonly Member[]): string[] | undefined {
+function daemonSetsBefore({ observed, lock }: RunFacts, members: readonly ClusterNode[]): string[] | undefined {
   const { daemonSets: recorded, replacements, surges } = observed.cluster.status ?? {}
   const { scheduling } = observed
   if (scheduling === undefined) return recorded
-  const stillAwaited = (holder.batches ?? replacements ?? surges) === undefined ? [] : (recorded ?? [])
-  const everywhere = holder.batches === undefined ? healthyDaemonSets(scheduling) : []
+  const stillAwaited = (lock.batches ?? replacements ?? surges) === undefined ? [] : (recorded ?? [])
+  const everywhere = lock.batches === undefined ? healthyDaemonSets(scheduling) : []
   // In a large cluster, a DaemonSet nearly always has a pod somewhere that is not Ready.
   const nodes = scheduling.nodes.filter(({ metadata }) => members.some(({ name }) => name === metadata.name))
   const names = [...new Set([...stillAwaited, ...everywhere, ...healthyDaemonSets({ ...scheduling, nodes })])]

@@ -5,7 +5,7 @@ import { placementNode, placementPod, schedulingFacts } from '../../../../test/s
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { describeInheritance, inheritanceOf } from '../state/inheritance.ts'
 import { isFailedReplacement, notInService, settledLedger } from '../state/ledger.ts'
 import { runFacts } from '../state/run-facts.ts'
@@ -22,7 +22,7 @@ const RECORD = {
   taints: [DEDICATED],
 }
 
-const successor = (node: MemberOptions['node'], group = 'worker'): Member =>
+const successor = (node: MemberOptions['node'], group = 'worker'): ClusterNode =>
   aMember('w9', {
     group,
     machine: { settings: { offering: 'v2' }, createdAt: T0 },
@@ -30,7 +30,7 @@ const successor = (node: MemberOptions['node'], group = 'worker'): Member =>
   })
 
 function rotation(
-  members: Member[],
+  members: ClusterNode[],
   status: ManagedClusterStatus = { replacements: [RECORD] },
   over: Partial<NodesObserved> = {},
 ): NodesObserved {
@@ -41,7 +41,7 @@ function rotation(
     nodes: [{ name: 'w1', machineId: 'm-w1' }],
   }
   const observed = heldNodes(members, {
-    holder: members.some(({ name }) => name === 'w1') ? { batch } : {},
+    lock: members.some(({ name }) => name === 'w1') ? { batch } : {},
     operation: { strategy: 'Replace' },
     over: { capabilities: { ...CAN_RESTART, replace: true }, ...over },
   })

@@ -6,7 +6,7 @@ import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { guardNode } from '../neighbours/guards.ts'
 import type { MachineFailure, NewMachine, ScalingGroupFacts } from '../provider-facts.ts'
 import { askProvider, isPermanent } from '../run/machine-step.ts'
@@ -69,7 +69,7 @@ const newNodeWrites = (facts: RunFacts, batch: Batch): NodeAction[] =>
   })
 
 /** Live members of the batch's group that are not in the batch. */
-export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Batch, 'group' | 'nodes'>): Member[] {
+export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Batch, 'group' | 'nodes'>): ClusterNode[] {
   const claimed = new Set(nodes.map(({ machineId }) => machineId))
   return aliveIn(observed, group).filter(({ machine }) => !claimed.has(machine?.id))
 }
@@ -89,10 +89,10 @@ function offTarget(facts: RunFacts, batch: Batch): Problem | undefined {
   )
 }
 
-export const newestOf = (members: readonly Member[]): Member | undefined =>
+export const newestOf = (members: readonly ClusterNode[]): ClusterNode | undefined =>
   members.toSorted((a, b) => (launchedAtOf(a) ?? 0) - (launchedAtOf(b) ?? 0)).at(-1)
 
-function unverified(facts: RunFacts, member: Member): string | undefined {
+function unverified(facts: RunFacts, member: ClusterNode): string | undefined {
   const { observed } = facts
   const why = notInService(observed, member)
   if (why !== undefined) return why
@@ -158,7 +158,7 @@ function createOne(facts: RunFacts, replacement: Replacement): Supply {
 }
 
 /** The group is judged last: a cloud controller may set the labels that select it only after the Node has registered. */
-function awaitService(facts: RunFacts, member: Member, group: string): Supply {
+function awaitService(facts: RunFacts, member: ClusterNode, group: string): Supply {
   const why = unverified(facts, member)
   if (why !== undefined || member.group === group)
     return { actions: [], waits: why && `replacement ${member.name}: ${why}` }
@@ -203,8 +203,8 @@ export const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
     : providerProblem(`group ${name} cannot launch a machine`, failure)
 
 /** After a batch, takes back requests that produced no usable machine. What the provider does not take back soon stays in the ledger. */
-export function cancelFailedLaunches({ observed, holder, now }: RunFacts): ProviderAction[] {
-  if (missingData(observed) !== undefined || now >= momentOf(holder.lastBatchAt, 0) + PROVIDER_PATIENCE_MS) return []
+export function cancelFailedLaunches({ observed, lock, now }: RunFacts): ProviderAction[] {
+  if (missingData(observed) !== undefined || now >= momentOf(lock.lastBatchAt, 0) + PROVIDER_PATIENCE_MS) return []
   const terminations = replacementsOf(observed).flatMap((replacement): ProviderAction[] => {
     const { name = '', machine, node } = successorOf(observed, replacement) ?? {}
     const hasJoined = node !== undefined || observed.etcd?.members.some(({ machineId }) => machineId === machine?.id)

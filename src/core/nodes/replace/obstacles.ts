@@ -3,7 +3,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
 import { workOf } from '../batches/pick-batch.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { ProviderObstacle } from '../provider-facts.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { missingData, type Problem } from '../state/problem.ts'
@@ -13,26 +13,26 @@ import { isReplace } from '../state/strategy.ts'
 import { isSpareMember, surges } from '../state/surge.ts'
 import { scaleTarget } from '../targets/scale-target.ts'
 
-const concerns = ({ group, machineIds }: ProviderObstacle, member: Member): boolean =>
+const concerns = ({ group, machineIds }: ProviderObstacle, member: ClusterNode): boolean =>
   member.group === group && (machineIds?.includes(member.machine?.id ?? '') ?? true)
 
 const describe = (obstacles: readonly ProviderObstacle[]): string[] => [
   ...new Set(obstacles.map(({ message, fix }) => `${message}: ${fix}`)),
 ]
 
-function matters(facts: RunFacts, { when }: ProviderObstacle, member: Member): boolean {
-  const isScale = facts.holder.type === 'Scale'
+function matters(facts: RunFacts, { when }: ProviderObstacle, member: ClusterNode): boolean {
+  const isScale = facts.lock.type === 'Scale'
   if (when === 'Launching') return !isScale && !isSpareMember(facts, member)
   return hasMachine(member) && (when === undefined || isScale || surges(facts, [member]))
 }
 
-const inTheWay = (facts: RunFacts, leaving: readonly Member[]): ProviderObstacle[] =>
+const inTheWay = (facts: RunFacts, leaving: readonly ClusterNode[]): ProviderObstacle[] =>
   (facts.observed.obstacles ?? []).filter(
     (one) => one.blocks && leaving.some((member) => concerns(one, member) && matters(facts, one, member)),
   )
 
 /** Why these members must stay for now. The reason is `NoData` if the provider could not tell. */
-export function obstacleProblem(facts: RunFacts, leaving: readonly Member[]): Problem | undefined {
+export function obstacleProblem(facts: RunFacts, leaving: readonly ClusterNode[]): Problem | undefined {
   const { obstaclesError } = facts.observed
   if (obstaclesError !== undefined && leaving.length > 0)
     return { reason: NodeReason.NoData, message: `the provider could not check for obstacles: ${obstaclesError}` }
@@ -43,7 +43,7 @@ export function obstacleProblem(facts: RunFacts, leaving: readonly Member[]): Pr
 }
 
 /** The members that an operation would terminate if it started now. */
-function allLeaving(facts: RunFacts): Member[] {
+function allLeaving(facts: RunFacts): ClusterNode[] {
   const { observed, byName } = facts
   if (!(observed.obstacles?.length || observed.obstaclesError) || missingData(observed) !== undefined) return []
   if (isReplace(observed)) return workOf(facts).queue.flatMap(({ candidates }) => candidates)

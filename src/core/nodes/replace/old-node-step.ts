@@ -12,7 +12,7 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { soakProblem, strandedProblem } from '../availability/recovery.ts'
 import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
-import type { EtcdMemberFacts, Member } from '../model.ts'
+import type { ClusterNode, EtcdMemberFacts } from '../model.ts'
 import { labelNode } from '../neighbours/node-labels.ts'
 import { drainStep, isAbandoned, timedOut } from '../run/drain-step.ts'
 import { beforeCordon } from '../run/hook-steps.ts'
@@ -23,11 +23,11 @@ import { type MachineAction, releaseNode } from '../state/action.ts'
 import { isAlive, notInService, surgeOf } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { ageLimitOf, batchDeadline, type RunFacts } from '../state/run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../state/step-view.ts'
+import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
 import { isSpareMember } from '../state/surge.ts'
 
 /** Returns undefined once the old member is gone. A cloud may give its name to another machine. */
-export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): Member | undefined {
+export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): ClusterNode | undefined {
   const member = byName.get(name)
   return member?.machine === undefined || member.machine.id === machineId ? member : undefined
 }
@@ -40,7 +40,7 @@ export function oldNodeStep(facts: RunFacts, entry: BatchNode): StepView {
   return { entry, member, ...nextStep(facts, entry, member) }
 }
 
-function nextStep(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const machine = member?.machine
   if (member === undefined || machine === undefined || !isAlive(member)) return afterTermination(facts, entry, member)
   const on = { member, machine }
@@ -65,7 +65,7 @@ const etcdMemberOf = ({ observed }: RunFacts, entry: BatchNode): EtcdMemberFacts
   )
 
 /** Undefined once the node is drained. */
-function evacuate(facts: RunFacts, entry: BatchNode, member: Member): NextStep | undefined {
+function evacuate(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
   const { node } = member
   if (node === undefined) return undefined
   const cordon = beforeCordon(facts, member) ?? markAndCordon(entry, node)
@@ -76,7 +76,7 @@ function evacuate(facts: RunFacts, entry: BatchNode, member: Member): NextStep |
 }
 
 /** A machine that can take its pods back is kept until they are Ready elsewhere. Without surge, it has to make way for its successor. */
-function awaitRecovery(facts: RunFacts, entry: BatchNode, member: Member): NextStep | undefined {
+function awaitRecovery(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
   const canStay = facts.batch?.surge || entry.surplus || isSpareMember(facts, member)
   if (!canStay || notInService(facts.observed, member) !== undefined) return undefined
   const problem = strandedProblem(facts) ?? soakProblem(facts)
@@ -86,7 +86,7 @@ function awaitRecovery(facts: RunFacts, entry: BatchNode, member: Member): NextS
   return { step: 'Draining', waits: `its machine is kept: ${problem.message}`, forPods: true }
 }
 
-function retire(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
+function retire(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const step = hostsEtcd(facts) ? 'LeavingEtcd' : 'Terminating'
   if (entry.terminateRequestedAt === undefined)
     return { step, change: { terminateRequestedAt: formatTimestamp(facts.now) } }
@@ -102,7 +102,7 @@ export function launchLimits(facts: RunFacts): { readonly createdSince?: number 
   return createdSince === undefined || !facts.observed.capabilities.scalingGroups ? {} : { createdSince }
 }
 
-function terminate(facts: RunFacts, member: Member, machineId: string): NextStep {
+function terminate(facts: RunFacts, member: ClusterNode, machineId: string): NextStep {
   const surge = surgeOf(facts.observed, member.group)
   const shrinkTo = surge?.peak === surge?.size ? undefined : surge?.size
   const action = { ...terminateMachine(member.name, machineId, shrinkTo), ...launchLimits(facts) }
@@ -120,7 +120,7 @@ const UNLISTED: NextStep = {
 }
 
 /** Also applies when someone else terminated the machine. */
-function afterTermination(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+function afterTermination(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = 'Terminating'
   const { machine, node } = member ?? {}
   const looksAlive = node?.ready || etcdMemberOf(facts, entry)?.healthy
@@ -147,7 +147,7 @@ function removeDeadMember(facts: RunFacts, entry: BatchNode): NextStep | undefin
   return failStep(NodeReason.QuorumAtRisk, `its machine is gone: remove member ${member.name} from etcd`)
 }
 
-function returnToService(entry: BatchNode, { member: { node }, machine }: MemberWithMachine): NextStep {
+function returnToService(entry: BatchNode, { member: { node }, machine }: NodeWithMachine): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'
   if (mayStillGoDown(entry, machine)) return { step, waits: 'the provider may still terminate the machine' }
   const action = node && (isHeld(node) ? releaseNode(node) : labelNode(node, 'old'))

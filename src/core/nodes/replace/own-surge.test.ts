@@ -11,7 +11,7 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 
 const over = {
   capabilities: { ...CAN_RESTART, restart: false, replace: true, scalingGroups: true, ownedBy: 'Cluster API' },
@@ -27,7 +27,7 @@ const ahead = (node: object = {}) =>
   worker('w4', 'b', T0 - MINUTE, { labels: { [Label.rotation]: 'updated' }, ...node })
 
 /** Claims a batch, and returns the stored status and the pass that follows. */
-function firstBatch(members: readonly Member[]) {
+function firstBatch(members: readonly ClusterNode[]) {
   const observed = heldNodes(members, { operation: { strategy: 'Replace', maxSurge: 3 }, over })
   const [claim] = planNodeOperation(observed, T0).actions.filter((action) => action.kind === 'SetCluster')
   const { status } = claim!
@@ -54,7 +54,7 @@ test('no drain begins before the machine that was launched ahead exists and take
 
 test('unregistering warns of a group that is left at its raised size', () => {
   const outcome = { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled' } as const
-  const observed = heldNodes([ahead()], { operation: { strategy: 'Replace' }, holder: { outcome }, over })
+  const observed = heldNodes([ahead()], { operation: { strategy: 'Replace' }, lock: { outcome }, over })
   const { metadata, status } = observed.cluster
   const at = '2026-01-05T12:00:00Z'
   const cluster = {

@@ -13,7 +13,7 @@ import { preflight } from '../batches/preflight.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
 import { rivalOperation } from '../limits/rival-operation.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { withFailure } from '../run/auto-freeze.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { finishBatch, remaining } from '../run/plan-batch.ts'
@@ -21,7 +21,7 @@ import { freezesOf } from '../run/plan-next.ts'
 import { releaseHeldNodes } from '../run/release.ts'
 import { missedWindow } from '../schedule/gate.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { setCluster, setHolder } from '../state/held-cluster.ts'
+import { setCluster, setLock } from '../state/held-cluster.ts'
 import { baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from '../state/ledger.ts'
 import { end } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
@@ -38,7 +38,7 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   const steps = batch.nodes.map((entry) => oldNodeStep(facts, entry))
   const hold = holdOf(facts, batch, steps, supply)
   const views = steps.map((view) => restrain(facts, view, hold))
-  const failure = facts.holder.freeze === undefined ? failureOf(facts, views, supply, hold) : undefined
+  const failure = facts.lock.freeze === undefined ? failureOf(facts, views, supply, hold) : undefined
   const message = hold?.message ?? supply.waits ?? summary(views)
   const step = {
     reason: hold?.reason ?? NodeReason.BatchClaimed,
@@ -48,8 +48,8 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   }
   const updated = updatedBatch(batch, views, drainClock(facts, batch, supply, hold))
   if (failure !== undefined || updated !== undefined) {
-    const holder = failure === undefined ? facts.holder : withFailure(facts, failure)
-    return { ...step, actions: [setHolder(facts.observed.cluster, { ...holder, batch: updated ?? batch })] }
+    const lock = failure === undefined ? facts.lock : withFailure(facts, failure)
+    return { ...step, actions: [setLock(facts.observed.cluster, { ...lock, batch: updated ?? batch })] }
   }
   return { ...step, wakeAt: [batchDeadline(facts), facts.now + POLL_MS], ...advance(facts, views, supply) }
 }
@@ -57,12 +57,12 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
 const isOverdue = (facts: RunFacts): boolean => facts.now >= batchDeadline(facts)
 
 function withoutData(facts: RunFacts, problem: Problem): Step {
-  const { observed, holder, now } = facts
+  const { observed, lock, now } = facts
   const step = { reason: problem.reason, message: `paused: ${problem.message}`, wakeAt: [now + POLL_MS] }
   if (isCancelled(observed) && isProviderLost(facts))
     return end(facts, cancellation(observed, `while ${problem.message}`))
-  if (holder.freeze === undefined)
-    return isOverdue(facts) ? { ...step, actions: [setHolder(observed.cluster, withFailure(facts, problem))] } : step
+  if (lock.freeze === undefined)
+    return isOverdue(facts) ? { ...step, actions: [setLock(observed.cluster, withFailure(facts, problem))] } : step
   return isProviderLost(facts) ? { ...step, actions: releaseHeldNodes(facts) } : step
 }
 
@@ -92,19 +92,19 @@ function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined): S
   const { entry, member, step } = view
   if (member === undefined || !isAlive(member) || isStaying(entry) || view.change?.failed) return view
   const withdrawn = { entry, member, step, change: { withdrawn: true } }
-  if (!view.beforeStop) return facts.holder.freeze !== undefined && isOverdue(facts) ? withdrawn : view
+  if (!view.beforeStop) return facts.lock.freeze !== undefined && isOverdue(facts) ? withdrawn : view
   if (hasRecovered(facts, entry, member) || mustWithdraw(facts, member, hold)) return withdrawn
   if (hold === undefined) return view
   return { entry, member, step: hold.reason === NodeReason.Provisioning ? 'Provisioning' : step, waits: hold.message }
 }
 
 /** It was claimed only because it was dead. */
-const hasRecovered = (facts: RunFacts, entry: BatchNode, member: Member): boolean =>
+const hasRecovered = (facts: RunFacts, entry: BatchNode, member: ClusterNode): boolean =>
   !entry.surplus && !facts.batch?.surge && isServing(member) && !differs(facts, member)
 
-function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined): boolean {
-  const { observed, holder, batch } = facts
-  if (holder.freeze !== undefined || rivalOperation(observed) !== undefined) return true
+function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | undefined): boolean {
+  const { observed, lock, batch } = facts
+  if (lock.freeze !== undefined || rivalOperation(observed) !== undefined) return true
   // Giving up before the replacement is Ready would leave a half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
   if (
@@ -120,13 +120,13 @@ function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined
 }
 
 /** Provisioning takes minutes. A freeze during that time keeps the node in service; its replacement stays as a spare. */
-function isFrozenBeforeDrain(facts: RunFacts, { name, node }: Member): boolean {
+function isFrozenBeforeDrain(facts: RunFacts, { name, node }: ClusterNode): boolean {
   const isDraining = ['draining', 'drained'].includes(node?.labels?.[Label.rotation] ?? '')
   return freezesOf(facts).length > 0 && !isDraining && facts.entries.get(name)?.terminateRequestedAt === undefined
 }
 
 /** Another node went down meanwhile. It uses up the budget, and only a new batch can replace it. */
-function yieldsToDeadNode(facts: RunFacts, member: Member): boolean {
+function yieldsToDeadNode(facts: RunFacts, member: ClusterNode): boolean {
   const { observed, entries } = facts
   if (notInService(observed, member) !== undefined) return false
   return (facts.byGroup.get(member.group) ?? []).some((other) => !entries.has(other.name) && isLeftover(facts, other))
@@ -168,7 +168,7 @@ function updatedBatch(batch: Batch, views: readonly StepView[], retimed: Batch |
 }
 
 function advance(facts: RunFacts, views: readonly StepView[], supply: Supply): Pick<Step, 'actions' | 'notes'> {
-  const givesUp = facts.holder.freeze !== undefined && isOverdue(facts)
+  const givesUp = facts.lock.freeze !== undefined && isOverdue(facts)
   const open = views.filter(({ done, settled, member }) => !done && !settled && (!givesUp || isAlive(member)))
   if (open.length > 0 || (supply.waits !== undefined && !givesUp))
     return { actions: [...open.flatMap(({ action }) => action ?? []), ...supply.actions] }
@@ -177,9 +177,9 @@ function advance(facts: RunFacts, views: readonly StepView[], supply: Supply): P
 
 function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'actions' | 'notes'> {
   const { cluster } = facts.observed
-  const { holder, now } = facts
+  const { lock, now } = facts
   const replaced = views.filter((view) => view.done && !view.entry.surplus)
-  const operation = finishBatch({ ...holder, done: (holder.done ?? 0) + replaced.length }, views, now)
+  const operation = finishBatch({ ...lock, done: (lock.done ?? 0) + replaced.length }, views, now)
   const status = omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...settledLedger(facts.observed), operation })
   const message = `batch ${operation.batches} is over: ${named(replaced.map(({ entry }) => entry)) || 'no node'} terminated, ${operation.done} in total`
   return { actions: [setCluster(cluster, status)], notes: [note(NodeReason.BatchDone, message)] }

@@ -15,7 +15,7 @@ import { labelling, liftAdvanceCordons, markOldNodes } from '../neighbours/node-
 import { planAutoFreeze } from '../run/auto-freeze.ts'
 import { freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import { aliveIn, isMissing, replacementsOf } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { settingsDrift } from '../state/out-of-date.ts'
@@ -30,7 +30,7 @@ import { obstacleProblem } from './obstacles.ts'
 import { belowSize, planReplaceBatch } from './plan-replace-batch.ts'
 
 export function planReplace(facts: RunFacts): Step {
-  const { batch, freeze } = facts.holder
+  const { batch, freeze } = facts.lock
   const current = batch === undefined ? afterBatch(facts) : (makeRoom(facts) ?? planReplaceBatch(facts, batch))
   if (isCancelled(facts.observed)) return current ?? planNext(facts)
   if (freeze !== undefined) return planAutoFreeze(facts, freeze, current ?? uncordonOld(facts))
@@ -95,23 +95,23 @@ function start(facts: RunFacts, pick: BatchSelection): Step {
 }
 
 function beforeSuccess(facts: RunFacts): Step | undefined {
-  const { observed, holder } = facts
+  const { observed, lock } = facts
   // Only a freeze keeps `prepare` from creating it.
   if (replacementsOf(observed).some((one) => facts.groups.has(one.group) && isMissing(observed, one)))
     return frozen(facts, freezesOf(facts), [])
-  const { skipped, ...rest } = holder
-  if (skipped !== undefined && !holder.retriedSkipped) {
+  const { skipped, ...rest } = lock
+  if (skipped !== undefined && !lock.retriedSkipped) {
     const message = `trying the skipped nodes once more: ${named(skipped)}`
     return {
-      actions: [setHolder(observed.cluster, { ...rest, retriedSkipped: true })],
+      actions: [setLock(observed.cluster, { ...rest, retriedSkipped: true })],
       reason: NodeReason.DrainSkipped,
       message,
     }
   }
-  if (holder.batches === undefined && workOf(facts).leftOut.length === 0) return undefined
+  if (lock.batches === undefined && workOf(facts).leftOut.length === 0) return undefined
   const short = [...facts.groups.keys()].flatMap((name) => belowSize(facts, name, aliveIn(observed, name).length))
   const unhealthy = hasDisrupted(facts) ? preflight(facts, []) : []
-  const problems = [...short, ...unhealthy, ...(holder.batches === undefined ? [] : learners(facts))]
+  const problems = [...short, ...unhealthy, ...(lock.batches === undefined ? [] : learners(facts))]
   return problems.length === 0 ? allLeftOut(facts) : wait(facts, problems)
 }
 
@@ -127,6 +127,6 @@ function learners({ observed }: RunFacts): Problem[] {
 /** Automatic operations come back for such nodes periodically, and would raise an alert each time. */
 function allLeftOut(facts: RunFacts): Step | undefined {
   const [first] = workOf(facts).leftOut
-  if (first === undefined || facts.holder.done || isAutomatic(facts.observed.operation)) return undefined
+  if (first === undefined || facts.lock.done || isAutomatic(facts.observed.operation)) return undefined
   return fail(facts, { reason: first.reason, message: 'none of the outdated nodes can be replaced' })
 }

@@ -18,7 +18,7 @@ import type { BlockCause } from '../../drain/model.ts'
 import type { NodeOperationPlan } from '../cluster/plan-node-operation.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import { workloadOf } from '../limits/workload.ts'
-import type { DrainFacts, Member, NodesObserved, WorkloadFacts } from '../model.ts'
+import type { ClusterNode, DrainFacts, NodesObserved, WorkloadFacts } from '../model.ts'
 import { planRollout } from '../preview/rollout-plan.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 
@@ -26,26 +26,26 @@ const CAN_REPLACE = { ...CAN_RESTART, replace: true, etcdMembership: true }
 const IDLE = { longJobs: [], tier: 0, stateful: false }
 const TAINTED = { labels: { [Label.rotation]: 'old' }, taints: [{ key: Label.rotation, effect: 'PreferNoSchedule' }] }
 
-const old = (name: string, workload: Partial<WorkloadFacts> = {}, over: MemberOptions = {}): Member => ({
+const old = (name: string, workload: Partial<WorkloadFacts> = {}, over: MemberOptions = {}): ClusterNode => ({
   ...aMember(name, { ...over, node: { ...TAINTED, ...over.node } }),
   workload: { ...IDLE, ...workload },
 })
 
-const rotating = (members: readonly Member[], options: HeldOptions = {}): NodesObserved =>
+const rotating = (members: readonly ClusterNode[], options: HeldOptions = {}): NodesObserved =>
   heldNodes(members, {
     ...options,
     operation: { strategy: 'Replace', ...options.operation },
     over: { capabilities: CAN_REPLACE, ...options.over },
   })
 
-const pass = (members: readonly Member[], options: HeldOptions = {}, now = T0) =>
+const pass = (members: readonly ClusterNode[], options: HeldOptions = {}, now = T0) =>
   planNodeOperation(rotating(members, options), now)
 
 const stored = ({ actions: [action] }: NodeOperationPlan) =>
   action?.kind === 'SetCluster' ? action.status.operation : undefined
 
 function preview(
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   request: RolloutRequest = {},
   { spec, over }: HeldOptions = {},
 ): RolloutPlan {
@@ -179,15 +179,15 @@ describe('order', () => {
 
   test('a node whose drain was skipped gets one more turn', () => {
     const skipped = [{ name: 'w1', message: 'blocked' }]
-    expect(stored(pass([old('w1')], { holder: { skipped } }))).not.toHaveProperty('skipped')
-    expect(stored(pass([old('w1')], { holder: { done: 1, skipped, retriedSkipped: true } }))?.outcome?.phase).toBe(
+    expect(stored(pass([old('w1')], { lock: { skipped } }))).not.toHaveProperty('skipped')
+    expect(stored(pass([old('w1')], { lock: { done: 1, skipped, retriedSkipped: true } }))?.outcome?.phase).toBe(
       'Succeeded',
     )
   })
 })
 
 const batch = [{ name: 'w1', machineId: 'm-w1', bootId: 'boot-1' }]
-const inBatch = (rotation: string, drain?: DrainFacts): Member[] => [
+const inBatch = (rotation: string, drain?: DrainFacts): ClusterNode[] => [
   old('w1', {}, { drain, node: { mark: 'boot-1', cordon: 'ours', labels: { [Label.rotation]: rotation } } }),
   aMember('w2', upToDate),
 ]
@@ -200,7 +200,7 @@ describe('a node', () => {
     expect(labels(pass(inBatch('old'), { batch }))).toEqual(['draining'])
     expect(labels(pass(inBatch('draining', { outcome: 'Drained', message: '' }), { batch }))).toEqual(['drained'])
     expect(
-      labels(pass([old('w1')], { holder: { outcome: { phase: 'Cancelled', reason: 'Cancelled', message: '' } } })),
+      labels(pass([old('w1')], { lock: { outcome: { phase: 'Cancelled', reason: 'Cancelled', message: '' } } })),
     ).toEqual(['uninitialized'])
   })
 
@@ -253,7 +253,7 @@ describe('health', () => {
       stored(
         pass(
           workers,
-          { spec, over: passing(passes), holder: { lastBatchAt: formatTimestamp(T0) } },
+          { spec, over: passing(passes), lock: { lastBatchAt: formatTimestamp(T0) } },
           T0 + minutes * MINUTE,
         ),
       )?.batch !== undefined
@@ -262,16 +262,16 @@ describe('health', () => {
 
   test('a check without data pauses a drain, and holds back success after the last node', () => {
     const paused = stored(pass(inBatch('draining'), { spec, batch }))!
-    expect(pass(inBatch('draining'), { spec, holder: paused }).actions).toEqual([])
-    expect(pass([aMember('w1', upToDate)], { spec, holder: { batches: 1 } }).status.message).toContain('no data')
+    expect(pass(inBatch('draining'), { spec, lock: paused }).actions).toEqual([])
+    expect(pass([aMember('w1', upToDate)], { spec, lock: { batches: 1 } }).status.message).toContain('no data')
   })
 
-  test.for<[string, readonly Member[], Partial<NodesObserved>]>([
+  test.for<[string, readonly ClusterNode[], Partial<NodesObserved>]>([
     ['QuorumAtRisk', control, { etcd: { ...healthyEtcd(control), ready: false } }],
     ['NoData', workers, { machinesKnown: false, machinesError: 'rate limit exceeded' }],
     ['PreflightFailed', [...workers, aMember('w4', { ...upToDate, node: { ready: false } })], {}],
   ])('%s starts nothing, and freezes after nodeTimeout', ([reason, members, over]) => {
-    const options = { over, holder: { holdSince: formatTimestamp(T0) } }
+    const options = { over, lock: { holdSince: formatTimestamp(T0) } }
     expect(pass(members, options, T0 + 29 * MINUTE).actions).toEqual([])
     expect(stored(pass(members, options, T0 + 30 * MINUTE))?.freeze?.reason).toBe(reason)
   })

@@ -13,7 +13,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { Batch, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 
 const AT = formatTimestamp(T0)
 const labelled = (value: string) => ({
@@ -34,7 +34,7 @@ const batchOf = (name: string, batch: Partial<Batch> = {}, entry = {}) => ({
 })
 const drain = { outcome: 'Drained', message: '' } as const
 
-function rotating(members: Member[], options: HeldOptions = {}, status: ManagedClusterStatus = {}): NodesObserved {
+function rotating(members: ClusterNode[], options: HeldOptions = {}, status: ManagedClusterStatus = {}): NodesObserved {
   const capabilities = {
     ...CAN_RESTART,
     replace: true,
@@ -63,7 +63,7 @@ test.each([{ surge: true }, { surge: true, drainStartedAt: AT }, {}])(
   'a pause for health is not drain time: %o',
   (batch) => {
     const members = (ready: boolean) => [aMember('w1', { node: held('draining') }), old('w2', { ready }), updated('w3')]
-    const observed = rotating(members(false), { holder: batchOf('w1', batch), operation: { drainTimeout: '5m' } })
+    const observed = rotating(members(false), { lock: batchOf('w1', batch), operation: { drainTimeout: '5m' } })
     expect(settle(observed).actions).toEqual([])
     const later = T0 + 6 * MINUTE
     expect(settle({ ...observed, members: members(true) }, later).actions).toMatchObject([
@@ -82,7 +82,7 @@ test.each([
     members: healthyEtcd(members).members.map((one) => ({ ...one, healthy: one.name !== unhealthy })),
   }
   expect(
-    settle(rotating(members, { holder: batchOf('c1', { group: 'control' }), over: { etcd } })).actions,
+    settle(rotating(members, { lock: batchOf('c1', { group: 'control' }), over: { etcd } })).actions,
   ).toMatchObject(actions)
 })
 
@@ -93,7 +93,7 @@ test('a running machine that matches no Node is named, not terminated', () => {
 
 test('do-not-disrupt saves a node that is already drained', () => {
   const members = [aMember('w1', { node: { ...held('drained'), doNotDisrupt: true }, drain }), updated('w2')]
-  expect(settle(rotating(members, { holder: batchOf('w1') })).actions).toMatchObject([
+  expect(settle(rotating(members, { lock: batchOf('w1') })).actions).toMatchObject([
     { kind: 'ReleaseNode', uncordon: true },
   ])
 })
@@ -115,10 +115,10 @@ test.each(['Rollout', 'Scale'] as const)(
   (type) => {
     const members = [aMember('w1', { machine: null, node: held('drained') }), updated('w2')]
     const scale = type === 'Scale' && { scale: { group: 'worker', from: 2, to: 1, nodes: ['w1'], removingSince: AT } }
-    const holder = { type, ...scale, ...batchOf('w1', {}, { terminateRequestedAt: AT }) }
+    const lock = { type, ...scale, ...batchOf('w1', {}, { terminateRequestedAt: AT }) }
     const kinds = (accepted: string[]) =>
       settle(
-        rotating(members, { holder, operation: { type }, over: { acceptedTerminations: new Set(accepted) } }),
+        rotating(members, { lock, operation: { type }, over: { acceptedTerminations: new Set(accepted) } }),
       ).actions.map(({ kind }) => kind)
     expect(kinds([])).toEqual(['TerminateMachine'])
     expect(kinds(['m-w1'])).toContain('DeleteNode')

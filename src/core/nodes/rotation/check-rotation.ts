@@ -2,7 +2,7 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { dryRun } from '../preview/dry-run.ts'
 import type { RolloutObserved } from '../preview/rollout-plan.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
@@ -17,7 +17,7 @@ import { isSupersedable } from './plan-requests.ts'
 /** The groups that get the image: those named, or else those with a selected node. */
 export function targetGroups(
   { spec }: ManagedCluster,
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   { groups, selector }: RotateRequest,
 ): readonly string[] {
   if (groups !== undefined) return groups
@@ -44,7 +44,7 @@ export function rotationRefusal(observed: RolloutObserved, request: RotateReques
 
 /** The cluster as the new operation will find it. */
 function afterSuperseding({ cluster, operations }: RolloutObserved): ManagedCluster {
-  const { operation: holder, ...status } = cluster.status ?? {}
-  const yields = operations.some((operation) => operation.metadata.uid === holder?.uid && isSupersedable(operation))
+  const { operation: lock, ...status } = cluster.status ?? {}
+  const yields = operations.some((operation) => operation.metadata.uid === lock?.uid && isSupersedable(operation))
   return yields || status.state === 'Recovering' ? { ...cluster, status: { ...status, state: 'Running' } } : cluster
 }

@@ -9,7 +9,7 @@ import { preflight } from '../batches/preflight.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
 import { dryRun } from '../preview/dry-run.ts'
 import { spent } from '../run/plan-next.ts'
-import { holderOf } from '../state/held-cluster.ts'
+import { lockOf } from '../state/held-cluster.ts'
 import { settledLedger } from '../state/ledger.ts'
 import { outOfDate, type ReplacementTarget, replacementReasons } from '../state/out-of-date.ts'
 import { named, type Problem } from '../state/problem.ts'
@@ -63,7 +63,7 @@ export function findDrift(observed: RotationObserved, now: number): Drift[] {
 
 /** An interrupted rotation may leave a machine too many or too few, even if all the others are on target. */
 function unbalancedGroups(observed: RotationObserved): { name: string }[] {
-  if (holderOf(observed.cluster) !== undefined) return []
+  if (lockOf(observed.cluster) !== undefined) return []
   const { replacements = [], surges = [] } = settledLedger(observed)
   return [...new Set([...replacements, ...surges].map(({ group }) => group))].map((name) => ({ name: `group ${name}` }))
 }

@@ -16,7 +16,7 @@ import { healthProblem } from '../schedule/health-problem.ts'
 import { fleetOf, restartHold, waveHold } from '../schedule/waves.ts'
 import { type Hold, windowHold } from '../schedule/windows.ts'
 import { freezeReason } from '../state/freeze.ts'
-import { holderOf, stateOf } from '../state/held-cluster.ts'
+import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { hasEnded, isAutomatic } from '../state/operation.ts'
 import { describeUnreported } from '../state/out-of-date.ts'
 import { missingData, type Problem } from '../state/problem.ts'
@@ -164,7 +164,7 @@ function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
 function occupied({ cluster, freezes, operations }: RotationObserved): Problem | undefined {
   const frozen = freezeReason(cluster, freezes)
   if (frozen !== undefined) return { reason: NodeReason.Frozen, message: `frozen: ${frozen}` }
-  const running = holderOf(cluster) ?? operations.find((operation) => !hasEnded(operation))?.metadata
+  const running = lockOf(cluster) ?? operations.find((operation) => !hasEnded(operation))?.metadata
   return running && { reason: NodeReason.Operating, message: `operation ${running.name} is running` }
 }
 

@@ -1,6 +1,6 @@
 /** The newest rotate request supersedes every other rotation. Once it holds the cluster, its image is stored in the spec. */
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import { holderOf } from '../state/held-cluster.ts'
+import { lockOf } from '../state/held-cluster.ts'
 import { hasEnded, isAutomatic } from '../state/operation.ts'
 import { imageChanges, requestedRotations } from '../targets/rotate-request.ts'
 import { withSettings } from '../targets/store-settings.ts'
@@ -24,8 +24,8 @@ export function planRequests({ cluster, operations }: RotationObserved): Rotatio
   const supersede = active
     .filter((other) => other !== operation && isSupersedable(other))
     .map((other): RotationAction => ({ kind: 'SupersedeOperation', operation: other, by: operation.metadata.name }))
-  const holder = holderOf(cluster)
-  if (operation.spec.settingsStored || holder?.uid !== operation.metadata.uid || holder.outcome) return supersede
+  const lock = lockOf(cluster)
+  if (operation.spec.settingsStored || lock?.uid !== operation.metadata.uid || lock.outcome) return supersede
   const { nodeGroups, problems } = withSettings(cluster.spec.nodeGroups, imageChanges(request))
   if (problems[0] !== undefined) return [{ kind: 'CancelOperation', operation, reason: problems[0].message }]
   return [...supersede, { kind: 'StoreSettings', nodeGroups }, { kind: 'ConfirmSettings', operation }]

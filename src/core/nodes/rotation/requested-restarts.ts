@@ -2,7 +2,7 @@
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_SELECTED_NAMES } from '../../../api/v1alpha1/node-group.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { named } from '../state/problem.ts'
 import { requestedRestart } from '../state/restart.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
@@ -19,21 +19,25 @@ function signalsOf({ spec }: ManagedCluster) {
   return signals
 }
 
-const requesting = ({ cluster, members }: RotationObserved): Member[] =>
+const requesting = ({ cluster, members }: RotationObserved): ClusterNode[] =>
   members.filter((member) => member.node !== undefined && requestedRestart(member, signalsOf(cluster)) !== undefined)
 
 /** The restart ID that stays on the Node tells when it was restarted. Kobe's own annotation is removed then, so it is always a new request. */
-function isResting({ node }: Member, now: number): boolean {
+function isResting({ node }: ClusterNode, now: number): boolean {
   const { [Annotation.restartId]: id = '', [Annotation.restartRequired]: request = 'false' } = node?.annotations ?? {}
   const seconds = /^auto-(\d+)$/.exec(id)?.[1]
   return request === 'false' && seconds !== undefined && now < Number(seconds) * 1_000 + REST_MS
 }
 
-export const dueRestarts = (observed: RotationObserved, now: number): Member[] =>
+export const dueRestarts = (observed: RotationObserved, now: number): ClusterNode[] =>
   restartsAutomatically(observed.cluster) ? requesting(observed).filter((member) => !isResting(member, now)) : []
 
 /** Nodes beyond the limit of a selector are left to the next operation. */
-export const restartOptions = (cluster: ManagedCluster, due: readonly Member[], now: number): OperationOptions => ({
+export const restartOptions = (
+  cluster: ManagedCluster,
+  due: readonly ClusterNode[],
+  now: number,
+): OperationOptions => ({
   type: 'Rollout',
   strategy: 'Restart',
   selector: { names: due.slice(0, MAX_SELECTED_NAMES).map(({ name }) => name) },
@@ -42,7 +46,7 @@ export const restartOptions = (cluster: ManagedCluster, due: readonly Member[], 
 
 /** Returns status remarks about restarts while none is due. */
 export function restartRemarks(observed: RotationObserved): string[] {
-  const remark = (members: readonly Member[], text: string): string[] =>
+  const remark = (members: readonly ClusterNode[], text: string): string[] =>
     members.length === 0 ? [] : [`${text}: ${named(members)}`]
   const asking = requesting(observed)
   if (!restartsAutomatically(observed.cluster))

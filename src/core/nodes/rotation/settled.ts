@@ -5,7 +5,7 @@ import type { FleetState, PolicyStatus } from '../../../api/v1alpha1/rotation-po
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { healthOf, healthProblem } from '../schedule/health-problem.ts'
 import { fleetOf } from '../schedule/waves.ts'
-import { holderOf } from '../state/held-cluster.ts'
+import { lockOf } from '../state/held-cluster.ts'
 import { hasEnded } from '../state/operation.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { momentOf } from '../state/run-facts.ts'
@@ -13,7 +13,7 @@ import type { Drift } from './drift.ts'
 import type { RotationObserved } from './model.ts'
 
 export function fleetState(observed: RotationObserved, isStarting: boolean): FleetState {
-  if (holderOf(observed.cluster) !== undefined || !observed.operations.every(hasEnded)) return 'Rolling'
+  if (lockOf(observed.cluster) !== undefined || !observed.operations.every(hasEnded)) return 'Rolling'
   return isStarting ? 'Starting' : healthOf(observed)
 }
 
@@ -25,7 +25,7 @@ export function settledSince(observed: RotationObserved, drifts: readonly Drift[
   if ((nodesError ?? machinesError ?? failedRestart(observed)) !== undefined) return undefined
   const problem = healthProblem(observed)
   // An operation takes nodes down on purpose, and a restarted operator has no results yet. Neither restarts a bake of days.
-  if (holderOf(cluster) !== undefined || problem?.reason === NodeReason.NoData) return before
+  if (lockOf(cluster) !== undefined || problem?.reason === NodeReason.NoData) return before
   return problem === undefined ? (before ?? formatTimestamp(now)) : undefined
 }
 
@@ -58,7 +58,7 @@ export function restartProgress(
 ): Pick<PolicyStatus, 'restarting' | 'restartedAt'> {
   const { cluster, operations } = observed
   const { restarting, restartedAt } = cluster.status?.policy ?? {}
-  const running = operations.find(({ metadata }) => metadata.uid === holderOf(cluster)?.uid)
+  const running = operations.find(({ metadata }) => metadata.uid === lockOf(cluster)?.uid)
   if (running?.spec.restart !== undefined || drifts.some(({ cause }) => cause === 'restart'))
     return { restarting: true }
   if (restarting && missingData(observed) === undefined) return { restartedAt: formatTimestamp(now) }

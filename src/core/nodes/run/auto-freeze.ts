@@ -5,12 +5,12 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { freezeName } from '../state/freeze.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { report, type Step } from '../state/step.ts'
@@ -19,15 +19,15 @@ import { truncate } from '../state/step-view.ts'
 /** Phase Frozen waits this long for the batch to uncordon its nodes. An unreachable cluster must not delay the alert further. */
 const CLEANUP_MS = 30_000
 
-export const withFailure = ({ holder, now }: RunFacts, { reason, message }: Problem): OperationHolder => ({
-  ...holder,
+export const withFailure = ({ lock, now }: RunFacts, { reason, message }: Problem): OperationLock => ({
+  ...lock,
   freeze: { reason, message: truncate(message), at: formatTimestamp(now) },
 })
 
 /** `cleanup` is what the rotation still has to do for its nodes. */
 export function planAutoFreeze(
   facts: RunFacts,
-  freeze: NonNullable<OperationHolder['freeze']>,
+  freeze: NonNullable<OperationLock['freeze']>,
   cleanup: Step | undefined,
 ): Step {
   const { cluster, freezes } = facts.observed
@@ -37,7 +37,7 @@ export function planAutoFreeze(
   const freezing = { reason, message: `freezing: ${freeze.message}` }
   if (!freeze.created) {
     if (exists)
-      return { ...freezing, actions: [setHolder(cluster, { ...facts.holder, freeze: { ...freeze, created: true } })] }
+      return { ...freezing, actions: [setLock(cluster, { ...facts.lock, freeze: { ...freeze, created: true } })] }
     return { ...freezing, actions: [{ kind: 'CreateFreeze', name, reason: `${reason}: ${freeze.message}` }] }
   }
   if (!exists) return resume(facts)
@@ -47,13 +47,13 @@ export function planAutoFreeze(
   return { ...cleanup, ...report(reason, message, 'Warning'), phase: OperationPhase.Frozen }
 }
 
-function resume({ holder, observed, now }: RunFacts): Step {
-  const { freeze: _lifted, holdSince: _restarted, batch, resumes = 0, ...rest } = holder
-  const next = omitUndefined<OperationHolder>({
+function resume({ lock, observed, now }: RunFacts): Step {
+  const { freeze: _lifted, holdSince: _restarted, batch, resumes = 0, ...rest } = lock
+  const next = omitUndefined<OperationLock>({
     ...rest,
     resumes: resumes + 1,
     batch: batch && { ...batch, startedAt: formatTimestamp(now) },
   })
   const message = 'the freeze was deleted: resuming with fresh timeouts'
-  return { ...report(NodeReason.Resumed, message), actions: [setHolder(observed.cluster, next)] }
+  return { ...report(NodeReason.Resumed, message), actions: [setLock(observed.cluster, next)] }
 }

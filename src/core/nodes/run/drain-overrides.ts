@@ -6,12 +6,12 @@ import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
 import { keptPods } from '../availability/last-replica.ts'
 import { jobDeadline } from '../availability/long-jobs.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced, momentOf } from '../state/run-facts.ts'
 
-export function drainOverrides(facts: RunFacts, member: Member): Partial<DrainPolicy> | undefined {
+export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<DrainPolicy> | undefined {
   const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined
   const longJobsUntil = jobDeadline(facts, member)
   if (longJobsUntil === undefined) return retry
@@ -23,8 +23,8 @@ export function drainOverrides(facts: RunFacts, member: Member): Partial<DrainPo
   }
 }
 
-const isRetry = ({ holder, observed }: RunFacts, { name }: Member): boolean =>
-  Boolean(holder.resumes ?? holder.retriedSkipped ?? observed.cluster.status?.failedNodes?.includes(name))
+const isRetry = ({ lock, observed }: RunFacts, { name }: ClusterNode): boolean =>
+  Boolean(lock.resumes ?? lock.retriedSkipped ?? observed.cluster.status?.failedNodes?.includes(name))
 
 /** Returns what the drains of the batch keep for now, and how that affects their timeout. */
 export function successorWait(facts: RunFacts): SuccessorWait {

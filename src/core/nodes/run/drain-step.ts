@@ -5,7 +5,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import { keptProblem } from '../availability/last-replica.ts'
-import type { DrainFacts, Member } from '../model.ts'
+import type { ClusterNode, DrainFacts } from '../model.ts'
 import { awaitLoadBalancers } from '../neighbours/guards.ts'
 import { isCancelled, isSuperseded } from '../state/cancellation.ts'
 import type { Problem } from '../state/problem.ts'
@@ -50,14 +50,14 @@ const abandon = (drain: DrainFacts | undefined): NextStep =>
   skip(`drain cancelled${drain === undefined ? '' : `: ${drain.message}`}`)
 
 /** Returns a node to service unchanged, as long as its provider has not been asked to take it down. */
-export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: Member): NextStep | undefined {
+export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: ClusterNode): NextStep | undefined {
   if (entry.stopRequestedAt !== undefined) return undefined
   if (node?.doNotDisrupt) return skip('it is annotated do-not-disrupt')
   return isDrainAbandoned(facts, drain) ? abandon(drain) : undefined
 }
 
 /** Undefined once the node is drained and out of the load balancers, and its hooks have run. */
-export function drainStep(facts: RunFacts, member: Member): NextStep | undefined {
+export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const { drain, name } = member
   const kept = keptProblem(facts, member)
   if (kept !== undefined && facts.now >= batchDeadline(facts)) return timedOut(facts, kept)
@@ -89,7 +89,7 @@ export function drainStep(facts: RunFacts, member: Member): NextStep | undefined
   }
 }
 
-function afterDrain(facts: RunFacts, member: Member): NextStep | undefined {
+function afterDrain(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const waits = awaitLoadBalancers(facts, member)
   return waits === undefined ? afterDrainHooks(facts, member) : { step: 'Draining', beforeStop: true, waits }
 }

@@ -11,7 +11,7 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { componentLabels, jobName, NODE_ANNOTATION } from '../../node-jobs/node-pod.ts'
 import { type JobSettings, renderNodeJob } from '../../node-jobs/render-job.ts'
-import type { HookJob, Member } from '../model.ts'
+import type { ClusterNode, HookJob } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import {
   BATCHES_LABEL,
@@ -40,16 +40,16 @@ export const hooksFor = (facts: RunFacts, when: Hook['when'], group: string): Ho
   hooksOf(facts).filter((hook) => hook.when === when && isForGroup(facts.spec, hook, group))
 
 /** A node may have several turns in one rotation. */
-const turnOf = ({ holder }: RunFacts): string => `${holder.uid}/${holder.batches ?? 0}/${holder.batch === undefined}`
+const turnOf = ({ lock }: RunFacts): string => `${lock.uid}/${lock.batches ?? 0}/${lock.batch === undefined}`
 
 export function hookTask(facts: RunFacts, hook: Hook, node: string): Task {
   const { name, when } = hook
-  const identity = when === 'BeforeOperation' ? facts.holder.uid : `${turnOf(facts)}/${node}`
+  const identity = when === 'BeforeOperation' ? facts.lock.uid : `${turnOf(facts)}/${node}`
   return { name: jobName('hook', name, `${identity}/${when}`), title: `hook ${name}`, settings: hook, node, when }
 }
 
 /** The pod is that of the later Job but for its command, so a policy that denies it, or a Secret that is missing, shows as well. */
-function pullTasks(facts: RunFacts, { name: node, group }: Member): Task[] {
+function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] {
   const later = [
     ...hooksFor(facts, 'AfterDrain', group),
     ...upgradeJobOf(facts),
@@ -64,7 +64,7 @@ function pullTasks(facts: RunFacts, { name: node, group }: Member): Task[] {
   }))
 }
 
-export const canRunJobs = ({ node, machine }: Member): boolean =>
+export const canRunJobs = ({ node, machine }: ClusterNode): boolean =>
   node?.ready === true &&
   (machine?.state ?? 'Running') === 'Running' &&
   (node.labels?.['kubernetes.io/os'] ?? 'linux') === 'linux'
@@ -91,7 +91,7 @@ export function nextTask(facts: RunFacts, tasks: readonly Task[]): TaskProgress 
 }
 
 function createJob(facts: RunFacts, { name, title, settings, node, when }: Task): NodeAction | undefined {
-  const { holder, observed, byName } = facts
+  const { lock, observed, byName } = facts
   const own = byName.get(node)
   const host =
     own !== undefined && canRunJobs(own)
@@ -105,11 +105,11 @@ function createJob(facts: RunFacts, { name, title, settings, node, when }: Task)
     hasHost: host === own,
     cluster: observed.cluster.metadata.name,
     version: targetVersion(facts),
-    env: { KOBE_NODE_NAME: node, KOBE_HOOK: when, KOBE_OPERATION: holder.name, KOBE_OUTCOME: holder.outcome?.phase },
+    env: { KOBE_NODE_NAME: node, KOBE_HOOK: when, KOBE_OPERATION: lock.name, KOBE_OUTCOME: lock.outcome?.phase },
     labels: {
       ...componentLabels(HOOK_COMPONENT),
-      [OPERATION_LABEL]: holder.uid,
-      [BATCHES_LABEL]: String(holder.batches ?? 0),
+      [OPERATION_LABEL]: lock.uid,
+      [BATCHES_LABEL]: String(lock.batches ?? 0),
     },
     annotations: { [NODE_ANNOTATION]: node },
   })
@@ -117,25 +117,28 @@ function createJob(facts: RunFacts, { name, title, settings, node, when }: Task)
 }
 
 /** Once the provider may have been asked, it is too late for the hooks that come before. */
-const hasBegun = ({ holder }: RunFacts, entry: BatchNode | undefined): boolean =>
-  (entry?.upgrade ?? entry?.stopRequestedAt ?? entry?.terminateRequestedAt ?? holder.scale?.removingSince) !== undefined
+const hasBegun = ({ lock }: RunFacts, entry: BatchNode | undefined): boolean =>
+  (entry?.upgrade ?? entry?.stopRequestedAt ?? entry?.terminateRequestedAt ?? lock.scale?.removingSince) !== undefined
 
-function asStep(facts: RunFacts, step: NodeStep, { name }: Member, tasks: readonly Task[]): NextStep | undefined {
+function asStep(facts: RunFacts, step: NodeStep, { name }: ClusterNode, tasks: readonly Task[]): NextStep | undefined {
   const next = hasBegun(facts, facts.entries.get(name)) ? undefined : nextTask(facts, tasks)
   if (next === undefined) return undefined
   if ('failure' in next) return failStep(next.failure.reason, next.failure.message)
   return { step, ...next, beforeStop: true, forPods: true }
 }
 
-export const tasksOf = (facts: RunFacts, when: Hook['when'], { name, group }: Pick<Member, 'name' | 'group'>): Task[] =>
-  hooksFor(facts, when, group).map((hook) => hookTask(facts, hook, name))
+export const tasksOf = (
+  facts: RunFacts,
+  when: Hook['when'],
+  { name, group }: Pick<ClusterNode, 'name' | 'group'>,
+): Task[] => hooksFor(facts, when, group).map((hook) => hookTask(facts, hook, name))
 
 /** Undefined once the node may be cordoned. */
-export function beforeCordon(facts: RunFacts, member: Member): NextStep | undefined {
+export function beforeCordon(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const pulls = canRunJobs(member) ? pullTasks(facts, member) : []
   return asStep(facts, 'Claimed', member, [...pulls, ...tasksOf(facts, 'BeforeDrain', member)])
 }
 
 /** Undefined once the drained node may go down. */
-export const afterDrainHooks = (facts: RunFacts, member: Member): NextStep | undefined =>
+export const afterDrainHooks = (facts: RunFacts, member: ClusterNode): NextStep | undefined =>
   asStep(facts, 'Draining', member, tasksOf(facts, 'AfterDrain', member))

@@ -15,7 +15,7 @@ import { lastFailure, type MachineAction, type ProviderAction } from '../state/a
 import { changesOf, hasSettings, outOfDate } from '../state/out-of-date.ts'
 import type { Problem } from '../state/problem.ts'
 import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, truncate } from '../state/step-view.ts'
+import { failStep, type NextStep, type NodeWithMachine, truncate } from '../state/step-view.ts'
 
 const VERBS: Readonly<Record<MachineRequestKind, string>> = {
   UpgradeCluster: 'upgrade the cluster from',
@@ -60,12 +60,12 @@ export function askProvider(
   return isPermanent(failure) ? { refusal: problem } : { waits: `retrying: ${problem.message}` }
 }
 
-const targetOf = ({ member, machine }: MemberWithMachine) => ({ node: member.name, machineId: machine.id })
+const targetOf = ({ member, machine }: NodeWithMachine) => ({ node: member.name, machineId: machine.id })
 
 export const restartsInPlace = ({ observed: { capabilities } }: RunFacts): boolean =>
   capabilities.reboot === true && !capabilities.restart
 
-export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: MemberWithMachine): NextStep {
+export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: NodeWithMachine): NextStep {
   const { failure } = on.machine
   const inPlace = restartsInPlace(facts)
   if (failure !== undefined && (isPermanent(failure) || (inPlace && failure.afterAccepting)))
@@ -78,7 +78,7 @@ export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: MemberWithM
 }
 
 /** Returns the next step for a stopped machine. */
-export function bringUp(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
+export function bringUp(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   if (entry.restoring) return restore(entry, on)
   const { member, machine } = on
   const { failure } = machine
@@ -116,7 +116,7 @@ function fallBack({ before = {} }: BatchNode, machine: MachineFacts, failure: Ma
   return { step: 'Restoring', change: { restoring: true, restoreCause: truncate(describeFailure(failure)) } }
 }
 
-function restore({ before = {}, restoreCause }: BatchNode, on: MemberWithMachine): NextStep {
+function restore({ before = {}, restoreCause }: BatchNode, on: NodeWithMachine): NextStep {
   const { machine } = on
   const { failure } = machine
   const isRestored = hasSettings(machine, before)

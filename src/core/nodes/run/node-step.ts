@@ -19,7 +19,7 @@ import { daemonsProblem } from '../availability/daemons.ts'
 import { displacedPods } from '../availability/evicted-pods.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
 import { guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
@@ -37,7 +37,7 @@ import {
   type RunFacts,
   reasonsToUpdate,
 } from '../state/run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../state/step-view.ts'
+import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
 import { drainStep, giveBack, timedOut } from './drain-step.ts'
 import { beforeCordon } from './hook-steps.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
@@ -47,7 +47,7 @@ export function stepOf(facts: RunFacts, entry: BatchNode): StepView {
   return { entry, member, ...nextStep(facts, entry, member) }
 }
 
-function nextStep(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   if (entry.failed !== undefined || entry.skipped !== undefined) return cleanUp(facts, entry, member)
   const machine = member?.machine
   if (member === undefined || machine === undefined) return withoutMachine(facts, entry, member)
@@ -65,7 +65,11 @@ function inTransition(facts: RunFacts, entry: BatchNode, { state, activity }: Ma
 }
 
 /** A node is gone only if the provider and the cluster both answered and both lack it: a provider's list may be incomplete. */
-function withoutMachine({ observed }: RunFacts, { name, machineId }: BatchNode, member: Member | undefined): NextStep {
+function withoutMachine(
+  { observed }: RunFacts,
+  { name, machineId }: BatchNode,
+  member: ClusterNode | undefined,
+): NextStep {
   const step = observed.operation.status?.nodes?.find((node) => node.name === name)?.step ?? 'Claimed'
   const unreadable = missingData(observed)
   if (unreadable !== undefined) return { step, waits: unreadable.message }
@@ -80,7 +84,7 @@ function withoutMachine({ observed }: RunFacts, { name, machineId }: BatchNode, 
   }
 }
 
-function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
+function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { member } = on
   if (!neverWentDown(facts, entry, member)) {
     if (!hasNode(member)) return verify(facts, entry, member)
@@ -113,10 +117,10 @@ function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   return undefined
 }
 
-const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep =>
+const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep =>
   drainStep(facts, on.member) ?? takeDown(facts, entry, on)
 
-function whileStopped(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
+function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { node } = on.member
   if (isRestart(facts) && !entry.stopped) return { step: 'Starting', change: { stopped: true } }
   if (!facts.observed.nodesKnown || node === undefined) return bringUp(facts, entry, on)
@@ -130,15 +134,15 @@ function whileStopped(facts: RunFacts, entry: BatchNode, on: MemberWithMachine):
 /** Undefined once the node is Ready and etcd is healthy. Members of etcd for which `comesNext` holds may still be down. */
 export function awaitHealth(
   facts: RunFacts,
-  member: Member,
-  comesNext: (other: Member) => boolean,
+  member: ClusterNode,
+  comesNext: (other: ClusterNode) => boolean,
 ): NextStep | undefined {
   if (hasNode(member) && member.node?.ready !== true) return { step: 'Verifying', waits: 'it is not Ready yet' }
   if (!holdsEtcd(facts, member) || etcdHealthy(facts, comesNext)) return undefined
   return { step: 'Verifying', waits: 'etcd is not healthy yet' }
 }
 
-function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
+function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
   // Two members that an earlier run left stopped are brought back one after the other.
   const waiting = awaitHealth(facts, member, (other) => isStopped(other) && isLeftover(facts, other))
   if (waiting !== undefined) return waiting
@@ -155,7 +159,7 @@ function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
 }
 
 /** Undefined once the node's DaemonSets are Ready again. */
-export function awaitDaemons(facts: RunFacts, { name, node }: Member): NextStep | undefined {
+export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): NextStep | undefined {
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
   if (facts.now >= batchDeadline(facts))
@@ -166,19 +170,19 @@ export function awaitDaemons(facts: RunFacts, { name, node }: Member): NextStep 
   return { ...waiting, action: { ...releaseNode(node), remove: [] } }
 }
 
-function finish(facts: RunFacts, member: Member): NextStep {
+function finish(facts: RunFacts, member: ClusterNode): NextStep {
   const restartId = restartIdOf(facts)
   if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
     return { step: 'Uncordoning', action: { ...releaseNode(member.node), restartId } }
   return uncordon(member)
 }
 
-export const uncordon = ({ node }: Member): NextStep =>
+export const uncordon = ({ node }: ClusterNode): NextStep =>
   node !== undefined && isHeld(node)
     ? { step: 'Uncordoning', action: releaseNode(node) }
     : { step: 'Uncordoning', done: true }
 
-function cleanUp(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'
   const unreadable = missingData(facts.observed)
   // A failure ends the run, which releases the node later. A skipped node has to be released now.
@@ -187,7 +191,7 @@ function cleanUp(facts: RunFacts, entry: BatchNode, member: Member | undefined):
   return { step, ...releaseIfUp(facts, entry, member) }
 }
 
-function releaseIfUp(facts: RunFacts, entry: BatchNode, member: Member | undefined): Omit<NextStep, 'step'> {
+function releaseIfUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): Omit<NextStep, 'step'> {
   if (member?.node === undefined || !isHeld(member.node)) return { settled: true }
   // A provider may have reported a stop that never happened.
   const stayedUp = isRunning(member) && member.machine?.undisturbed === true
@@ -204,7 +208,7 @@ export const mayStillGoDown = (entry: BatchNode, machine: MachineFacts | undefin
   ((entry.stopRequestedAt ?? entry.terminateRequestedAt) !== undefined && machine?.undisturbed !== true)
 
 /** An in-place restart cannot be withdrawn. A reboot Job has one timeout to start, and another to take the node down. */
-function isRestartPending(facts: RunFacts, entry: BatchNode, member: Member): boolean {
+function isRestartPending(facts: RunFacts, entry: BatchNode, member: ClusterNode): boolean {
   if (!restartsInPlace(facts) || member.machine?.state !== 'Starting') return false
   if (!member.node?.ready || hasRestarted(entry, member)) return false
   const timeoutMs = parseDuration(facts.spec.provider.reboot?.timeout ?? DEFAULT_REBOOT_TIMEOUT) ?? 0

@@ -17,7 +17,7 @@ it.each<[string, MemberOptions, HeldOptions, string]>([
   [
     'the end of a batch',
     { node: { bootId: 'boot-2' }, ...upToDate },
-    { batch: ['w1'], holder: { batches: 2, done: 4 } },
+    { batch: ['w1'], lock: { batches: 2, done: 4 } },
     'BatchDone: batch 3 is over: 5 nodes of the run are done',
   ],
   [

@@ -58,12 +58,12 @@ const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
 function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
   // Nodes that cannot be read would drop out of the counts.
   const { machinesKnown, nodesKnown } = facts.observed
-  if (before.counts !== undefined && facts.holder.type === 'Rollout' && !(machinesKnown && nodesKnown))
+  if (before.counts !== undefined && facts.lock.type === 'Rollout' && !(machinesKnown && nodesKnown))
     return unheld(before)
-  const counts = facts.holder.type === 'Destroy' ? countsOfDestroy(facts, before.counts) : countsOf(facts)
+  const counts = facts.lock.type === 'Destroy' ? countsOfDestroy(facts, before.counts) : countsOf(facts)
   return omitUndefined({
     state: stateOf(facts.observed.cluster),
-    startedAt: facts.holder.startedAt,
+    startedAt: facts.lock.startedAt,
     counts,
     eta: ended ? undefined : etaOf(facts, counts),
   })
@@ -80,13 +80,13 @@ function nodesOf(before: Nodes, present: NonNullable<Step['nodes']>, now: number
 }
 
 function countsOf(facts: RunFacts): OperationCounts {
-  if (facts.holder.scale !== undefined) return scaleCounts(facts, facts.holder.scale)
+  if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const { queue, leftOut } = workOf(facts)
   const entries = facts.batch?.nodes ?? []
   const failed = entries.filter((entry) => entry.failed !== undefined).length
   const inFlight = entries.length - failed
   const waiting = queue.flatMap(({ candidates }) => candidates).filter(({ name }) => !facts.entries.has(name)).length
-  const done = facts.holder.done ?? 0
+  const done = facts.lock.done ?? 0
   const outOfDate = waiting + inFlight
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,
@@ -95,7 +95,7 @@ function countsOf(facts: RunFacts): OperationCounts {
     inFlight,
     failed,
     skipped: leftOut.length,
-    batches: facts.holder.batches,
+    batches: facts.lock.batches,
   })
 }
 
@@ -108,10 +108,10 @@ function countsOfDestroy({ observed }: RunFacts, before: OperationCounts | undef
 }
 
 /** Extrapolates from the finished batches. It changes only when a batch ends, so an idle pass writes nothing. */
-function etaOf({ holder }: RunFacts, { done, outOfDate }: OperationCounts): string | undefined {
-  if (done === 0 || holder.lastBatchAt === undefined) return undefined
-  const last = momentOf(holder.lastBatchAt, 0)
-  return formatTimestamp(last + ((last - momentOf(holder.startedAt, last)) / done) * outOfDate)
+function etaOf({ lock }: RunFacts, { done, outOfDate }: OperationCounts): string | undefined {
+  if (done === 0 || lock.lastBatchAt === undefined) return undefined
+  const last = momentOf(lock.lastBatchAt, 0)
+  return formatTimestamp(last + ((last - momentOf(lock.startedAt, last)) / done) * outOfDate)
 }
 
 function conditionsOf(

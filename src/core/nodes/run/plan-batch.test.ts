@@ -12,14 +12,14 @@ import {
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const rest = [...control, aMember('w8', upToDate), aMember('w9', upToDate)]
 
 /** Looks past the write that stores the intent to stop. */
-function plan(members: readonly Member[], options: HeldOptions, now = T0) {
+function plan(members: readonly ClusterNode[], options: HeldOptions, now = T0) {
   const first = planNodeOperation(heldNodes(members, options), now)
   const [action] = first.actions
   const batch = action?.kind === 'SetCluster' ? action.status.operation?.batch?.nodes : undefined
@@ -120,12 +120,12 @@ describe('the steps of a node, in order', () => {
   })
 
   it('what is applied is what the group wants, when the run began', () => {
-    const holder = { wanted: [{ name: 'worker', settings: { offering: 'v2', rootDiskSizeGB: 40, image: 'i' } }] }
+    const lock = { wanted: [{ name: 'worker', settings: { offering: 'v2', rootDiskSizeGB: 40, image: 'i' } }] }
     const { actions } = plan(
       [...rest, aMember('w1', { node: { ...ours, ready: false }, machine: { state: 'Stopped' } })],
       {
         batch: ['w1'],
-        holder,
+        lock,
       },
     )
     expect(actions[0]).toMatchObject({ kind: 'ApplySettings', settings: { offering: 'v2', rootDiskSizeGB: 40 } })
@@ -302,7 +302,12 @@ describe('a start that fails', () => {
 
 describe('something else fails while a batch is under way', () => {
   const sick = aMember('w9', { ...upToDate, node: { ready: false } })
-  const members = (over: MemberOptions): Member[] => [...control, sick, aMember('w8', upToDate), aMember('w1', over)]
+  const members = (over: MemberOptions): ClusterNode[] => [
+    ...control,
+    sick,
+    aMember('w8', upToDate),
+    aMember('w1', over),
+  ]
 
   it.each<[string, MemberOptions]>([
     ['no mark', {}],

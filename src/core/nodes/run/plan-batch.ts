@@ -10,7 +10,7 @@ import {
   type BatchNode,
   MAX_BATCH,
   type ManagedClusterStatus,
-  type OperationHolder,
+  type OperationLock,
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -19,7 +19,7 @@ import { preflight } from '../batches/preflight.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
 import { rivalOperation } from '../limits/rival-operation.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { takesNodeDown } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { setCluster } from '../state/held-cluster.ts'
@@ -66,7 +66,7 @@ function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView
     : failed(view, { ...cause, message: `paused: ${cause.message}; ${failure.message}` })
 }
 
-const membersOf = (views: readonly StepView[]): Member[] => views.flatMap(({ member }) => member ?? [])
+const membersOf = (views: readonly StepView[]): ClusterNode[] => views.flatMap(({ member }) => member ?? [])
 
 /** After a failure in the batch, nodes that are still up are not taken down. */
 function abortWithBatch(view: StepView): StepView {
@@ -98,28 +98,28 @@ export const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
 })
 
 /** The claim, updated for the nodes that leave the batch. */
-function withProgress(facts: RunFacts, views: readonly StepView[]): OperationHolder {
-  const { holder } = facts
+function withProgress(facts: RunFacts, views: readonly StepView[]): OperationLock {
+  const { lock } = facts
   const done = views.filter((view) => view.done)
   const gone = views.filter((view) => view.gone)
   const withoutNode = isRestart(facts) ? done.filter(({ member }) => member?.node === undefined) : []
   const append = (names: string[] | undefined, more: readonly StepView[]) =>
     more.length === 0 ? names : [...(names ?? []), ...more.map(({ entry }) => entry.name)].slice(0, MAX_BATCH)
   return omitUndefined({
-    ...holder,
-    done: (holder.done ?? 0) + done.length,
-    gone: append(holder.gone, gone),
-    restarted: append(holder.restarted, withoutNode),
+    ...lock,
+    done: (lock.done ?? 0) + done.length,
+    gone: append(lock.gone, gone),
+    restarted: append(lock.restarted, withoutNode),
   })
 }
 
-function write(facts: RunFacts, views: readonly StepView[], holder: OperationHolder): Step {
+function write(facts: RunFacts, views: readonly StepView[], lock: OperationLock): Step {
   const { cluster } = facts.observed
   const notRestarted =
-    holder.outcome === undefined ? cluster.status?.notRestarted : notRestartedAfter(facts, holder.batch?.nodes ?? [])
+    lock.outcome === undefined ? cluster.status?.notRestarted : notRestartedAfter(facts, lock.batch?.nodes ?? [])
   return {
     actions: [
-      setCluster(cluster, omitUndefined<ManagedClusterStatus>({ ...cluster.status, notRestarted, operation: holder })),
+      setCluster(cluster, omitUndefined<ManagedClusterStatus>({ ...cluster.status, notRestarted, operation: lock })),
     ],
     notes: views.flatMap(noteOf),
     reason: NodeReason.BatchClaimed,
@@ -129,7 +129,7 @@ function write(facts: RunFacts, views: readonly StepView[], holder: OperationHol
 }
 
 function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], kept: readonly StepView[]): Step {
-  const holder = withProgress(facts, views)
+  const lock = withProgress(facts, views)
   const failures = kept.flatMap(({ entry }) =>
     entry.failed === undefined ? [] : { name: entry.name, ...entry.failed },
   )
@@ -140,9 +140,9 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
     const restored = failures.some(({ reason }) => reason === NodeReason.Restored)
     const reason = restored ? NodeReason.Restored : first.reason
     const outcome = { phase: 'Failed' as const, reason, message: fitStatus(message) }
-    return write(facts, views, { ...holder, batch: remaining(batch, kept), outcome })
+    return write(facts, views, { ...lock, batch: remaining(batch, kept), outcome })
   }
-  const finished = finishBatch(holder, kept, facts.now)
+  const finished = finishBatch(lock, kept, facts.now)
   const next = write(facts, views, finished)
   if (finished.outcome !== undefined) return next
   const message = `batch ${finished.batches} is over: ${plural(finished.done ?? 0, 'node of the run is', 'nodes of the run are')} done`
@@ -153,20 +153,20 @@ const MAX_SKIP_MESSAGE = 250
 
 /** Returns the claim without its batch. It remembers the skipped nodes, and fails the operation if they are too many. */
 export function finishBatch(
-  { batch: _closed, ...holder }: OperationHolder,
+  { batch: _closed, ...lock }: OperationLock,
   views: readonly StepView[],
   now: number,
-): OperationHolder {
+): OperationLock {
   const skipped = [
-    ...(holder.skipped ?? []),
+    ...(lock.skipped ?? []),
     ...views.flatMap(({ entry: { name, skipped: why } }) =>
       why === undefined ? [] : { name, message: why.slice(0, MAX_SKIP_MESSAGE) },
     ),
   ]
   const message = `${skipped.length} nodes were skipped, more than ${MAX_BATCH} are not remembered`
-  return omitUndefined<OperationHolder>({
-    ...holder,
-    batches: (holder.batches ?? 0) + 1,
+  return omitUndefined<OperationLock>({
+    ...lock,
+    batches: (lock.batches ?? 0) + 1,
     lastBatchAt: formatTimestamp(now),
     skipped: skipped.length === 0 ? undefined : skipped.slice(0, MAX_BATCH),
     outcome: skipped.length > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined,

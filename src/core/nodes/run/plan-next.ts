@@ -21,12 +21,12 @@ import { failingCheck, preflight } from '../batches/preflight.ts'
 import { hasDisrupted, tooManyDead } from '../limits/repair.ts'
 import { rivalOperation } from '../limits/rival-operation.ts'
 import { isWork } from '../limits/work.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { describeUnreported, restorable } from '../state/out-of-date.ts'
@@ -69,7 +69,7 @@ export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
 }
 
 /** Returns the marked nodes that can go back into service: they have restarted, or are no longer out of date. */
-export function healthyLeftovers(facts: RunFacts): readonly Member[] {
+export function healthyLeftovers(facts: RunFacts): readonly ClusterNode[] {
   const { nodesKnown, machinesKnown, members } = facts.observed
   if (!nodesKnown || !machinesKnown) return []
   return members.filter((member) => member.node !== undefined && isHeld(member.node) && isHealthy(facts, member))
@@ -89,7 +89,7 @@ function resume(facts: RunFacts): Step | undefined {
   }
 }
 
-function isHealthy(facts: RunFacts, member: Member): boolean {
+function isHealthy(facts: RunFacts, member: ClusterNode): boolean {
   const { node, machine } = member
   if (node === undefined || machine?.state !== 'Running' || !node.ready) return false
   if (isReplace(facts.observed)) return !isCordonedInAdvance(node)
@@ -98,12 +98,12 @@ function isHealthy(facts: RunFacts, member: Member): boolean {
 }
 
 /** Whether the member's machine needs no more work, but the member is not healthy yet. */
-const isOnItsWay = (facts: RunFacts, member: Member): boolean =>
+const isOnItsWay = (facts: RunFacts, member: ClusterNode): boolean =>
   isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
 
 export function cancelled(facts: RunFacts): Step | undefined {
   if (!isCancelled(facts.observed)) return undefined
-  const { done = 0, freeze } = facts.holder
+  const { done = 0, freeze } = facts.lock
   const failure = freeze === undefined ? '' : ` and a failure: ${freeze.message}`
   return end(facts, cancellation(facts.observed, `after ${plural(done, 'node')}${failure}`))
 }
@@ -140,21 +140,21 @@ function soaking(facts: RunFacts): Step | undefined {
 }
 
 /** Providers need a moment to find out which nodes request a restart. Starting before that would break the order of the groups. */
-function awaitRestartAnswers({ holder, now }: RunFacts, { leftOut }: Work): Step | undefined {
+function awaitRestartAnswers({ lock, now }: RunFacts, { leftOut }: Work): Step | undefined {
   const undecided = leftOut.filter(({ reason }) => reason === NodeReason.RestartUnknown)
   const [first] = undecided
-  if (first === undefined || now >= momentOf(holder.startedAt, now) + PROVIDER_PATIENCE_MS) return undefined
+  if (first === undefined || now >= momentOf(lock.startedAt, now) + PROVIDER_PATIENCE_MS) return undefined
   return { reason: first.reason, message: `waiting for ${named(undecided)}: ${first.message}`, wakeAt: [now + POLL_MS] }
 }
 
 function successMessage(facts: RunFacts, leftOut: number): string {
-  const { done = 0, gone } = facts.holder
+  const { done = 0, gone } = facts.lock
   const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
   if (done > 0 || leftOut > 0 || gone !== undefined)
     return `${plural(done, 'node')} ${isRestart(facts) ? 'restarted' : verb}`
   if (isRestart(facts)) return 'no node needed a restart'
   const selected = facts.observed.members.filter((member) => isSelected(facts.observed, member))
-  return describeUnreported(selected, facts.holder.wanted ?? []) ?? 'every node was up to date'
+  return describeUnreported(selected, facts.lock.wanted ?? []) ?? 'every node was up to date'
 }
 
 /** Returns the freezes that keep new work from starting. A scale-up ignores them. */
@@ -180,7 +180,7 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
   }
   const pending = strandedProblem(facts) ?? (hasDisrupted(facts) ? failingCheck(facts) : undefined)
   if (pending !== undefined) return wait(facts, [pending])
-  const done = facts.holder.done ?? 0
+  const done = facts.lock.done ?? 0
   const message = successMessage(facts, notes.length)
   const withData = leftOut.filter(({ reason }) => reason === NodeReason.LocalData)
   if (withData.length > 0) {
@@ -207,10 +207,10 @@ export function frozen(
   notes: NonNullable<Step['notes']>,
 ): Step {
   const message = `frozen: ${freezes.map(({ reason }) => reason).join('; ')}`
-  const { holdSince, ...rest } = facts.holder
+  const { holdSince, ...rest } = facts.lock
   return omitUndefined({
     // Time does not run while frozen.
-    actions: holdSince === undefined ? undefined : [setHolder(facts.observed.cluster, rest)],
+    actions: holdSince === undefined ? undefined : [setLock(facts.observed.cluster, rest)],
     phase: OperationPhase.Frozen,
     notes: [...notes, note(NodeReason.Frozen, message)],
     reason: NodeReason.Frozen,
@@ -220,7 +220,7 @@ export function frozen(
 
 function baking(facts: RunFacts): Problem[] {
   const { bakeTime } = facts.spec.pace
-  const since = facts.holder.lastBatchAt
+  const since = facts.lock.lastBatchAt
   if (bakeTime === undefined || since === undefined) return []
   const until = momentOf(since, facts.now) + (parseDuration(bakeTime) ?? 0)
   if (facts.now >= until) return []
@@ -237,13 +237,13 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const { cluster } = facts.observed
   const message = problems.map((problem) => problem.message).join('; ')
   const reason = problems[0]?.reason ?? NodeReason.NoData
-  const since = facts.holder.holdSince
+  const since = facts.lock.holdSince
   // Every healthy rollout waits for pods to start.
   const base = report(reason, `waiting: ${message}`, reason === NodeReason.PodsNotReady ? 'Info' : 'Warning')
   if (reason === NodeReason.Baking) return { ...base, wakeAt: [facts.now + POLL_MS] }
   if (since === undefined) {
-    const holder = { ...facts.holder, holdSince: formatTimestamp(facts.now) }
-    return { ...base, actions: [setHolder(cluster, holder)] }
+    const lock = { ...facts.lock, holdSince: formatTimestamp(facts.now) }
+    return { ...base, actions: [setLock(cluster, lock)] }
   }
   const until = nodeDeadline(facts, since)
   if (facts.now < until) return { ...base, wakeAt: [facts.now + POLL_MS, until] }
@@ -253,13 +253,13 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
 /** A hard failure between batches freezes a rotation, and ends any other operation. */
 export function giveUp(facts: RunFacts, problem: Problem): Step {
   if (!isReplace(facts.observed)) return fail(facts, problem)
-  return { ...problem, actions: [setHolder(facts.observed.cluster, withFailure(facts, problem))] }
+  return { ...problem, actions: [setLock(facts.observed.cluster, withFailure(facts, problem))] }
 }
 
 export function claim(facts: RunFacts, pick: BatchSelection): Step {
   const batch = { startedAt: formatTimestamp(facts.now), group: pick.group.name, nodes: pick.members.map(entryOf) }
   return {
-    actions: [setHolder(facts.observed.cluster, { ...beforeBatch(facts, pick.members), batch })],
+    actions: [setLock(facts.observed.cluster, { ...beforeBatch(facts, pick.members), batch })],
     notes: [
       note(NodeReason.BatchClaimed, `next: ${named(pick.members)} (${pick.message})`),
       ...foreignCordonNotes(pick.members.flatMap(({ node }) => node ?? [])),
@@ -269,7 +269,7 @@ export function claim(facts: RunFacts, pick: BatchSelection): Step {
   }
 }
 
-function entryOf(member: Member): BatchNode {
+function entryOf(member: ClusterNode): BatchNode {
   const { offering, affinityGroups } = restorable(member.machine?.settings ?? {})
   return omitUndefined({
     name: member.name,

@@ -11,14 +11,14 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { ClusterState, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 
 const CAN_DESTROY = { ...CAN_RESTART, replace: true }
 const members = ['c1', 'c2', 'w1', 'w2', 'e1'].map((name) => aMember(name))
-const gone = (...names: readonly string[]): Member[] =>
+const gone = (...names: readonly string[]): ClusterNode[] =>
   members.map((member) => (names.includes(member.name) ? withoutMachine(member) : member))
-const withoutMachine = ({ machine: _gone, ...member }: Member): Member => member
+const withoutMachine = ({ machine: _gone, ...member }: ClusterNode): ClusterNode => member
 
 const told = (actions: readonly NodeAction[]): string[] =>
   actions.map((action) => {
@@ -30,11 +30,11 @@ const told = (actions: readonly NodeAction[]): string[] =>
     return 'node' in action ? `${action.kind} ${action.node}` : action.kind
   })
 
-const destroying = (of: readonly Member[], options: HeldOptions = {}): NodesObserved =>
+const destroying = (of: readonly ClusterNode[], options: HeldOptions = {}): NodesObserved =>
   heldNodes(of, {
     ...options,
     operation: { type: 'Destroy', ...options.operation },
-    holder: { type: 'Destroy', entered: ClusterState.Destroying, ...options.holder },
+    lock: { type: 'Destroy', entered: ClusterState.Destroying, ...options.lock },
     over: { capabilities: CAN_DESTROY, ...options.over },
   })
 
@@ -43,11 +43,11 @@ const inDestroying = (observed: NodesObserved): NodesObserved => ({
   cluster: { ...observed.cluster, status: { ...observed.cluster.status, state: ClusterState.Destroying } },
 })
 
-const next = (of: readonly Member[], options: HeldOptions = {}, now = T0): string[] =>
+const next = (of: readonly ClusterNode[], options: HeldOptions = {}, now = T0): string[] =>
   told(planNodeOperation(inDestroying(destroying(of, options)), now).actions)
 
 describe('a destroy', () => {
-  it.each<[string, readonly Member[], string[]]>([
+  it.each<[string, readonly ClusterNode[], string[]]>([
     ['begins with the workers', members, ['TerminateMachine w1', 'TerminateMachine w2']],
     ['waits for them', gone('w1').map(terminating('w2')), []],
     ['goes on with the control nodes', gone('w1', 'w2'), ['TerminateMachine c1', 'TerminateMachine c2']],
@@ -85,7 +85,7 @@ describe('a destroy', () => {
   })
 })
 
-function terminating(name: string): (member: Member) => Member {
+function terminating(name: string): (member: ClusterNode) => ClusterNode {
   return (member) =>
     member.name === name && member.machine !== undefined
       ? { ...member, machine: { ...member.machine, state: 'Terminating' } }
@@ -95,7 +95,7 @@ function terminating(name: string): (member: Member) => Member {
 describe('how a destroy ends', () => {
   const outcome = (phase: 'Succeeded' | 'Failed' | 'Cancelled') => ({ outcome: { phase, reason: phase, message: '' } })
   const ended = (phase: 'Succeeded' | 'Failed' | 'Cancelled', over: Partial<NodesObserved> = {}) => {
-    const observed = inDestroying(destroying([], { holder: outcome(phase), over }))
+    const observed = inDestroying(destroying([], { lock: outcome(phase), over }))
     return told(planNodeOperation({ ...observed, operation: { ...observed.operation, status: { phase } } }, T0).actions)
   }
 
@@ -104,7 +104,7 @@ describe('how a destroy ends', () => {
   })
 
   it('where something else still holds the ManagedCluster, it is let go', () => {
-    const { cluster } = inDestroying(destroying([], { holder: outcome('Succeeded') }))
+    const { cluster } = inDestroying(destroying([], { lock: outcome('Succeeded') }))
     const metadata = { ...cluster.metadata, deletionTimestamp: '2026-01-05T12:00:00Z' }
     expect(ended('Succeeded', { cluster: { ...cluster, metadata } })).toEqual(['Destroying free'])
   })

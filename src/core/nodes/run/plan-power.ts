@@ -8,7 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { clusterProblem } from '../limits/health.ts'
 import { rivalOperation } from '../limits/rival-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { MachineState } from '../provider-facts.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
@@ -23,9 +23,9 @@ const TIERS = ['etcd', 'control', 'worker'] as const
 const LAST_TIER_FIRST = [...TIERS].reverse()
 
 interface PowerProcedure {
-  readonly tiers: readonly Member['type'][]
+  readonly tiers: readonly ClusterNode['type'][]
   /** Whether the machine has reached the target state. */
-  readonly isThere: (member: Member) => boolean
+  readonly isThere: (member: ClusterNode) => boolean
   readonly action: 'StartMachine' | 'StopMachine' | 'TerminateMachine'
   /** The states in which the action is sent; in the others it is in progress. */
   readonly actsOn: (state: MachineState) => boolean
@@ -73,12 +73,12 @@ function strangers({ ungroupedMachines = [] }: NodesObserved): Problem | undefin
   return { reason: NodeReason.MachinesLeft, message }
 }
 
-const courseOf = ({ type }: RunFacts['holder']): PowerProcedure =>
+const courseOf = ({ type }: RunFacts['lock']): PowerProcedure =>
   type === 'Start' ? START : type === 'Destroy' ? DESTROY : STOP
 
 export function planPower(facts: RunFacts): Step {
-  const { observed, holder, now } = facts
-  const course = courseOf(holder)
+  const { observed, lock, now } = facts
+  const course = courseOf(lock)
   if (isCancelled(observed))
     return end(facts, {
       phase: 'Cancelled',
@@ -92,18 +92,18 @@ export function planPower(facts: RunFacts): Step {
   if (refused !== undefined) return fail(facts, { reason: NodeReason.ProviderRefused, message: refused })
   const message = missing(facts, course, open)
   if (message === undefined) return succeed(facts, course.done(observed.members.length))
-  const until = nodeDeadline(facts, holder.startedAt)
+  const until = nodeDeadline(facts, lock.startedAt)
   if (now >= until) return fail(facts, notDoneInTime(facts, message))
   return proceed(facts, open, message, until)
 }
 
-function proceed(facts: RunFacts, open: readonly Member[], message: string, until: number): Step {
-  const { observed, holder, now } = facts
+function proceed(facts: RunFacts, open: readonly ClusterNode[], message: string, until: number): Step {
+  const { observed, lock, now } = facts
   const wakeAt = [now + POLL_MS, until]
   const freezes = freezesOf(facts).map(({ reason }) => reason)
   if (freezes.length > 0)
     return { phase: OperationPhase.Frozen, reason: NodeReason.Frozen, message: `frozen: ${freezes.join('; ')}`, wakeAt }
-  const { reason, action, actsOn } = courseOf(holder)
+  const { reason, action, actsOn } = courseOf(lock)
   // Otherwise a scaling group would replace every machine.
   const shrink = action === 'TerminateMachine' && observed.capabilities.scalingGroups ? { shrinkTo: 0 } : {}
   const actions = (observed.machinesKnown ? open : []).flatMap(({ name, machine }): NodeAction[] =>
@@ -115,20 +115,20 @@ function proceed(facts: RunFacts, open: readonly Member[], message: string, unti
 }
 
 /** Describes what the operation still waits for, or returns undefined if it is done. */
-function missing({ observed }: RunFacts, { left }: PowerProcedure, open: readonly Member[]): string | undefined {
+function missing({ observed }: RunFacts, { left }: PowerProcedure, open: readonly ClusterNode[]): string | undefined {
   if (!observed.machinesKnown) return missingData(observed)?.message
   if (open.length === 0) return left(observed)?.message
   const answer = providerAnswer(open)
   return `${plural(open.length, 'machine')} to go: ${named(open)}${answer === undefined ? '' : `; ${answer}`}`
 }
 
-function providerAnswer(members: readonly Member[]): string | undefined {
+function providerAnswer(members: readonly ClusterNode[]): string | undefined {
   for (const { name, machine } of members) if (machine?.failure) return `${name}: ${describeFailure(machine.failure)}`
   return undefined
 }
 
 /** Returns the unfinished machines of the first tier that has any. */
-function openTier({ observed }: RunFacts, { tiers, isThere }: PowerProcedure): Member[] {
+function openTier({ observed }: RunFacts, { tiers, isThere }: PowerProcedure): ClusterNode[] {
   for (const tier of tiers) {
     const open = observed.members.filter((member) => member.type === tier && !isThere(member))
     if (open.length > 0) return open

@@ -9,16 +9,16 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const ours = { mark: 'boot-1', cordon: 'ours' as const }
-type Holder = NonNullable<HeldOptions['holder']>
-const failed = (reason: string): Holder => ({
+type Lock = NonNullable<HeldOptions['lock']>
+const failed = (reason: string): Lock => ({
   outcome: { phase: 'Failed', reason, message: `w1: ${reason}` },
 })
-const cancelled: Holder = { outcome: { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled' } }
+const cancelled: Lock = { outcome: { phase: 'Cancelled', reason: 'Cancelled', message: 'cancelled' } }
 const entry: BatchNode = { name: 'w1', bootId: 'boot-1', before: { offering: 'v1' } }
 
 const kinds = (actions: readonly NodeAction[]): string[] =>
@@ -47,7 +47,7 @@ function written(observed: NodesObserved, action: NodeAction): NodesObserved {
       operation: { ...observed.operation, metadata: { ...observed.operation.metadata, finalizers: [] } },
     }
   if (action.kind !== 'ReleaseNode') return observed
-  const members = observed.members.map((member): Member => {
+  const members = observed.members.map((member): ClusterNode => {
     if (member.name !== action.node || member.node === undefined) return member
     const { mark: _mark, ...node } = member.node
     return { ...member, node: { ...node, cordon: action.uncordon ? 'none' : node.cordon } }
@@ -58,7 +58,7 @@ function written(observed: NodesObserved, action: NodeAction): NodesObserved {
 const back = aMember('w1', { ...upToDate, node: { ...ours, bootId: 'boot-2' } })
 
 describe('the end of a run', () => {
-  it.each<[string, Member, Holder, string]>([
+  it.each<[string, ClusterNode, Lock, string]>([
     [
       'success',
       aMember('w1', upToDate),
@@ -71,9 +71,9 @@ describe('the end of a run', () => {
     ['settings put back', aMember('w1', { node: { bootId: 'boot-2' } }), failed('Restored'), 'Alert'],
     ['a cancel', aMember('w1', upToDate), cancelled, 'Running'],
     ['an early exception', aMember('w1', { node: { mark: 'boot-1' } }), failed('NoData'), 'Running'],
-  ])('after %s the cluster is counted, let go and %s', (_name, w1, holder, state) => {
+  ])('after %s the cluster is counted, let go and %s', (_name, w1, lock, state) => {
     const batch = w1.node?.mark === undefined ? undefined : [entry]
-    const { end } = toTheEnd(heldNodes([...control, w1], { holder, ...(batch === undefined ? {} : { batch }) }))
+    const { end } = toTheEnd(heldNodes([...control, w1], { lock, ...(batch === undefined ? {} : { batch }) }))
     const { status } = end.cluster
     expect(status).toMatchObject({
       state,
@@ -88,7 +88,7 @@ describe('the end of a run', () => {
     const w2 = aMember('w2', { ...upToDate, node: { ...ours, ready: false } })
     const start = heldNodes([...control, back, w2], {
       batch: [entry, { ...entry, name: 'w2' }],
-      holder: failed('NodeTimeout'),
+      lock: failed('NodeTimeout'),
     })
     const { actions, end } = toTheEnd(start)
     expect(actions).toEqual(['ReleaseNode w1', 'SetCluster', 'RemoveFinalizer'])
@@ -99,12 +99,12 @@ describe('the end of a run', () => {
 
   it('nodes left marked by an earlier run are given back when they have a new boot ID, and not otherwise', () => {
     const same = aMember('w2', { ...upToDate, node: ours })
-    const { actions } = toTheEnd(heldNodes([...control, back, same], { holder: cancelled }))
+    const { actions } = toTheEnd(heldNodes([...control, back, same], { lock: cancelled }))
     expect(actions).toEqual(['ReleaseNode w1', 'SetCluster', 'RemoveFinalizer'])
   })
 
   it('N5: releasing twice has the same effect as releasing once', () => {
-    const first = toTheEnd(heldNodes([...control, back], { batch: [entry], holder: failed('NodeTimeout') }))
+    const first = toTheEnd(heldNodes([...control, back], { batch: [entry], lock: failed('NodeTimeout') }))
     expect(toTheEnd(first.end).actions).toEqual([])
     // The claim was released, but the operation's status does not show it yet. The cluster must not be claimed again.
     const { status: _lost, ...operation } = first.end.operation
@@ -114,8 +114,8 @@ describe('the end of a run', () => {
   })
 
   it('lastError is cleared when all went well', () => {
-    const holder = { outcome: { phase: 'Succeeded' as const, reason: 'Succeeded', message: '' } }
-    const start = heldNodes(control.concat(aMember('w1', upToDate)), { holder })
+    const lock = { outcome: { phase: 'Succeeded' as const, reason: 'Succeeded', message: '' } }
+    const start = heldNodes(control.concat(aMember('w1', upToDate)), { lock })
     const status = { ...start.cluster.status, lastError: 'old' }
     const { end } = toTheEnd({ ...start, cluster: { ...start.cluster, status } })
     expect(end.cluster.status?.lastError).toBeUndefined()
@@ -123,25 +123,25 @@ describe('the end of a run', () => {
 
   it('reports a failure together with the nodes that were left out', () => {
     const members = [aMember('c1'), aMember('w1', { node: ours }), aMember('w2', upToDate)]
-    const { end } = toTheEnd(heldNodes(members, { batch: [entry], holder: failed('DrainFailed') }))
+    const { end } = toTheEnd(heldNodes(members, { batch: [entry], lock: failed('DrainFailed') }))
     expect(end.cluster.status?.lastError).toContain('DrainFailed: w1: DrainFailed')
     expect(end.cluster.status?.lastError).toContain('left out: c1: the only control node')
   })
 
   it('a cluster that is no longer in the state the operation set is left in its state', () => {
-    const start = heldNodes([...control, back], { holder: failed('NodeTimeout') })
+    const start = heldNodes([...control, back], { lock: failed('NodeTimeout') })
     const status = { ...start.cluster.status, state: 'Destroying' as const }
     expect(toTheEnd({ ...start, cluster: { ...start.cluster, status } }).end.cluster.status?.state).toBe('Destroying')
   })
 
   it('a stop ends although nobody serves the API any more', () => {
     const down = ['c1', 'c2', 'c3', 'w1'].map((name) => aMember(name, stopped))
-    const holder: Holder = {
+    const lock: Lock = {
       type: 'Stop',
       entered: 'Stopping',
       outcome: { phase: 'Succeeded', reason: 'Succeeded', message: '' },
     }
-    const start = heldNodes(down, { operation: { type: 'Stop' }, holder, over: { nodesKnown: false } })
+    const start = heldNodes(down, { operation: { type: 'Stop' }, lock, over: { nodesKnown: false } })
     const status = { ...start.cluster.status, state: 'Stopping' as const }
     const { end } = toTheEnd({ ...start, cluster: { ...start.cluster, status } })
     expect(end.cluster.status?.state).toBe('Stopped')
@@ -150,7 +150,7 @@ describe('the end of a run', () => {
 
   it('waits for the nodes to be read', () => {
     const { actions, notes } = planNodeOperation(
-      heldNodes([back], { holder: failed('NodeTimeout'), over: { nodesKnown: false } }),
+      heldNodes([back], { lock: failed('NodeTimeout'), over: { nodesKnown: false } }),
       T0,
     )
     expect(actions).toEqual([])
@@ -171,9 +171,9 @@ describe('cancel', () => {
   })
 
   it('counts while the settings are still being stored; the cluster is as it was, with its last error', () => {
-    const start = heldNodes(control, { operation: { cancel: true, settingsStored: false }, holder: { from: 'Alert' } })
-    const { wanted: _none, ...holder } = start.cluster.status!.operation!
-    const status = { ...start.cluster.status, operation: holder, lastError: 'before' }
+    const start = heldNodes(control, { operation: { cancel: true, settingsStored: false }, lock: { from: 'Alert' } })
+    const { wanted: _none, ...lock } = start.cluster.status!.operation!
+    const status = { ...start.cluster.status, operation: lock, lastError: 'before' }
     const { end } = toTheEnd({ ...start, cluster: { ...start.cluster, status } })
     expect(end.cluster.status).toMatchObject({ state: 'Alert', lastError: 'before' })
     expect(end.operation.status?.phase).toBe('Cancelled')
@@ -189,7 +189,7 @@ describe('cancel', () => {
 })
 
 describe('resuming with a new run', () => {
-  const resumed = (members: readonly Member[]) => kinds(planNodeOperation(heldNodes(members), T0).actions)
+  const resumed = (members: readonly ClusterNode[]) => kinds(planNodeOperation(heldNodes(members), T0).actions)
 
   it('a node that came back after the last run is put back in use', () => {
     expect(resumed([...control, back, aMember('w2')])).toEqual(['ReleaseNode w1'])

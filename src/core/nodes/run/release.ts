@@ -9,7 +9,7 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { ManagedClusterStatus, OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedClusterStatus, OperationLock, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -20,7 +20,7 @@ import { jobWaitsAfter } from '../availability/long-jobs.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
 import { type NodeAction, releaseNode } from '../state/action.ts'
 import { endState } from '../state/cluster-state.ts'
@@ -50,7 +50,7 @@ export function releaseHeldNodes(facts: RunFacts): NodeAction[] {
   })
 }
 
-function canRelease(facts: RunFacts, member: Member, node: NodeFacts): boolean {
+function canRelease(facts: RunFacts, member: ClusterNode, node: NodeFacts): boolean {
   if (isProviderLost(facts)) return node.ready
   if (isReplace(facts.observed)) return isServing(member)
   const entry = facts.entries.get(member.name)
@@ -62,13 +62,13 @@ function canRelease(facts: RunFacts, member: Member, node: NodeFacts): boolean {
 }
 
 /** Whether a node of an earlier run is back: Ready, and either with a new boot ID or with Kobe's cordon but no mark. */
-const isBack = (member: Member, node: NodeFacts): boolean =>
+const isBack = (member: ClusterNode, node: NodeFacts): boolean =>
   member.machine?.state === 'Running' && node.ready && node.mark !== node.bootId
 
 /** A start, a stop or a destroy touches no Node, and a stopped cluster has no API to read one from. */
 function isBlind(facts: RunFacts): boolean {
   const { machinesKnown, nodesKnown } = facts.observed
-  return (!machinesKnown && !isProviderLost(facts)) || (!nodesKnown && !WITHOUT_NODES.has(facts.holder.type))
+  return (!machinesKnown && !isProviderLost(facts)) || (!nodesKnown && !WITHOUT_NODES.has(facts.lock.type))
 }
 
 const WITHOUT_NODES: ReadonlySet<OperationType> = new Set(['Start', 'Stop', 'Destroy'])
@@ -113,14 +113,14 @@ function remainingFailure(facts: RunFacts): string[] {
 
 function finalMessage(facts: RunFacts, outcome: Outcome): string {
   const restartId = restartIdOf(facts)
-  const isResumable = restartId !== undefined && outcome.phase !== 'Succeeded' && facts.holder.done !== undefined
+  const isResumable = restartId !== undefined && outcome.phase !== 'Succeeded' && facts.lock.done !== undefined
   return [
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
     ...describeInterruptions(facts),
-    ...list('Still down', outcome.phase === 'Succeeded' && facts.holder.repairs ? stillDown(facts) : []),
-    ...list('Deleted during the rollout', facts.holder.gone ?? []),
+    ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
+    ...list('Deleted during the rollout', facts.lock.gone ?? []),
     isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
   ]
     .filter((part) => part !== undefined)
@@ -131,7 +131,7 @@ const stillDown = ({ observed }: RunFacts): string[] =>
   observed.members.filter((member) => !isServing(member)).map(({ name }) => name)
 
 /** An ended operation lists only nodes that failed or were skipped, never a step in progress. */
-function unfinishedNodes({ holder, batch, byName }: RunFacts): NonNullable<Step['nodes']> {
+function unfinishedNodes({ lock, batch, byName }: RunFacts): NonNullable<Step['nodes']> {
   const row = (name: string, step: NodeStep, message = '') => ({
     name,
     group: byName.get(name)?.group ?? 'unknown',
@@ -142,14 +142,14 @@ function unfinishedNodes({ holder, batch, byName }: RunFacts): NonNullable<Step[
     ...(batch?.nodes ?? []).map(({ name, failed, skipped }) =>
       row(name, failed ? 'Failed' : 'Skipped', failed?.message ?? skipped),
     ),
-    ...(holder.skipped ?? []).map(({ name, message }) => row(name, 'Skipped', message)),
+    ...(lock.skipped ?? []).map(({ name, message }) => row(name, 'Skipped', message)),
   ]
 }
 
 /** The last write of an operation: releases the cluster, or deletes a destroyed one. */
 export function lastAction(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster } = facts.observed
-  const isDestroyed = facts.holder.type === 'Destroy' && outcome.phase === 'Succeeded'
+  const isDestroyed = facts.lock.type === 'Destroy' && outcome.phase === 'Succeeded'
   if (!isDestroyed || cluster.metadata.deletionTimestamp !== undefined) return releaseCluster(facts, outcome)
   return { kind: 'DeleteCluster', resourceVersion: cluster.metadata.resourceVersion ?? '' }
 }
@@ -167,24 +167,24 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     failedNodes: failedNodesAfter(facts),
     damage: damageAfter(facts, outcome),
     jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
-    state: endOf(facts, facts.holder, outcome),
+    state: endOf(facts, facts.lock, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
     lastOperation: {
-      name: facts.holder.name,
-      uid: facts.holder.uid,
+      name: facts.lock.name,
+      uid: facts.lock.uid,
       phase: outcome.phase,
       finishedAt: formatTimestamp(facts.now),
     },
     lastError: error,
-    upgrade: facts.holder.type === 'Upgrade' && outcome.phase === 'Succeeded' ? undefined : status.upgrade,
+    upgrade: facts.lock.type === 'Upgrade' && outcome.phase === 'Succeeded' ? undefined : status.upgrade,
   })
   return setCluster(cluster, next)
 }
 
 /** Scaling sets the size of a group anew, whatever an earlier rotation meant to return to. */
-function ledgerAfter({ observed, holder }: RunFacts, { phase }: Outcome): Ledger {
-  const resized = phase === 'Succeeded' ? holder.scale?.group : undefined
+function ledgerAfter({ observed, lock }: RunFacts, { phase }: Outcome): Ledger {
+  const resized = phase === 'Succeeded' ? lock.scale?.group : undefined
   const ofOtherGroups = <T extends { group: string }>(entries: T[] = []): T[] | undefined => {
     const kept = entries.filter(({ group }) => group !== resized)
     return kept.length === 0 ? undefined : kept
@@ -193,15 +193,15 @@ function ledgerAfter({ observed, holder }: RunFacts, { phase }: Outcome): Ledger
   return { replacements: ofOtherGroups(replacements), surges: ofOtherGroups(surges) }
 }
 
-function endOf(facts: RunFacts, holder: OperationHolder, outcome: Outcome): ReturnType<typeof endState> {
+function endOf(facts: RunFacts, lock: OperationLock, outcome: Outcome): ReturnType<typeof endState> {
   const { cluster, members } = facts.observed
   const problem = clusterProblem(facts.observed) ?? halfUpgraded(cluster, members, failedNodesAfter(facts))
   return endState({
-    type: holder.type,
+    type: lock.type,
     outcome: outcome.phase,
-    entered: holder.entered,
+    entered: lock.entered,
     present: stateOf(cluster),
-    from: holder.from,
+    from: lock.from,
     healthy: outcome.reason !== NodeReason.Restored && problem === undefined,
     giveBack: isGivenBack(outcome),
   })
@@ -242,7 +242,7 @@ const list = (title: string, parts: readonly string[]): string[] =>
 
 function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
   if (phase === 'Cancelled' || phase === 'Superseded') return []
-  const unlisted = facts.holder.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
+  const unlisted = facts.lock.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
   return [
     ...workOf(facts).leftOut.map(({ name, message }) => `${name}: ${message}`),
     ...unlisted.map(({ name }) => `${name}: the provider does not list its machine`),

@@ -21,7 +21,7 @@ export function withSettingsWarning(facts: RunFacts, step: Step): Step {
   const cluster = facts.observed.cluster.metadata.name
   const rollout = `\`kobe node ${replaces ? 'rotate' : 'rollout'} ${cluster}\``
   const advice =
-    facts.holder.outcome === undefined
+    facts.lock.outcome === undefined
       ? `it still applies the earlier ones. To switch, run \`kobe node cancel ${cluster} --wait\`, then ${rollout}`
       : `it applied the earlier ones. Run ${rollout} to apply the current ones`
   const warning = `The settings of group ${named(changed)} changed after this rollout started; ${advice}`

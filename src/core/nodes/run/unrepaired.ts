@@ -1,12 +1,12 @@
 /** A failure is over when its nodes are repaired, not when some later operation succeeds. */
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 
 /** Nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
-export function unrepairedNodes(facts: RunFacts): Member[] {
+export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
   const { status } = facts.observed.cluster
   return (status?.failedNodes ?? []).flatMap((name) => {
     const member = facts.byName.get(name)

@@ -3,11 +3,11 @@ import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, type HeldOptions, heldNodes } from '../../../../test/support/fixtures/node-builders.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { HookJob, Member } from '../model.ts'
+import type { ClusterNode, HookJob } from '../model.ts'
 
 const WORKERS = ['w1', 'w2', 'w3'].map((name) => aMember(name))
 
-function world(hook: Partial<Hook>, options: HeldOptions = {}, members: readonly Member[] = WORKERS) {
+function world(hook: Partial<Hook>, options: HeldOptions = {}, members: readonly ClusterNode[] = WORKERS) {
   const hookJobs = new Map<string, HookJob>()
   const spec = { hooks: [{ name: 'h', when: 'BeforeDrain' as const, image: 'i', ...hook }] }
   const plan = (now = T0) =>
@@ -70,8 +70,8 @@ test('Jobs that cannot be listed are waited for, unless that is final', () => {
 })
 
 test('a failed last hook freezes a rotation', () => {
-  const holder = { batches: 1, afterNode: [{ name: 'gone', group: 'worker' }] }
-  const { plan, play } = world({ when: 'AfterNode' }, { holder, operation: { strategy: 'Replace' } })
+  const lock = { batches: 1, afterNode: [{ name: 'gone', group: 'worker' }] }
+  const { plan, play } = world({ when: 'AfterNode' }, { lock, operation: { strategy: 'Replace' } })
   play({ state: 'Failed' })
   expect(plan().actions).toMatchObject([{ status: { operation: { freeze: { message: 'gone: hook h said no' } } } }])
 })
@@ -80,7 +80,7 @@ test('a failed last hook does not hide the failure before it', () => {
   const outcome = { phase: 'Failed' as const, reason: 'DrainFailed', message: 'blocked' }
   const { plan, play } = world(
     { when: 'AfterNode' },
-    { holder: { outcome, afterNode: [{ name: 'w1', group: 'worker' }] } },
+    { lock: { outcome, afterNode: [{ name: 'w1', group: 'worker' }] } },
   )
   play({ state: 'Failed' })
   const both = { reason: 'DrainFailed', message: 'blocked; then w1: hook h said no' }

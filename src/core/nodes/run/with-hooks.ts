@@ -8,14 +8,14 @@
  * No node is given back while a hook runs for it.
  */
 
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { isOver } from '../../node-jobs/job-progress.ts'
 import type { HookJob } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import { hookNamespaces, hooksOf, isForGroup } from '../state/hooks.ts'
 import { fail, fitStatus } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
@@ -29,7 +29,7 @@ import { canRunJobs, hooksFor, hookTask, nextTask, tasksOf } from './hook-steps.
 const JOB_POLL_MS = 1_000
 
 export function withHooks(facts: RunFacts, planned: Step): Step {
-  if (hookNamespaces(facts).length === 0 && facts.holder.afterNode === undefined) return planned
+  if (hookNamespaces(facts).length === 0 && facts.lock.afterNode === undefined) return planned
   const step = beforeOperation(facts, planned) ?? afterBatch(facts, planned) ?? owe(facts, planned) ?? planned
   const { actions = [], wakeAt = [] } = step
   const due = actions.flatMap((action) => dueFor(facts, action))
@@ -65,8 +65,8 @@ const isChange = (action: NodeAction): boolean =>
     : action.kind !== 'ReleaseNode' && action.kind !== 'CreateFreeze'
 
 function beforeOperation(facts: RunFacts, { actions = [] }: Step): Step | undefined {
-  const { holder, observed } = facts
-  if ((holder.batch ?? holder.batches ?? holder.outcome) !== undefined) return undefined
+  const { lock, observed } = facts
+  if ((lock.batch ?? lock.batches ?? lock.outcome) !== undefined) return undefined
   if (isCancelled(observed) || !actions.some(isChange)) return undefined
   return hooksOf(facts)
     .filter(({ when }) => when === 'BeforeOperation')
@@ -89,7 +89,7 @@ function runOnce(facts: RunFacts, hook: Hook): Step | undefined {
 const onNode = (node: string, problem: Problem): Problem => ({ ...problem, message: `${node}: ${problem.message}` })
 
 function afterBatch(facts: RunFacts, planned: Step): Step | undefined {
-  const { batch, batches, outcome, freeze } = facts.holder
+  const { batch, batches, outcome, freeze } = facts.lock
   // The phase of an outcome is planned once the nodes are given back.
   const isDue = outcome === undefined ? batch === undefined && batches !== undefined : planned.phase === outcome.phase
   const step = isDue && facts.observed.nodesKnown ? afterNodes(facts) : undefined
@@ -100,8 +100,8 @@ function afterBatch(facts: RunFacts, planned: Step): Step | undefined {
 }
 
 function afterNodes(facts: RunFacts): Step | undefined {
-  const { holder, observed } = facts
-  const owed = (holder.afterNode ?? []).map((node) => ({ node, tasks: tasksOf(facts, 'AfterNode', node) }))
+  const { lock, observed } = facts
+  const owed = (lock.afterNode ?? []).map((node) => ({ node, tasks: tasksOf(facts, 'AfterNode', node) }))
   if (hookNamespaces(facts).length > 0 && (observed.hookJobs ?? observed.hookJobsError) === undefined)
     return running('waiting to read the Jobs of the hooks', [])
   const own = new Set(owed.flatMap(({ tasks }) => tasks.map(({ name }) => name)))
@@ -125,26 +125,26 @@ function afterNodes(facts: RunFacts): Step | undefined {
 }
 
 function settle(facts: RunFacts, failures: readonly Problem[]): Step {
-  const { afterNode: _settled, ...holder } = facts.holder
+  const { afterNode: _settled, ...lock } = facts.lock
   const { cluster } = facts.observed
-  if (failures.length === 0) return running('the hooks of the batch have succeeded', [setHolder(cluster, holder)])
+  if (failures.length === 0) return running('the hooks of the batch have succeeded', [setLock(cluster, lock)])
   const problem = {
     reason: NodeReason.HookFailed,
     message: fitStatus(failures.map(({ message }) => message).join('; ')),
   }
-  const actions = [setHolder(cluster, stopped({ ...facts, holder }, problem))]
+  const actions = [setLock(cluster, stopped({ ...facts, lock }, problem))]
   return { ...problem, actions, notes: [note(problem.reason, problem.message, 'Warning')] }
 }
 
 /** An earlier failure remains the cause. */
-function stopped(facts: RunFacts, problem: Problem): OperationHolder {
-  const { holder } = facts
-  const { outcome, freeze } = holder
+function stopped(facts: RunFacts, problem: Problem): OperationLock {
+  const { lock } = facts
+  const { outcome, freeze } = lock
   if (outcome === undefined && isReplace(facts.observed))
-    return freeze === undefined ? withFailure(facts, problem) : holder
+    return freeze === undefined ? withFailure(facts, problem) : lock
   const reason = outcome?.phase === 'Failed' ? outcome.reason : problem.reason
   const message = outcome === undefined ? problem.message : fitStatus(`${outcome.message}; then ${problem.message}`)
-  return { ...holder, outcome: { phase: 'Failed', reason, message } }
+  return { ...lock, outcome: { phase: 'Failed', reason, message } }
 }
 
 const touches = (action: NodeAction, name: string): boolean =>
@@ -154,8 +154,8 @@ const touches = (action: NodeAction, name: string): boolean =>
   action.kind !== 'ReleaseNode'
 
 function owe(facts: RunFacts, step: Step): Step | undefined {
-  const { holder, observed, entries, byName } = facts
-  const { afterNode = [] } = holder
+  const { lock, observed, entries, byName } = facts
+  const { afterNode = [] } = lock
   const { actions = [] } = step
   const added = [...entries.keys()].flatMap((name) => {
     const group = byName.get(name)?.group
@@ -164,10 +164,10 @@ function owe(facts: RunFacts, step: Step): Step | undefined {
       ? { name, group }
       : []
   })
-  if (added.length === 0 || holder.outcome !== undefined) return undefined
+  if (added.length === 0 || lock.outcome !== undefined) return undefined
   return {
     ...step,
     notes: [],
-    actions: [setHolder(observed.cluster, { ...holder, afterNode: [...afterNode, ...added] })],
+    actions: [setLock(observed.cluster, { ...lock, afterNode: [...afterNode, ...added] })],
   }
 }

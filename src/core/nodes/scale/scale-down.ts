@@ -18,7 +18,7 @@ import { preflight } from '../batches/preflight.ts'
 import { dataAtRisk, dataProblem } from '../limits/local-data.ts'
 import { isDead } from '../limits/repair.ts'
 import { rivalOperation } from '../limits/rival-operation.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { drainStep } from '../run/drain-step.ts'
@@ -29,7 +29,7 @@ import { cancelled, claim, freezesOf, wait } from '../run/plan-next.ts'
 import { deleteNode, terminateMachine } from '../run/terminate.ts'
 import type { MachineAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import { fail, succeed } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { batchDeadline, isServing, type RunFacts } from '../state/run-facts.ts'
@@ -39,7 +39,7 @@ import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { isOverdue, storeScale } from '../targets/scale-progress.ts'
 import { noWorkerRemains, type ScaleTarget } from '../targets/scale-target.ts'
 
-export const leavingMembers = (facts: RunFacts, { nodes, from, to }: ScaleTarget): Member[] =>
+export const leavingMembers = (facts: RunFacts, { nodes, from, to }: ScaleTarget): ClusterNode[] =>
   to > from ? [] : nodes.flatMap((name) => facts.byName.get(name) ?? [])
 
 /** What keeps the nodes from being drained or removed now. */
@@ -75,7 +75,7 @@ export function planScaleDown(facts: RunFacts, scale: ScaleTarget, batch: Batch)
 }
 
 /** Undefined once the node is cordoned and empty. A scale-down cannot skip a node, so `onTimeout: Skip` fails it. */
-function emptying(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep | undefined {
+function emptying(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep | undefined {
   if (member?.node === undefined) return undefined
   const next = beforeCordon(facts, member) ?? markAndCordon(entry, member.node) ?? drainStep(facts, member)
   return next && withoutSkipping(next)
@@ -156,10 +156,10 @@ function failBatch(facts: RunFacts, batch: Batch, views: readonly StepView[]): S
   const causes = nodes.filter(({ failed }) => failed !== bystander)
   const details = causes.map(({ name, failed }) => `${name}: ${failed.message}`).join('; ')
   const step = fail(
-    { ...facts, holder: { ...facts.holder, batch: { ...batch, nodes } } },
+    { ...facts, lock: { ...facts.lock, batch: { ...batch, nodes } } },
     {
       reason: (causes[0]?.failed.reason ?? bystander.reason) as NodeReason,
-      message: `${plural(facts.holder.done ?? 0, 'node')} removed; ${details}`,
+      message: `${plural(facts.lock.done ?? 0, 'node')} removed; ${details}`,
     },
   )
   return { ...step, notes: views.filter(hasFailed).flatMap(noteOf) }
@@ -178,8 +178,8 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
   const step = progress(facts, NodeReason.Terminating, views)
   const nodes = views.filter(({ done }) => !done).map(({ entry }) => entry)
   if (nodes.length < views.length) {
-    const holder = { ...facts.holder, batch: { ...batch, nodes }, done: scale.nodes.length - nodes.length }
-    return { ...step, actions: [setHolder(facts.observed.cluster, holder)] }
+    const lock = { ...facts.lock, batch: { ...batch, nodes }, done: scale.nodes.length - nodes.length }
+    return { ...step, actions: [setLock(facts.observed.cluster, lock)] }
   }
   // A provider's list can be incomplete. Without this, deleting the Node could leave a running machine behind.
   const unlisted = views.flatMap(({ entry: { name, machineId }, action }) =>
@@ -191,7 +191,7 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
 const terminate = ({ to }: ScaleTarget, node: string, machineId: string): MachineAction =>
   terminateMachine(node, machineId, to)
 
-function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, member: Member | undefined): NextStep {
+function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = 'Terminating'
   const unreadable = missingData(facts.observed)
   if (unreadable !== undefined) return waitForRemoval(facts, scale, unreadable.message)
@@ -211,7 +211,7 @@ function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, memb
   )
 }
 
-function keptForData(facts: RunFacts, scale: ScaleTarget, member: Member | undefined): NextStep | undefined {
+function keptForData(facts: RunFacts, scale: ScaleTarget, member: ClusterNode | undefined): NextStep | undefined {
   const problem = member && dataProblem(facts.observed, [member])
   if (problem === undefined) return undefined
   return problem.reason === NodeReason.LocalData

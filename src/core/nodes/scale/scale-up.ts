@@ -8,7 +8,7 @@ import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { NewMachine } from '../provider-facts.ts'
 import { askProvider } from '../run/machine-step.ts'
 import { terminateMachine } from '../run/terminate.ts'
@@ -71,8 +71,8 @@ export function planScaleUp(facts: RunFacts, scale: ScaleTarget): Step {
   }
 }
 
-const membersOf = (facts: RunFacts, { group }: ScaleTarget): readonly Member[] => facts.byGroup.get(group) ?? []
-const machineName = ({ name, machine }: Member): string => machine?.name ?? name
+const membersOf = (facts: RunFacts, { group }: ScaleTarget): readonly ClusterNode[] => facts.byGroup.get(group) ?? []
+const machineName = ({ name, machine }: ClusterNode): string => machine?.name ?? name
 const describe = (pending: readonly Pending[]): string =>
   named(pending.map(({ name, message }) => `${name} (${message})`))
 
@@ -80,9 +80,9 @@ const describe = (pending: readonly Pending[]): string =>
 const CLOCK_SKEW_MS = 30_000
 
 /** New machines whose Node has not been seen Ready. A scaling group names its own, so those are recognized by their age. */
-function notJoined(facts: RunFacts, scale: ScaleTarget): Member[] {
+function notJoined(facts: RunFacts, scale: ScaleTarget): ClusterNode[] {
   const since = momentOf(scale.creatingSince, facts.now)
-  const isNew = ({ machine, node }: Member): boolean =>
+  const isNew = ({ machine, node }: ClusterNode): boolean =>
     (machine?.createdAt ?? 0) >= since - CLOCK_SKEW_MS && momentOf(node?.createdAt, since) >= since
   const created = facts.observed.capabilities.scalingGroups
     ? membersOf(facts, scale).filter(isNew)
@@ -109,7 +109,7 @@ function pendingInGroup(facts: RunFacts, scale: ScaleTarget): Pending[] {
   const { group: name, to: size, settings = {} } = scale
   // A node that was dead before still takes its place in the scaling group.
   const since = momentOf(scale.creatingSince, facts.now)
-  const isThere = (member: Member): boolean =>
+  const isThere = (member: ClusterNode): boolean =>
     isServing(member) || (isAlive(member) && momentOf(member.node?.createdAt, since) < since)
   const ready = membersOf(facts, scale).filter(isThere).length
   if (ready >= size) return []
@@ -139,7 +139,7 @@ function requested(facts: RunFacts, name: string, action: ProviderAction): Pendi
   return refusal === undefined ? { name, action, message } : { name, message: refusal.message, hasFailed: true }
 }
 
-function booting({ name, machine, node }: Member): Pending {
+function booting({ name, machine, node }: ClusterNode): Pending {
   if (machine?.state === 'Running')
     return { name, message: node === undefined ? 'its Node has not registered' : 'its Node is not Ready' }
   const cause = machine?.failure === undefined ? '' : `: ${machine.failure.message}`
@@ -189,7 +189,7 @@ function keepsTrying(facts: RunFacts, scale: ScaleTarget, actions: readonly Node
   return observed.operation.metadata.deletionTimestamp === undefined && (isTerminating || actions.some(isUntried))
 }
 
-function removals(facts: RunFacts, scale: ScaleTarget, surplus: readonly Member[]): NodeAction[] {
+function removals(facts: RunFacts, scale: ScaleTarget, surplus: readonly ClusterNode[]): NodeAction[] {
   const members = membersOf(facts, scale)
   const size = Math.max(scale.from, members.filter((member) => member.machine && !surplus.includes(member)).length)
   const terminations = surplus.flatMap(({ name, machine }) =>

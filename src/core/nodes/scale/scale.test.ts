@@ -13,7 +13,7 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { DrainFacts, Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, DrainFacts, NodesObserved } from '../model.ts'
 
 const capabilities = { ...CAN_RESTART, replace: true }
 const MEMBERS = ['c1', 'w1', 'w2', 'w3'].map((name) => aMember(name))
@@ -88,7 +88,7 @@ describe('the request', () => {
 
 describe('scale-down', () => {
   const scale = { group: 'worker', from: 3, to: 1, nodes: ['w2', 'w3'] }
-  const removing = { holder: { scale: { ...scale, removingSince: formatTimestamp(T0) } } }
+  const removing = { lock: { scale: { ...scale, removingSince: formatTimestamp(T0) } } }
   const drain = (outcome: DrainFacts['outcome']): MemberOptions => ({
     node: { mark: 'boot-1', cordon: 'ours' },
     drain: { outcome, message: 'budget web' },
@@ -99,7 +99,7 @@ describe('scale-down', () => {
     const observed = heldNodes([aMember('w1'), aMember('w2', w2), aMember('w3', w3)], {
       ...options,
       batch: scale.nodes.map((name) => ({ name, bootId: 'boot-1', machineId: `m-${name}` })),
-      holder: { type: 'Scale', wanted: [], scale, ...options.holder },
+      lock: { type: 'Scale', wanted: [], scale, ...options.lock },
       operation: { type: 'Scale', size: 1, ...options.operation },
     })
     return planNodeOperation(observed, now)
@@ -110,7 +110,7 @@ describe('scale-down', () => {
       { kind: 'CordonNode', node: 'w3' },
     ])
     expect(pass(drained, { node: { cordon: 'foreign' } }).actions).toMatchObject([{ kind: 'DrainNode', node: 'w3' }])
-    expect(pass(drained, drained)).toMatchObject(stores(removing.holder))
+    expect(pass(drained, drained)).toMatchObject(stores(removing.lock))
   })
 
   test('a drain that fails, is skipped or runs out of time fails it and names the node', () => {
@@ -120,10 +120,10 @@ describe('scale-down', () => {
   })
 
   test('then it uncordons what it cordoned, even a node that has rebooted', () => {
-    const holder = { outcome: { phase: 'Failed' as const, reason: 'DrainFailed', message: '' } }
+    const lock = { outcome: { phase: 'Failed' as const, reason: 'DrainFailed', message: '' } }
     const rebooted = { node: { ...drained.node, bootId: 'boot-2' } }
     for (const w2 of [drained, rebooted])
-      expect(pass(w2, { node: { cordon: 'foreign' } }, { holder }).actions).toMatchObject([
+      expect(pass(w2, { node: { cordon: 'foreign' } }, { lock }).actions).toMatchObject([
         { kind: 'ReleaseNode', node: 'w2', uncordon: true },
       ])
   })
@@ -163,10 +163,10 @@ describe('scale-up', () => {
     aMember('c1', { node: { kubeletVersion: 'v1.34.3' } }),
     ...['a', 'a', 'b'].map((zone, at) => aMember(`w${at + 1}`, { zone })),
   ]
-  const pass = (added: readonly Member[], progress: object = {}, now = T0) =>
+  const pass = (added: readonly ClusterNode[], progress: object = {}, now = T0) =>
     planNodeOperation(
       heldNodes([...existing, ...added], {
-        holder: { type: 'Scale', wanted: [], scale: { ...scale, ...progress } },
+        lock: { type: 'Scale', wanted: [], scale: { ...scale, ...progress } },
         operation: { type: 'Scale', size: 5 },
       }),
       now,
@@ -200,7 +200,7 @@ test('a Scale settles what a rotation left open in its own group only', () => {
     stores({ scale }),
   )
 
-  const held = heldNodes(MEMBERS, { holder: { type: 'Scale', wanted: [], scale } })
+  const held = heldNodes(MEMBERS, { lock: { type: 'Scale', wanted: [], scale } })
   const cluster = aManagedCluster({}, { ...held.cluster.status, replacements })
   const operation = aNodeOperation({ type: 'Scale', size: 3 }, { status: { phase: 'Succeeded' } })
   expect(planNodeOperation({ ...held, cluster, operation }, T0).actions).toMatchObject([

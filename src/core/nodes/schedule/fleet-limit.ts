@@ -8,14 +8,14 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { FleetState } from '../../../api/v1alpha1/rotation-policy.ts'
 import { plural } from '../../../base/plural.ts'
 import type { NodesObserved } from '../model.ts'
-import { holderOf } from '../state/held-cluster.ts'
+import { lockOf } from '../state/held-cluster.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { healthOf } from './health-problem.ts'
 
 type Observed = Omit<NodesObserved, 'operation'>
 
 export const storedFleetState = (cluster: ManagedCluster): FleetState =>
-  holderOf(cluster) === undefined ? (cluster.status?.policy?.fleetState ?? 'Unknown') : 'Rolling'
+  lockOf(cluster) === undefined ? (cluster.status?.policy?.fleetState ?? 'Unknown') : 'Rolling'
 
 /** A cluster that is unhealthy counts already, so it has no limit. Otherwise two of them would keep each other from being repaired. */
 function limitOf(observed: Observed): number | undefined {

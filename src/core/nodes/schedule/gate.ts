@@ -12,7 +12,7 @@ import { windowHold } from './windows.ts'
 
 /** Ends an operation that may start no further batch. Waiting would keep the cluster claimed and its nodes tainted for days. */
 export function deferred(facts: RunFacts, other?: Problem): Step | undefined {
-  const { observed, holder, now } = facts
+  const { observed, lock, now } = facts
   const { operation, cluster, earlierWaves = [] } = observed
   if (!isAutomatic(operation)) return undefined
   const hold =
@@ -22,7 +22,7 @@ export function deferred(facts: RunFacts, other?: Problem): Step | undefined {
     (operation.spec.restart && restartHold(cluster, earlierWaves, now)) ??
     fleetHold(observed)
   if (hold === undefined) return undefined
-  return succeed(facts, `${plural(holder.done ?? 0, 'node')} done, the rest is deferred: ${hold.message}`, hold.reason)
+  return succeed(facts, `${plural(lock.done ?? 0, 'node')} done, the rest is deferred: ${hold.message}`, hold.reason)
 }
 
 /** Resuming from a freeze restarts the batch's clock, at any time of day. */

@@ -53,7 +53,7 @@ export type NodeAction =
       readonly labels: Readonly<Record<string, string>>
       readonly taints: readonly Taint[]
     } & OfNode)
-  /** One pass of `core/drain`; its result becomes `Member.drain`. Both moments are epoch milliseconds. */
+  /** One pass of `core/drain`; its result becomes `ClusterNode.drain`. Both moments are epoch milliseconds. */
   | {
       readonly kind: 'DrainNode'
       readonly node: string

@@ -13,7 +13,7 @@ export interface ClusterInsight {
   /** What a rollout would do now. A refusal or an unreachable cluster is reported in `refused`, not thrown. */
   plan(cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan>
   /**
-   * Returns every problem with the settings, and the groups as they would be stored. The cluster's state and its holder are not checked. In
+   * Returns every problem with the settings, and the groups as they would be stored. The cluster's state and its lock are not checked. In
    * a cluster that predates per-group settings, the groups first get the settings of the cluster and its machines, so that changing one
    * group does not change another.
    */

@@ -1,5 +1,5 @@
 /** Which hooks an operation runs, and how their Jobs are found. */
-import type { ManagedClusterSpec, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedClusterSpec, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { type JobSettings, upgradeSettings } from '../../node-jobs/render-job.ts'
@@ -14,10 +14,10 @@ export const BATCHES_LABEL = `${GROUP}/batches`
 
 interface Run {
   readonly observed: Pick<NodesObserved, 'cluster' | 'operation' | 'capabilities'>
-  readonly holder: OperationHolder
+  readonly lock: OperationLock
 }
 
-function kindOf({ observed, holder: { type, scale } }: Run): NonNullable<Hook['operations']>[number] | undefined {
+function kindOf({ observed, lock: { type, scale } }: Run): NonNullable<Hook['operations']>[number] | undefined {
   if (type === 'Rollout') return isReplace(observed) ? 'Replace' : 'Restart'
   if (type === 'Upgrade') return type
   return scale !== undefined && scale.to < scale.from ? 'ScaleDown' : undefined
@@ -42,7 +42,7 @@ export function targetVersion({ observed }: Run): string | undefined {
 /** The Job with which the provider will upgrade each node, if it has one. */
 export function upgradeJobOf(run: Run): JobSettings[] {
   const { reboot } = run.observed.cluster.spec.provider
-  if (run.holder.type !== 'Upgrade' || reboot?.upgrade === undefined) return []
+  if (run.lock.type !== 'Upgrade' || reboot?.upgrade === undefined) return []
   return [upgradeSettings(reboot, reboot.upgrade, targetVersion(run) ?? '')]
 }
 

@@ -8,7 +8,7 @@ import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../some-of.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
 import { type NodeAction, nodeFence } from './action.ts'
 
 type Inheritance = Pick<Replacement, 'labels' | 'taints'>
@@ -26,7 +26,7 @@ const TRANSIENT = /^node\.(cloudprovider\.)?kubernetes\.io\/|OfClusterAutoscaler
 const isOurs = (key: string): boolean => key.startsWith(`${GROUP}/`)
 const isPortable = (key: string): boolean => !isOurs(key) && (ADMINISTERED.test(key) || !MANAGED.test(key))
 
-function inheritsLabel({ name, type, machine }: Member, key: string, value: string): boolean {
+function inheritsLabel({ name, type, machine }: ClusterNode, key: string, value: string): boolean {
   // Storage drivers tie volumes to a node this way.
   if (value === name || value === machine?.name || value === machine?.id) return false
   // A control node gets its roles when it has joined the control plane.
@@ -41,7 +41,7 @@ export const lastingTaints = (node: NodeFacts | undefined): Taint[] =>
     .map(({ key, value, effect }) => omitUndefined<Taint>({ key, value, effect }))
 
 /** What the ledger records of a predecessor. */
-export function inheritanceOf(member: Member): Inheritance {
+export function inheritanceOf(member: ClusterNode): Inheritance {
   if (member.node === undefined) return {}
   const labels = Object.entries(member.node.labels ?? {}).filter(([key, value]) => inheritsLabel(member, key, value))
   return { ...(labels.length > 0 && { labels: Object.fromEntries(labels) }), taints: lastingTaints(member.node) }
@@ -65,7 +65,7 @@ export function carryOver(node: NodeFacts, { labels = {}, taints = [] }: Inherit
 }
 
 /** For the plan: what becomes of the labels and taints of these nodes. Kobe cannot tell which machine of a scaling group succeeds which. */
-export function describeInheritance(members: readonly Member[], inScalingGroups: boolean): string | undefined {
+export function describeInheritance(members: readonly ClusterNode[], inScalingGroups: boolean): string | undefined {
   const items = members
     .map(inheritanceOf)
     .flatMap(({ labels = {}, taints = [] }) => [

@@ -13,9 +13,9 @@ import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { missingDaemons } from '../../placement/daemons.ts'
 import { someOf } from '../../some-of.ts'
-import type { ClusterFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
+import type { ClusterFacts, ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { ScalingGroupFacts, Settings } from '../provider-facts.ts'
-import { holderOf } from './held-cluster.ts'
+import { lockOf } from './held-cluster.ts'
 import { carryOver, sameTaint } from './inheritance.ts'
 import { launchedAtOf } from './out-of-date.ts'
 import { allowsSurge } from './strategy.ts'
@@ -39,16 +39,16 @@ export const replacementsOf = ({ cluster }: Pick<ClusterView, 'cluster'>): reado
 export const surgeOf = ({ cluster }: Pick<ClusterView, 'cluster'>, group: string): Surge | undefined =>
   cluster.status?.surges?.find((surge) => surge.group === group)
 
-export const isAlive = (member: Member | undefined): boolean =>
+export const isAlive = (member: ClusterNode | undefined): boolean =>
   member?.machine !== undefined && member.machine.state !== 'Terminating'
 
-export const aliveIn = ({ members }: ClusterFacts, group: string): Member[] =>
+export const aliveIn = ({ members }: ClusterFacts, group: string): ClusterNode[] =>
   members.filter((member) => member.group === group && isAlive(member))
 
-export const successorOf = ({ members }: ClusterFacts, { name }: Replacement): Member | undefined =>
+export const successorOf = ({ members }: ClusterFacts, { name }: Replacement): ClusterNode | undefined =>
   members.find(({ machine }) => machine?.name === name)
 
-export const predecessorOf = ({ members }: ClusterFacts, { replaces }: Replacement): Member | undefined =>
+export const predecessorOf = ({ members }: ClusterFacts, { replaces }: Replacement): ClusterNode | undefined =>
   members.find(({ name }) => name === replaces)
 
 export const isSpare = (view: ClusterView, replacement: Replacement): boolean =>
@@ -72,12 +72,12 @@ export function surgeRoom(observed: NodesObserved, group: string): number {
 }
 
 /** What keeps a machine from doing its job; undefined if it is in service. */
-export function notInService(view: ClusterView, member: Member): string | undefined {
+export function notInService(view: ClusterView, member: ClusterNode): string | undefined {
   return notWorking(view, member) ?? (member.node && takesNoPods(view, member, member.node))
 }
 
 /** A new node is Ready long before it takes pods, and with a broken network plugin it never does. */
-function takesNoPods(view: ClusterView, member: Member, node: NodeFacts): string | undefined {
+function takesNoPods(view: ClusterView, member: ClusterNode, node: NodeFacts): string | undefined {
   if (!isInLedger(view, member)) return undefined
   const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints
   const repelling = (node.taints ?? []).filter(
@@ -93,7 +93,7 @@ function takesNoPods(view: ClusterView, member: Member, node: NodeFacts): string
 /** A cordon is somebody's decision, not a defect for which the machine should be replaced. */
 const CORDON_TAINT = 'node.kubernetes.io/unschedulable'
 
-function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: Member): string | undefined {
+function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: ClusterNode): string | undefined {
   if (machine?.state !== 'Running') return `its machine is ${machine?.state ?? 'gone'}`
   if (type !== 'etcd' && node === undefined) return 'its Node has not registered'
   if (node?.ready === false) return 'its Node is not Ready'
@@ -102,19 +102,21 @@ function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: Me
   return etcd === undefined || own?.voter ? undefined : 'it is not a voting member of etcd'
 }
 
-const isLaunchedSince = (member: Member, time: string | undefined): boolean =>
+const isLaunchedSince = (member: ClusterNode, time: string | undefined): boolean =>
   (launchedAtOf(member) ?? 0) >= (parseTimestamp(time) ?? Number.POSITIVE_INFINITY)
 
-export const replacementRecordOf = (view: Pick<ClusterView, 'cluster'>, { machine }: Member): Replacement | undefined =>
-  replacementsOf(view).find(({ name }) => name === machine?.name)
+export const replacementRecordOf = (
+  view: Pick<ClusterView, 'cluster'>,
+  { machine }: ClusterNode,
+): Replacement | undefined => replacementsOf(view).find(({ name }) => name === machine?.name)
 
-export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: Member): boolean =>
+export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: ClusterNode): boolean =>
   replacementRecordOf(view, member) !== undefined || isLaunchedSince(member, surgeOf(view, member.group)?.startedAt)
 
 /** An earlier batch created it, and it is not in service. */
-export function isFailedReplacement(view: ClusterView, member: Member): boolean {
+export function isFailedReplacement(view: ClusterView, member: ClusterNode): boolean {
   if (!isAlive(member) || !isInLedger(view, member) || notInService(view, member) === undefined) return false
-  const batch = holderOf(view.cluster)?.batch
+  const batch = lockOf(view.cluster)?.batch
   const record = replacementRecordOf(view, member)
   if (record === undefined) return !isLaunchedSince(member, batch?.startedAt)
   return !batch?.nodes.some(({ name }) => name === record.replaces)

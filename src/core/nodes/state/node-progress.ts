@@ -1,21 +1,21 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
 import { isRestart } from './restart.ts'
 import { differs, type RunFacts } from './run-facts.ts'
 
 /** Only a new boot ID proves a restart; Ready may be left over from before the stop. */
-export function hasRestarted(entry: BatchNode, { type, node }: Member): boolean {
+export function hasRestarted(entry: BatchNode, { type, node }: ClusterNode): boolean {
   return type !== 'etcd' && node !== undefined && node.bootId !== entry.bootId
 }
 
 /** Changed settings prove that the machine was stopped. A plain restart changes none, so the batch records its stop. */
-export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Member): boolean =>
+export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: ClusterNode): boolean =>
   member.machine?.state === 'Running' &&
   !hasRestarted(entry, member) &&
   entry.restoring !== true &&
   entry.upgrade === undefined &&
   entry.stopped !== true &&
-  (isRestart(facts) || facts.holder.type !== 'Rollout' || differs(facts, member))
+  (isRestart(facts) || facts.lock.type !== 'Rollout' || differs(facts, member))
 
 export const isHeld = (node: NodeFacts): boolean =>
   node.mark !== undefined || node.cordon === 'ours' || node.guards?.loadBalancers === 'ours'

@@ -2,7 +2,7 @@
 
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { named } from './problem.ts'
 import { isBehind } from './version.ts'
@@ -29,18 +29,18 @@ export function settingsDrift(has: Settings | undefined, wanted: Settings): stri
 export const RESTART_SETTINGS = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
 
 /** Wanted settings that the provider does not report of a running machine. It is neither out of date nor known to be up to date. */
-const unreportedSettings = ({ machine }: Member, wanted: Settings): string[] =>
+const unreportedSettings = ({ machine }: ClusterNode, wanted: Settings): string[] =>
   machine?.state === 'Running'
     ? RESTART_SETTINGS.filter((field) => wanted[field] !== undefined && machine.settings[field] === undefined)
     : []
 
 /** Undefined if the provider reports every setting that the groups name. */
 export function describeUnreported(
-  members: readonly Member[],
+  members: readonly ClusterNode[],
   groups: readonly { readonly name: string; readonly settings: Settings }[],
 ): string | undefined {
   const wanted = new Map(groups.map(({ name, settings }) => [name, settings]))
-  const fieldsOf = (member: Member): string[] => unreportedSettings(member, wanted.get(member.group) ?? {})
+  const fieldsOf = (member: ClusterNode): string[] => unreportedSettings(member, wanted.get(member.group) ?? {})
   const unknown = members.filter((member) => fieldsOf(member).length > 0)
   if (unknown.length === 0) return undefined
   const fields = [...new Set(unknown.flatMap(fieldsOf))].join(' or ')
@@ -54,14 +54,18 @@ export interface ReplacementTarget {
   readonly createdBefore?: number | undefined
 }
 
-const createdAtOf = ({ machine, node }: Member): number | undefined =>
+const createdAtOf = ({ machine, node }: ClusterNode): number | undefined =>
   machine?.createdAt ?? parseTimestamp(node?.createdAt)
 
 /** Tells the machines that a rotation caused from those that were there before. */
-export const launchedAtOf = (member: Member): number | undefined => member.machine?.launchedAt ?? createdAtOf(member)
+export const launchedAtOf = (member: ClusterNode): number | undefined =>
+  member.machine?.launchedAt ?? createdAtOf(member)
 
 /** Why a rotation would replace the node; empty when it would not. */
-export function replacementReasons(member: Member, { settings, version, createdBefore }: ReplacementTarget): string[] {
+export function replacementReasons(
+  member: ClusterNode,
+  { settings, version, createdBefore }: ReplacementTarget,
+): string[] {
   if (member.machine === undefined) return []
   const reasons = settingsDrift(member.machine.settings, settings)
   // Otherwise a rotation to a new image would succeed without replacing anything.

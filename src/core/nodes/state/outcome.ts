@@ -1,7 +1,7 @@
 /** Steps that end an operation. They store the outcome before anything is released, so a restart cannot change it. */
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { setHolder } from './held-cluster.ts'
+import { setLock } from './held-cluster.ts'
 import type { Problem } from './problem.ts'
 import type { RunFacts } from './run-facts.ts'
 import type { Step } from './step.ts'
@@ -11,9 +11,9 @@ const MAX_MESSAGE = 4_000
 /** Cuts a message to the length that the status of an operation and a stored outcome allow. */
 export const fitStatus = (message: string): string => message.slice(0, MAX_MESSAGE)
 
-export function end({ observed, holder }: RunFacts, { phase, reason, message }: Outcome): Step {
+export function end({ observed, lock }: RunFacts, { phase, reason, message }: Outcome): Step {
   const outcome = { phase, reason, message: fitStatus(message) }
-  return { actions: [setHolder(observed.cluster, { ...holder, outcome })], reason: reason as NodeReason, message }
+  return { actions: [setLock(observed.cluster, { ...lock, outcome })], reason: reason as NodeReason, message }
 }
 
 export const fail = (facts: RunFacts, problem: Problem): Step => end(facts, { phase: 'Failed', ...problem })

@@ -5,16 +5,16 @@
 
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 
 /** The conventional condition type for a pending restart. */
 const REBOOT_REQUIRED = 'RebootRequired'
 
 interface Run {
   readonly observed: NodesObserved
-  readonly holder: OperationHolder
+  readonly lock: OperationLock
 }
 
 /** Undefined unless the operation is a rolling restart. */
@@ -25,24 +25,24 @@ export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>):
 
 export const isRestart = (run: Run): boolean => restartIdOf(run) !== undefined
 
-export function completedRestart(run: Run, { name, node }: Member): boolean {
-  if (node === undefined) return run.holder.restarted?.includes(name) ?? false
+export function completedRestart(run: Run, { name, node }: ClusterNode): boolean {
+  if (node === undefined) return run.lock.restarted?.includes(name) ?? false
   return isRestart(run) && node.annotations?.[Annotation.restartId] === restartIdOf(run)
 }
 
 /** Why the operation has to restart this node; undefined if it does not. */
-export function restartReason(run: Run, member: Member): string | undefined {
+export function restartReason(run: Run, member: ClusterNode): string | undefined {
   const { restart } = run.observed.operation.spec
   if (restart === undefined || member.machine === undefined || completedRestart(run, member)) return undefined
   if (restart.when === 'Required') return requestedRestart(member, restart)
   // Under an autoscaler, restarting nodes that joined after the start would never end.
-  const joinedLater = (parseTimestamp(member.node?.createdAt) ?? 0) > (parseTimestamp(run.holder.startedAt) ?? 0)
+  const joinedLater = (parseTimestamp(member.node?.createdAt) ?? 0) > (parseTimestamp(run.lock.startedAt) ?? 0)
   return joinedLater ? undefined : 'restart requested'
 }
 
 /** How the node or its machine requests a restart; undefined if neither does. */
 export function requestedRestart(
-  { machine, node }: Member,
+  { machine, node }: ClusterNode,
   { conditions = [], annotations = [] }: RestartRequest = {},
 ): string | undefined {
   if (machine?.restartRequired !== undefined) return machine.restartRequired
@@ -58,7 +58,7 @@ export function requestedRestart(
 }
 
 /** Why it cannot be decided whether the node needs a restart; undefined if it can. */
-export function restartUndecided(run: Run, member: Member): string | undefined {
+export function restartUndecided(run: Run, member: ClusterNode): string | undefined {
   if (run.observed.operation.spec.restart?.when !== 'Required' || completedRestart(run, member)) return undefined
   return restartReason(run, member) === undefined ? member.machine?.restartUnknown : undefined
 }

@@ -10,10 +10,10 @@ import type {
   ManagedClusterSpec,
   NodeGroup,
   NodeSelector,
-  OperationHolder,
+  OperationLock,
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Member, NodeFacts, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledger.ts'
 import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
@@ -26,10 +26,10 @@ export interface RunFacts {
   readonly observed: NodesObserved
   readonly now: number
   readonly spec: ManagedClusterSpec
-  readonly holder: OperationHolder
+  readonly lock: OperationLock
   readonly groups: ReadonlyMap<string, NodeGroup>
-  readonly byName: ReadonlyMap<string, Member>
-  readonly byGroup: ReadonlyMap<string, readonly Member[]>
+  readonly byName: ReadonlyMap<string, ClusterNode>
+  readonly byGroup: ReadonlyMap<string, readonly ClusterNode[]>
   /** Members of each type. */
   readonly counts: Readonly<Record<NodeGroup['type'], number>>
   /** Workers that nobody else has cordoned. */
@@ -43,49 +43,50 @@ export interface RunFacts {
   readonly skipped: ReadonlySet<string>
 }
 
-export function runFacts(observed: NodesObserved, holder: OperationHolder, now: number): RunFacts {
+export function runFacts(observed: NodesObserved, lock: OperationLock, now: number): RunFacts {
   const { spec } = observed.cluster
   const counts = countByType(observed.members)
   return {
     observed,
     now,
     spec,
-    holder,
+    lock,
     groups: new Map(spec.nodeGroups.map((group) => [group.name, group])),
     byName: new Map(observed.members.map((member) => [member.name, member])),
     byGroup: Map.groupBy(observed.members, ({ group }) => group),
     counts,
     schedulableWorkers: observed.members.filter(isSchedulableWorker).length,
     externalEtcd: counts.etcd > 0,
-    wanted: new Map((holder.wanted ?? []).map(({ name, settings }) => [name, settings])),
-    batch: holder.batch,
-    entries: new Map((holder.batch?.nodes ?? []).map((entry) => [entry.name, entry])),
-    skipped: new Set((holder.skipped ?? []).map(({ name }) => name)),
+    wanted: new Map((lock.wanted ?? []).map(({ name, settings }) => [name, settings])),
+    batch: lock.batch,
+    entries: new Map((lock.batch?.nodes ?? []).map((entry) => [entry.name, entry])),
+    skipped: new Set((lock.skipped ?? []).map(({ name }) => name)),
   }
 }
 
-export function countByType(members: readonly Member[]): RunFacts['counts'] {
+export function countByType(members: readonly ClusterNode[]): RunFacts['counts'] {
   const counts = { control: 0, worker: 0, etcd: 0 }
   for (const { type } of members) counts[type] += 1
   return counts
 }
 
 /** Our own cordons end with their batch, and a worker that is down is expected back. */
-export const isSchedulableWorker = ({ type, node }: Member): boolean => type === 'worker' && node?.cordon !== 'foreign'
+export const isSchedulableWorker = ({ type, node }: ClusterNode): boolean =>
+  type === 'worker' && node?.cordon !== 'foreign'
 
 /** Whether `cordonAllOld` set the cordon. A batch's cordon always comes with a mark. */
 export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
 
 /** The settings are pinned when the work starts, so a group that appears later waits for the next run. */
-export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
+export const wantedOf = (facts: RunFacts, member: ClusterNode): Settings => facts.wanted.get(member.group) ?? {}
 
 /** Machines that were created before this time are outdated. An instant in the future would make the replacements outdated too. */
-export function ageLimitOf({ observed, holder }: RunFacts): number | undefined {
+export function ageLimitOf({ observed, lock }: RunFacts): number | undefined {
   const { createdBefore } = observed.operation.spec
-  return createdBefore === undefined ? undefined : Math.min(momentOf(createdBefore, 0), momentOf(holder.startedAt, 0))
+  return createdBefore === undefined ? undefined : Math.min(momentOf(createdBefore, 0), momentOf(lock.startedAt, 0))
 }
 
-export function replacementTarget(facts: RunFacts, member: Member): ReplacementTarget {
+export function replacementTarget(facts: RunFacts, member: ClusterNode): ReplacementTarget {
   return {
     settings: withGroupImage(facts.observed, member.group, wantedOf(facts, member)),
     version: facts.observed.operation.spec.version,
@@ -93,38 +94,38 @@ export function replacementTarget(facts: RunFacts, member: Member): ReplacementT
   }
 }
 
-export function reasonsToUpdate(facts: RunFacts, member: Member): string[] {
+export function reasonsToUpdate(facts: RunFacts, member: ClusterNode): string[] {
   const { version } = facts.observed.operation.spec
-  if (facts.holder.type === 'Upgrade') return replacementReasons(member, { settings: {}, version })
+  if (facts.lock.type === 'Upgrade') return replacementReasons(member, { settings: {}, version })
   return isReplace(facts.observed)
     ? replacementReasons(member, replacementTarget(facts, member))
     : outOfDate(member.machine, wantedOf(facts, member))
 }
 
 /** The Node of a machine that somebody else terminated. Our label shows that the provider listed the machine before. */
-export const isOrphan = ({ machine, node }: Member): boolean =>
+export const isOrphan = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined && node?.ready === false && node.labels?.[Label.rotation] !== undefined
 
-export const differs = (facts: RunFacts, member: Member): boolean =>
-  facts.holder.type === 'Upgrade'
+export const differs = (facts: RunFacts, member: ClusterNode): boolean =>
+  facts.lock.type === 'Upgrade'
     ? isBehind(member, facts.observed.operation.spec.version ?? '')
     : reasonsToUpdate(facts, member).length > 0
 
-export const hasMachine = ({ machine }: Member): boolean => machine !== undefined
+export const hasMachine = ({ machine }: ClusterNode): boolean => machine !== undefined
 
-export const isRunning = ({ machine }: Member): boolean => machine?.state === 'Running'
+export const isRunning = ({ machine }: ClusterNode): boolean => machine?.state === 'Running'
 
-export const isStopped = ({ machine }: Member): boolean => machine?.state === 'Stopped'
+export const isStopped = ({ machine }: ClusterNode): boolean => machine?.state === 'Stopped'
 
 /** Machines of an external etcd have no Node. */
-export const hasNode = ({ type }: Member): boolean => type !== 'etcd'
+export const hasNode = ({ type }: ClusterNode): boolean => type !== 'etcd'
 
 /** Whether the machine runs and its Node is Ready. A cordoned node still serves the pods that it has. */
-export const isServing = (member: Member): boolean =>
+export const isServing = (member: ClusterNode): boolean =>
   isRunning(member) && (!hasNode(member) || (member.node?.ready ?? false))
 
 /** Whether the operation selects this member. */
-export function isSelected(observed: NodesObserved, member: Member): boolean {
+export function isSelected(observed: NodesObserved, member: ClusterNode): boolean {
   const { selector } = observed.operation.spec
   return coversGroup(observed, member.group) && (selector === undefined || fits(selector, member))
 }
@@ -138,14 +139,14 @@ export function coversGroup({ operation, cluster }: NodesObserved, group: string
   return groups.includes(type) && !nodeGroups.some(({ name }) => name === type)
 }
 
-export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<Member, 'group'>): boolean {
+export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<ClusterNode, 'group'>): boolean {
   if (names !== undefined && !names.includes(member.name) && !names.includes(member.machine?.name ?? '')) return false
   if (zones !== undefined && !zones.includes(member.zone ?? '')) return false
   return labelsMatch(matchLabels, member.node?.labels)
 }
 
 /** In a scaling group, a new machine may be the autoscaler's. If it is on target, it gets `nodeTimeout` to join. */
-export function hasFailedToJoin(facts: RunFacts, member: Member): boolean {
+export function hasFailedToJoin(facts: RunFacts, member: ClusterNode): boolean {
   if (!isFailedReplacement(facts.observed, member)) return false
   if (replacementRecordOf(facts.observed, member) !== undefined || member.machine?.state === 'Error') return true
   return differs(facts, member) || facts.now >= (launchedAtOf(member) ?? 0) + nodeTimeoutMs(facts)

@@ -2,7 +2,7 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import type { NodeAction } from './action.ts'
 
@@ -26,11 +26,11 @@ export interface NextStep {
 
 export interface StepView extends NextStep {
   readonly entry: BatchNode
-  readonly member: Member | undefined
+  readonly member: ClusterNode | undefined
 }
 
-export interface MemberWithMachine {
-  readonly member: Member
+export interface NodeWithMachine {
+  readonly member: ClusterNode
   readonly machine: MachineFacts
 }
 

@@ -1,15 +1,15 @@
 /** Whether a batch gets its replacements before its nodes are drained. */
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import { isAlive, notInService, predecessorOf, replacementRecordOf, surgeRoom } from './ledger.ts'
 import { differs, type RunFacts } from './run-facts.ts'
 
-export function isSpareMember(facts: RunFacts, member: Member): boolean {
+export function isSpareMember(facts: RunFacts, member: ClusterNode): boolean {
   const record = replacementRecordOf(facts.observed, member)
   return record !== undefined && isAlive(predecessorOf(facts.observed, record))
 }
 
 /** There is no point in keeping a node that is down until its replacement is Ready. */
-export const surges = (facts: RunFacts, members: readonly Member[]): boolean =>
+export const surges = (facts: RunFacts, members: readonly ClusterNode[]): boolean =>
   members[0] !== undefined &&
   surgeRoom(facts.observed, members[0].group) > 0 &&
   members.every(

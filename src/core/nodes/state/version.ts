@@ -1,5 +1,5 @@
 /** Kubernetes versions. A leading `v`, build metadata (`+k3s1`) and vendor suffixes (`-eks-1a2b`) are ignored; the rest compares exactly. */
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 
 export interface Version {
   readonly major: number
@@ -43,17 +43,17 @@ export const sameVersion = (left: string | undefined, right: string | undefined)
   parseVersion(left) !== undefined && compareVersions(left, right) === 0
 
 /** The kubelet's version, and the provider's record if it keeps one. */
-function reportedVersions({ node, machine }: Member): (string | undefined)[] {
+function reportedVersions({ node, machine }: ClusterNode): (string | undefined)[] {
   const recorded = machine?.kubernetesVersion
   return recorded === undefined ? [node?.kubeletVersion] : [node?.kubeletVersion, recorded]
 }
 
 /** False for a machine without a Node, such as one of an external etcd. */
-export const isBehind = (member: Member, target: string): boolean =>
+export const isBehind = (member: ClusterNode, target: string): boolean =>
   member.node !== undefined && reportedVersions(member).some((version) => compareVersions(version, target) < 0)
 
-export const isAtVersion = (member: Member, target: string): boolean =>
+export const isAtVersion = (member: ClusterNode, target: string): boolean =>
   reportedVersions(member).every((version) => sameVersion(version, target))
 
-export const oldestKubelet = (members: readonly Member[]): string | undefined =>
+export const oldestKubelet = (members: readonly ClusterNode[]): string | undefined =>
   [...new Set(members.flatMap(({ node }) => node?.kubeletVersion || []))].sort(compareVersions)[0]

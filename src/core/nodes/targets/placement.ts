@@ -2,37 +2,41 @@
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { disruptionVeto } from '../limits/left-out.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { outOfDate } from '../state/out-of-date.ts'
 import { isServing } from '../state/run-facts.ts'
 
-const zoneSizes = (members: readonly Member[]): Map<string | undefined, number> =>
+const zoneSizes = (members: readonly ClusterNode[]): Map<string | undefined, number> =>
   new Map([...Map.groupBy(members, ({ zone }) => zone)].map(([zone, own]) => [zone, own.length]))
 
 /** Nodes that take no pods go first and the operator's own goes last. */
-function rankOf(member: Member): number {
+function rankOf(member: ClusterNode): number {
   if (!isServing(member) || member.node?.cordon !== 'none') return 0
   return member.node.holdsOperator ? 2 : 1
 }
 
-export function whyItStays(observed: NodesObserved, member: Member): string | undefined {
+export function whyItStays(observed: NodesObserved, member: ClusterNode): string | undefined {
   const veto = disruptionVeto(member)
   return veto === undefined ? dataAtRisk(observed, [member])?.message : `${member.name} ${veto}`
 }
 
 /** By rank, then from the largest zone, then outdated before current, then newest first. Never a node that has to stay. */
-export function pickForRemoval(observed: NodesObserved, { name: group, settings }: NodeGroup, count: number): Member[] {
+export function pickForRemoval(
+  observed: NodesObserved,
+  { name: group, settings }: NodeGroup,
+  count: number,
+): ClusterNode[] {
   const members = observed.members.filter((member) => member.group === group)
-  const isOutdated = ({ machine }: Member): number => Number(outOfDate(machine, settings).length > 0)
-  const age = ({ node, name }: Member): string => `${node?.createdAt} ${name}`
+  const isOutdated = ({ machine }: ClusterNode): number => Number(outOfDate(machine, settings).length > 0)
+  const age = ({ node, name }: ClusterNode): string => `${node?.createdAt} ${name}`
   const candidates = new Set(
     members
       .filter((member) => whyItStays(observed, member) === undefined)
       .sort((a, b) => isOutdated(b) - isOutdated(a) || (age(a) < age(b) ? 1 : -1)),
   )
   const sizes = zoneSizes(members)
-  const sizeOf = ({ zone }: Member): number => sizes.get(zone) ?? 0
-  const picked: Member[] = []
+  const sizeOf = ({ zone }: ClusterNode): number => sizes.get(zone) ?? 0
+  const picked: ClusterNode[] = []
   while (picked.length < count && candidates.size > 0) {
     const next = [...candidates].reduce((best, one) =>
       (rankOf(one) - rankOf(best) || sizeOf(best) - sizeOf(one)) < 0 ? one : best,
@@ -45,7 +49,7 @@ export function pickForRemoval(observed: NodesObserved, { name: group, settings 
 }
 
 /** A zone for each new machine, smallest zone first; empty if the group has no zones. */
-export function zonesForNew(members: readonly Member[], group: NodeGroup | undefined, count: number): string[] {
+export function zonesForNew(members: readonly ClusterNode[], group: NodeGroup | undefined, count: number): string[] {
   const sizes = zoneSizes(members)
   const sizeOf = (zone: string): number => sizes.get(zone) ?? 0
   const zones = group?.selector.zones ?? [...sizes.keys()].filter((zone) => zone !== undefined).sort()

@@ -1,14 +1,14 @@
 /** How a Scale stores and reports its progress. */
 
 import type { OperationCounts } from '../../../api/v1alpha1/node-operation.ts'
-import { setHolder } from '../state/held-cluster.ts'
+import { setLock } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { nodeDeadline, type RunFacts } from '../state/run-facts.ts'
 import { report, type Step } from '../state/step.ts'
 import type { ScaleTarget } from './scale-target.ts'
 
-export const storeScale = ({ observed, holder }: RunFacts, scale: ScaleTarget, { reason, message }: Problem): Step => ({
-  actions: [setHolder(observed.cluster, { ...holder, scale })],
+export const storeScale = ({ observed, lock }: RunFacts, scale: ScaleTarget, { reason, message }: Problem): Step => ({
+  actions: [setLock(observed.cluster, { ...lock, scale })],
   ...report(reason, message),
 })
 
@@ -17,13 +17,13 @@ export const isOverdue = (facts: RunFacts, { removingSince }: ScaleTarget): bool
   facts.now >= nodeDeadline(facts, removingSince)
 
 export function scaleCounts(
-  { holder, batch }: RunFacts,
+  { lock, batch }: RunFacts,
   { from, to, joined, creatingSince }: ScaleTarget,
 ): OperationCounts {
   const total = Math.abs(to - from)
-  const done = Math.min(total, joined?.length ?? holder.done ?? 0)
-  const failed = holder.outcome?.phase === 'Failed' ? total - done : 0
+  const done = Math.min(total, joined?.length ?? lock.done ?? 0)
+  const failed = lock.outcome?.phase === 'Failed' ? total - done : 0
   const outOfDate = total - done - failed
-  const isWorking = holder.outcome === undefined && (batch ?? creatingSince) !== undefined
+  const isWorking = lock.outcome === undefined && (batch ?? creatingSince) !== undefined
   return { total, done, outOfDate, inFlight: isWorking ? outOfDate : 0, failed, skipped: 0 }
 }

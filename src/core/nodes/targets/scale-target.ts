@@ -1,10 +1,10 @@
 /** Turns the request of a Scale into the nodes to remove or the machines to create, or refuses it. */
 
-import { MAX_BATCH, type NodeGroup, type OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MAX_BATCH, type NodeGroup, type OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import type { ScalingGroupFacts } from '../provider-facts.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { newMachineName } from '../state/machine-name.ts'
@@ -12,7 +12,7 @@ import { missingData, named, type Problem } from '../state/problem.ts'
 import { hasMachine, isServing, type RunFacts } from '../state/run-facts.ts'
 import { pickForRemoval, whyItStays } from './placement.ts'
 
-export type ScaleTarget = NonNullable<OperationHolder['scale']>
+export type ScaleTarget = NonNullable<OperationLock['scale']>
 
 export function scaleRefusal(observed: NodesObserved): Problem | undefined {
   if (!observed.capabilities.replace) {
@@ -31,8 +31,8 @@ export function scaleTarget(observed: NodesObserved): ScaleTarget | undefined {
   return typeof target === 'string' ? undefined : target
 }
 
-export function isScaleUp({ holder, observed }: RunFacts): boolean {
-  const scale = holder.scale ?? scaleTarget(observed)
+export function isScaleUp({ lock, observed }: RunFacts): boolean {
+  const scale = lock.scale ?? scaleTarget(observed)
   return scale !== undefined && scale.to > scale.from
 }
 
@@ -55,7 +55,7 @@ function shrinkage(
   observed: NodesObserved,
   group: NodeGroup,
   target: ScaleTarget,
-  requested: readonly Member[],
+  requested: readonly ClusterNode[],
 ): ScaleTarget | string {
   const { from } = target
   const leaving = requested.length > 0 ? requested : pickForRemoval(observed, group, from - target.to)
@@ -73,15 +73,15 @@ function shrinkage(
 }
 
 /** Refuses to remove healthy workers from a cluster in Alert. The scale-down would hold it for `nodeTimeout` and block the repair. */
-function whileUnwell({ cluster }: NodesObserved, leaving: readonly Member[]): string | undefined {
+function whileUnwell({ cluster }: NodesObserved, leaving: readonly ClusterNode[]): string | undefined {
   const healthy = leaving.filter(isServing)
   if (stateOf(cluster) !== 'Alert' || healthy.length === 0 || cluster.spec.repair?.unreadyWorkers === 'CountInGroup')
     return undefined
   return `the cluster is Alert, so only workers that are not Ready can be removed, not ${named(healthy)}`
 }
 
-function requestedMembers({ operation, members }: NodesObserved): Member[] | string {
-  const requested = new Set<Member>()
+function requestedMembers({ operation, members }: NodesObserved): ClusterNode[] | string {
+  const requested = new Set<ClusterNode>()
   for (const name of operation.spec.nodes ?? []) {
     const member =
       members.find((one) => one.name === name) ??
@@ -93,7 +93,7 @@ function requestedMembers({ operation, members }: NodesObserved): Member[] | str
   return [...requested]
 }
 
-function groupOf({ operation, cluster }: NodesObserved, requested: readonly Member[]): NodeGroup | string {
+function groupOf({ operation, cluster }: NodesObserved, requested: readonly ClusterNode[]): NodeGroup | string {
   const groups = cluster.spec.nodeGroups.filter(({ type }) => type === 'worker')
   const name = operation.spec.group ?? requested[0]?.group ?? (groups.length === 1 ? groups[0]?.name : undefined)
   const group = groups.find((one) => one.name === name)

@@ -8,7 +8,7 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
-import type { Member } from '../model.ts'
+import type { ClusterNode } from '../model.ts'
 import type { ProviderProblem } from '../provider-facts.ts'
 import type { SettingsChanges } from '../state/cluster-insight.ts'
 import { groupsToStore, refuseStoring, settingsProblems } from './store-settings.ts'
@@ -17,7 +17,7 @@ interface RequestOptions {
   readonly rollout?: boolean
   readonly group?: string
   readonly settings?: NodeSettings
-  readonly members?: readonly Member[]
+  readonly members?: readonly ClusterNode[]
   readonly problems?: readonly ProviderProblem[]
 }
 

@@ -5,10 +5,10 @@ import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { cannotLose } from '../limits/quorum.ts'
-import type { ClusterFacts, ManagedClusterObserved, Member } from '../model.ts'
+import type { ClusterFacts, ClusterNode, ManagedClusterObserved } from '../model.ts'
 import type { ProviderProblems, Settings } from '../provider-facts.ts'
 import type { SettingsChanges } from '../state/cluster-insight.ts'
-import { holderOf, stateOf } from '../state/held-cluster.ts'
+import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { outOfDate, RESTART_SETTINGS, sameSet } from '../state/out-of-date.ts'
 import type { Problem } from '../state/problem.ts'
 import { countByType, isStopped } from '../state/run-facts.ts'
@@ -72,7 +72,7 @@ export function settingsProblems(
 interface BeforeGroups {
   /** The cluster-wide settings. Absent if the cluster has none, or its provider reports none. */
   readonly clusterWide?: Settings
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
 }
 
 /** The groups with the changes applied. If no group has settings yet, their current values are recorded first. */
@@ -94,9 +94,9 @@ export const refuseStored = (
 
 /** Settings can be stored in every state, unless an operation holds the cluster or it is being destroyed. */
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
-  const holder = holderOf(cluster)
-  if (holder !== undefined) {
-    const message = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}: wait for it to finish, or cancel it`
+  const lock = lockOf(cluster)
+  if (lock !== undefined) {
+    const message = `operation ${lock.name} (${lock.type}) holds the cluster since ${lock.startedAt}: wait for it to finish, or cancel it`
     return { reason: NodeReason.ClusterBusy, message }
   }
   const isGoing = stateOf(cluster) === ClusterState.Destroying || cluster.metadata.deletionTimestamp !== undefined
@@ -109,7 +109,7 @@ interface RuleInput {
   /** The group as it would be stored. */
   readonly group: NodeGroup
   readonly before: NodeSettings
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterNode[]
 }
 
 const violation = (message: string, ...fields: (keyof Settings)[]) => ({ message, fields })
@@ -170,24 +170,28 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
 ]
 
 /** Returns the first member whose disk would shrink. */
-function shrunk({ settings }: NodeGroup, members: readonly Member[]): Member | undefined {
+function shrunk({ settings }: NodeGroup, members: readonly ClusterNode[]): ClusterNode | undefined {
   const { rootDiskSizeGB: size } = settings
   if (size === undefined) return undefined
   return members.find(({ machine }) => (machine?.settings.rootDiskSizeGB ?? 0) > size)
 }
 
-function isChanged({ machine }: Member, wanted: NodeSettings, field: keyof Settings): boolean {
+function isChanged({ machine }: ClusterNode, wanted: NodeSettings, field: keyof Settings): boolean {
   if (field === 'rootDiskSizeGB') return machine?.settings.rootDiskSizeGB !== wanted.rootDiskSizeGB
   return outOfDate(machine, { [field]: wanted[field] }).length > 0
 }
 
-const differs = ({ machine }: Member, settings: Settings): boolean => outOfDate(machine, settings).length > 0
+const differs = ({ machine }: ClusterNode, settings: Settings): boolean => outOfDate(machine, settings).length > 0
 
 /**
  * Gives the groups their first settings in a cluster that predates per-group settings. Each gets the cluster's settings, so that changing
  * one group does not change the others. Affinity groups that all of its nodes share are recorded. Images are never copied.
  */
-function firstSettings(groups: readonly NodeGroup[], clusterWide: Settings, members: readonly Member[]): NodeGroup[] {
+function firstSettings(
+  groups: readonly NodeGroup[],
+  clusterWide: Settings,
+  members: readonly ClusterNode[],
+): NodeGroup[] {
   return groups.map((group) => {
     const { offering, rootDiskSizeGB } = clusterWide
     const shared = sharedAffinity(members.filter((member) => member.group === group.name))
@@ -196,7 +200,7 @@ function firstSettings(groups: readonly NodeGroup[], clusterWide: Settings, memb
   })
 }
 
-function sharedAffinity(members: readonly Member[]): readonly string[] | undefined {
+function sharedAffinity(members: readonly ClusterNode[]): readonly string[] | undefined {
   const [first, ...others] = members.map(({ machine }) => machine?.settings.affinityGroups)
   if (first === undefined) return undefined
   return others.every((groups) => groups !== undefined && sameSet(groups, first)) ? first : undefined

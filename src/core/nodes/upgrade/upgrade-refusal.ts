@@ -2,7 +2,7 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { countByType, isRunning, isServing } from '../state/run-facts.ts'
@@ -65,7 +65,7 @@ function refuseFor(
 const allowedSkew = ({ version }: NodeVersion): number => (minorOf(version) < 25 ? 2 : 3)
 
 /** Whether the upgrade takes an API server to a new minor release. */
-export const raisesControlPlaneMinor = (members: readonly Member[], target: string): boolean =>
+export const raisesControlPlaneMinor = (members: readonly ClusterNode[], target: string): boolean =>
   members.some(({ type, node }) => type === 'control' && minorOf(node?.kubeletVersion) < minorOf(target))
 
 const RULES: readonly ((question: Question) => Problem | undefined)[] = [

@@ -10,7 +10,7 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { preflight } from '../batches/preflight.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { ClusterNode, NodeFacts } from '../model.ts'
 import { drainStep, giveBack } from '../run/drain-step.ts'
 import { beforeCordon } from '../run/hook-steps.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
@@ -19,10 +19,10 @@ import { releaseNode } from '../state/action.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
-import { type MemberWithMachine, type NextStep, type StepView, withoutSkipping } from '../state/step-view.ts'
+import { type NextStep, type NodeWithMachine, type StepView, withoutSkipping } from '../state/step-view.ts'
 import { isAtVersion, withLeadingV } from '../state/version.ts'
 
-interface UpgradingNode extends MemberWithMachine {
+interface UpgradingNode extends NodeWithMachine {
   readonly node: NodeFacts
   readonly version: string
 }
@@ -38,7 +38,7 @@ export function upgradeStepOf(facts: RunFacts, entry: BatchNode): StepView {
   return { entry, member, ...nextStep(facts, entry, { member, machine, node, version }) }
 }
 
-function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }: Member): NextStep {
+function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }: ClusterNode): NextStep {
   const absence = node === undefined ? 'its Node is not registered' : `its machine is ${machine?.state}`
   return {
     step: entry.upgrade === undefined ? 'Claimed' : 'Upgrading',
@@ -47,7 +47,7 @@ function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }
 }
 
 /** A Ready node returns to service once the provider has finished with it, one way or the other. */
-function releaseAfterFailure(entry: BatchNode, member: Member, version: string): StepView | undefined {
+function releaseAfterFailure(entry: BatchNode, member: ClusterNode, version: string): StepView | undefined {
   const { node } = member
   const isOver = entry.failed?.reason === NodeReason.ProviderRefused || isAtVersion(member, version)
   if (!isOver || node === undefined || !isHeld(node) || !isServing(member)) return undefined
@@ -102,7 +102,7 @@ function callProvider(facts: RunFacts, entry: BatchNode, { machine, node, versio
   return paused(facts) ?? { waits: machine.activity ?? waits, ...request('Upgrading', machine, action) }
 }
 
-function verify(facts: RunFacts, member: Member): NextStep {
+function verify(facts: RunFacts, member: ClusterNode): NextStep {
   const isSilent = member.type === 'control' && !facts.observed.serving.has(member.name)
   return (
     awaitHealth(facts, member, () => false) ??

@@ -13,7 +13,7 @@ import {
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planManagedCluster } from '../cluster/plan-managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { ClusterNode, NodesObserved } from '../model.ts'
 import { compareVersions, sameVersion } from '../state/version.ts'
 
 const [OLD, NEW] = ['v1.33.4', 'v1.34.3']
@@ -26,16 +26,20 @@ const HALF_DONE = [...controls(NEW), ...workers(OLD)]
 const FACTS = { serverVersion: OLD, ungroupedNodes: [], removedApiUses: [] }
 const DRAINED = { node: { mark: 'boot-1', cordon: 'ours' }, drain: { outcome: 'Drained', message: '' } } as const
 
-function request(members: readonly Member[], spec: HeldOptions['operation'] = {}, over: Partial<NodesObserved> = {}) {
+function request(
+  members: readonly ClusterNode[],
+  spec: HeldOptions['operation'] = {},
+  over: Partial<NodesObserved> = {},
+) {
   const operation = aNodeOperation({ type: 'Upgrade', version: '1.34.3', ...spec })
   const capabilities = { ...CAN_RESTART, upgrade: true }
   return planNodeOperation(observedNodes(members, { operation, capabilities, upgrade: FACTS, ...over }), T0)
 }
 
-function pass(members: readonly Member[], options: HeldOptions = {}, now = T0) {
-  const holder = { type: 'Upgrade' as const, wanted: [], ...options.holder }
+function pass(members: readonly ClusterNode[], options: HeldOptions = {}, now = T0) {
+  const lock = { type: 'Upgrade' as const, wanted: [], ...options.lock }
   return planNodeOperation(
-    heldNodes(members, { ...options, holder, operation: { type: 'Upgrade', version: '1.34.3' } }),
+    heldNodes(members, { ...options, lock, operation: { type: 'Upgrade', version: '1.34.3' } }),
     now,
   )
 }
@@ -151,7 +155,7 @@ describe('resuming', () => {
   })
 
   test('the record lapses if no node was changed', () => {
-    const scan = (members: readonly Member[]) =>
+    const scan = (members: readonly ClusterNode[]) =>
       planManagedCluster(
         { ...observedNodes(members, inState({ state: 'Running', upgrade: { version: NEW } })), operations: [] },
         T0,
@@ -169,7 +173,7 @@ describe('progress', () => {
   })
 
   test('a node is done only by the record of its provider, by its kubelet, and Ready', () => {
-    const next = (w1: Member) => pass([w1, at(NEW, 'w2')]).status.message
+    const next = (w1: ClusterNode) => pass([w1, at(NEW, 'w2')]).status.message
     expect(next(at(NEW, 'w1', { machine: { kubernetesVersion: OLD } }))).toBe('next: w1')
     expect(next(at(OLD, 'w1', { machine: { kubernetesVersion: NEW } }))).toBe('next: w1')
     expect(next(at(NEW, 'w1', { node: { ready: false } }))).toContain('not Ready: w1')

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { choice, object, optional, text } from '../../../api/field.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { RolloutRequest } from '../../../core/nodes/state/cluster-insight.ts'
-import { holderOf } from '../../../core/nodes/state/held-cluster.ts'
+import { lockOf } from '../../../core/nodes/state/held-cluster.ts'
 import { amountOf, requireFieldsOfType } from '../../operations/operation-request.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { storeAsCaller } from '../caller-actions.ts'
@@ -102,7 +102,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     { schema: GET_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
       const found = await visible(request)
-      const holder = operations.peek(holderOf(found)?.name ?? '')
+      const holder = operations.peek(lockOf(found)?.name ?? '')
       return clusterDetail(
         found,
         sessions.principalOf(request),
