@@ -1,17 +1,14 @@
 /** The image that the Dockerfile makes of this checkout, for tests. It is kept until a source changes. */
-import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { KOBE_VERSION } from '../../src/version.ts'
 import { digestOfFiles } from '../assets/cache.ts'
+import { BUILD_INPUTS, copyBuildTo } from '../bundle/cached-build.ts'
 import { buildImage } from './build-image.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 const CACHE = join(ROOT, '.cache', 'image', 'checkout')
-const INPUTS = [
-  '{Dockerfile,.dockerignore,package*.json,tsconfig*.json,scripts/build.ts}',
-  '{bin,src,scripts/image,scripts/bundle}/**/*.*',
-]
+const INPUTS = [...BUILD_INPUTS, '{Dockerfile,.dockerignore}', '{bin,scripts/image}/**/*.*']
 
 /** Its base has Node.js, glibc and busybox. */
 export const KOBE_IMAGE = `localhost/kobe:${KOBE_VERSION}`
@@ -26,7 +23,7 @@ export function ensureImage(): string {
   rmSync(CACHE, { recursive: true, force: true })
   // The stage `build` would install every package again. `npm run image` and `npm run release` run it.
   const build = join(CACHE, 'stage')
-  execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.ts'), join(build, 'build')], { stdio: ['ignore', 2, 2] })
+  copyBuildTo(join(build, 'build'))
   buildImage({ context: ROOT, stages: { build }, tag: KOBE_IMAGE, archive })
   return archive
 }

@@ -2,11 +2,12 @@
 import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { copyBuildTo } from '../../../scripts/bundle/cached-build.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { blocksOf } from '../../support/harness/manual.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { NODE, ok, ROOT } from '../../support/run.ts'
+import { ROOT } from '../../support/run.ts'
 
 const EXAMPLES = join(ROOT, 'examples')
 const read = (name: string) => readFileSync(join(EXAMPLES, name), 'utf8')
@@ -19,7 +20,7 @@ describe.runIf(needs('kubectl'))('examples', { timeout: 400_000 }, () => {
   beforeAll(async () => {
     kobe = createTestKobe()
     symlinkSync(EXAMPLES, join(kobe.dir, 'examples'))
-    await ok(NODE, [join(ROOT, 'scripts/build.ts')], { timeoutMs: 120_000 })
+    copyBuildTo(ROOT)
     await kobe.up(['--demo', 'nodes'])
   })
   afterAll(() => kobe.dispose())
