@@ -1,15 +1,15 @@
 import { relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { patternsOf, QUICK_TIERS, ROOT, TIER_NAMES, TIERS, type Tier } from './scripts/tests/tiers.ts'
+import { patternsOf, QUEUE_TIERS, QUICK_TIERS, ROOT, TIER_NAMES, TIERS, type Tier } from './scripts/tests/tiers.ts'
 import { longestFirst, RECORD, readTimes } from './scripts/tests/times.ts'
 
 /** vitest knows the times of files only from an earlier run in the same folder, which a fresh clone lacks. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    // One worker gains nothing, and a new record should not reorder files that share a cluster.
-    if (files.every(({ project }) => project.config.maxWorkers === 1)) return sorted
+    // The files of a quick tier must follow each other to share a process, and a new record must not reorder files that share a cluster.
+    if (!files.some(({ project }) => QUEUE_TIERS.some((tier) => tier === project.name))) return sorted
     const order = longestFirst(readTimes(RECORD))
     return sorted.sort((a, b) => order(relative(ROOT, a.moduleId), relative(ROOT, b.moduleId)))
   }
@@ -30,11 +30,13 @@ export default defineConfig({
           experimental: { viteModuleRunner: false, nodeLoader: false },
           setupFiles: ['scripts/tests/setup.ts'],
           maxWorkers: workers,
-          sequence: { groupOrder: QUICK_TIERS.includes(name) ? 1 : 1 + index },
+          sequence: { groupOrder: QUICK_TIERS.includes(name) ? 1 : QUEUE_TIERS.includes(name) ? 2 : 1 + index },
           testTimeout: timeoutMs,
           hookTimeout: timeoutMs,
           // The default of one second is too short when several files share two cores.
-          expect: { poll: { timeout: 15_000 } },
+          expect: { poll: { timeout: 15_000, interval: QUEUE_TIERS.includes(name) ? 200 : 50 } },
+          // kubectl, Helm, etcd and kube-apiserver need about a third less processor time with a larger heap.
+          env: ['cluster', 'release'].includes(name) ? {} : { GOGC: '600' },
         },
       }
     }),

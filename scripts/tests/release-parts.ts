@@ -1,6 +1,8 @@
-/** The parts of the release tier, and the changes that call for them. This only advises: a commit always runs the same tests. */
-import { spawnSync } from 'node:child_process'
-import { matchesGlob } from 'node:path'
+/** The parts of the release tier, the changes that call for them, and the commit at which each last passed. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, matchesGlob } from 'node:path'
+import { plural } from '../../src/base/plural.ts'
+import { changesSince, git } from './git.ts'
 import { isInSuite, ROOT } from './tiers.ts'
 
 const MEMBERS = 'src/{core,controllers}/instance/**'
@@ -48,13 +50,54 @@ export function partsFor(changed: readonly string[]): string[] {
 
 /** Without `since`, the changes are those that the remote lacks, or else those of the last commit. */
 export function releaseAdvice(since?: string, cwd = ROOT): string {
-  const changesSince = (commit: string) =>
-    spawnSync('git', ['diff', '--name-only', '--no-renames', '--merge-base', commit, '--'], { cwd, encoding: 'utf8' })
-  const base = since ?? (changesSince('origin/HEAD').stdout ? 'origin/HEAD' : 'HEAD~1')
-  const { status, stdout } = changesSince(base)
-  if (status !== 0)
+  const changesAfter = (commit: string): string[] | undefined =>
+    changesSince(git(['merge-base', commit, 'HEAD'], cwd)?.[0] ?? commit, cwd)
+  const base = since ?? (changesAfter('origin/HEAD')?.length ? 'origin/HEAD' : 'HEAD~1')
+  const changed = changesAfter(base)
+  if (changed === undefined)
     return `Git cannot compare with ${base}, so it is unknown which release tests to run. Name a commit with --since.`
-  const parts = partsFor(stdout.split('\n'))
+  const parts = partsFor(changed)
   const tests = parts.length === 0 ? 'no release tests' : `\`npm run test:release -- ${parts.join(' ')}\``
   return `The changes since ${base} call for ${tests}.`
+}
+
+/** The commit at which each part last passed. The file is committed, so that another machine can resume. */
+const PASSES = join(import.meta.dirname, 'release-passes.json')
+
+const readPasses = (): Record<string, string> => JSON.parse(readFileSync(PASSES, 'utf8'))
+
+const changesOfPart = (part: string, commit: string): string[] | undefined =>
+  changesSince(commit)?.filter((path) => partsFor([path]).includes(part))
+
+/** A part is current if it has passed, and none of its paths has changed since. */
+export function standingOf(part: string): { readonly isCurrent: boolean; readonly text: string } {
+  const commit = readPasses()[part]
+  if (commit === undefined) return { isCurrent: false, text: 'has no recorded pass' }
+  const changed = changesOfPart(part, commit)
+  const passed = `last passed at ${commit.slice(0, 8)}`
+  if (changed === undefined) return { isCurrent: false, text: `${passed}, which this clone does not have` }
+  if (changed.length === 0) return { isCurrent: true, text: `${passed}, and is unchanged` }
+  return {
+    isCurrent: false,
+    text: `${passed}, before changes to ${plural(changed.length, 'file')}, such as ${changed[0]}`,
+  }
+}
+
+export const releaseStandings = (): string =>
+  Object.keys(RELEASE_PARTS)
+    .map((part) => `${part.padEnd(11)} ${standingOf(part).text}`)
+    .join('\n')
+
+/** Forgets a pass that this run could disprove, and returns the function that records the new one. */
+export function beginReleasePart(part: string): () => void {
+  const record = (commit: string | undefined): void =>
+    writeFileSync(PASSES, `${JSON.stringify({ ...readPasses(), [part]: commit }, null, 2)}\n`)
+  const [head = 'HEAD'] = git(['rev-parse', 'HEAD']) ?? []
+  const isCommitted = (): boolean => changesOfPart(part, head)?.length === 0
+  const wasCommitted = isCommitted()
+  if (standingOf(part).isCurrent) record(undefined)
+  return () => {
+    if (wasCommitted && isCommitted()) record(head)
+    else console.log(`The pass of ${part} is not recorded, because its paths have uncommitted changes.`)
+  }
 }

@@ -1,9 +1,31 @@
 /** Runs before each test file. With the compile cache, only the first worker strips the types of a source file. */
+import { readFileSync } from 'node:fs'
 import { enableCompileCache, flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
 import { ROOT } from './tiers.ts'
 
+declare module 'vitest' {
+  interface TaskMeta {
+    cpuSeconds?: number
+  }
+}
+
+/** The processor time of this process and, on Linux, of the descendants that it has waited for. */
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage()
+  if (process.platform !== 'linux') return (user + system) / 1e6
+  // The fields cutime and cstime of proc_pid_stat(5), in hundredths of a second.
+  const fields = readFileSync('/proc/self/stat', 'utf8').replace(/.*\) /, '').split(' ')
+  return (user + system) / 1e6 + (Number(fields[13]) + Number(fields[14])) / 100
+}
+
 enableCompileCache(join(ROOT, 'node_modules', '.cache', 'kobe-tests'))
-// vitest kills its workers, so Node would not write the cache at exit.
-afterAll(() => flushCompileCache())
+const before = cpuSeconds()
+
+// biome-ignore lint/correctness/noEmptyPattern: vitest requires a destructuring pattern as the first parameter.
+afterAll(({}, file) => {
+  file.meta.cpuSeconds = cpuSeconds() - before
+  // vitest kills its workers, so Node would not write the cache at exit.
+  flushCompileCache()
+})

@@ -1,23 +1,11 @@
 /** Runs the static checks and vitest as child processes. */
 import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import type { Checks } from './checks.ts'
 import type { Result } from './reporter.ts'
 import { ROOT, type TierName } from './tiers.ts'
-
-const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
-  'generated files and citations': ['node', 'scripts/generate/index.ts', '--check'],
-  'format and lint': ['biome', 'ci', '--colors=off', '--error-on-warnings', '.'],
-  // Each thread of tsc checks shared types again, and the tests need the processor time.
-  types: ['tsc', '-p', '.', '--singleThreaded'],
-  'types of the web page': ['tsc', '-p', 'src/page'],
-  layers: ['depcruise', '--no-progress', 'src'],
-  'unused code': ['knip', '--no-progress'],
-  'code that only tests use': ['knip', '--no-progress', '--production'],
-}
-
-/** `npm test` leaves this out, because its smoke test builds the package. */
-export const DECLARATIONS_CHECK = { 'declarations of the package': ['tsc', '-p', 'tsconfig.build.json', '--noEmit'] }
 
 export const failure = (name: string, why: string): Result => ({
   name,
@@ -45,9 +33,9 @@ function execute([program = '', ...args]: readonly string[], stdio: 'inherit' | 
 }
 
 /** One after another, because they run beside the tests. */
-export async function runStaticChecks(more: typeof STATIC_CHECKS = {}): Promise<Result[]> {
+export async function runStaticChecks(checks: Checks): Promise<Result[]> {
   const results: Result[] = []
-  for (const [name, command] of Object.entries({ ...STATIC_CHECKS, ...more })) {
+  for (const [name, command] of Object.entries(checks)) {
     const began = performance.now()
     const { ok, output } = await execute(command, 'pipe')
     const seconds = (performance.now() - began) / 1000
@@ -65,15 +53,14 @@ export async function runVitest(
   prefix: readonly string[] = [],
 ): Promise<Result[]> {
   const name = tiers.join('-')
-  const report = join(ROOT, '.cache', `results-${name}.json`)
+  const report = join(ROOT, '.cache', `results-${randomUUID()}.json`)
   mkdirSync(join(ROOT, '.cache'), { recursive: true })
-  rmSync(report, { force: true })
   const reporter = [`--reporter=${join(import.meta.dirname, 'reporter.ts')}`, `--outputFile=${report}`]
   const projects = tiers.map((tier) => `--project=${tier}`)
   const { ok } = await execute([...prefix, 'vitest', 'run', ...projects, ...reporter, ...args], 'inherit')
   if (!existsSync(report)) return [failure(name, 'vitest ended without results; see its output above')]
   const results: Result[] = JSON.parse(readFileSync(report, 'utf8'))
-  // For example an unhandled rejection, or a worker that died.
+  rmSync(report)
   const isUnexplained = !ok && results.every(({ failures }) => failures.length === 0)
   return isUnexplained ? [...results, failure(name, 'vitest failed outside of a test; see its output above')] : results
 }

@@ -1,6 +1,7 @@
 import { globSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { NODE, run } from '../../test/support/run.ts'
+import { parseRequest } from './request.ts'
 import { explainSkip, toolsOf } from './skips.ts'
 import { filesOf, isInSuite, QUICK_TIERS, ROOT, TIER_NAMES } from './tiers.ts'
 
@@ -9,6 +10,20 @@ describe('tiers', () => {
     const exclude = ['node_modules', 'dist']
     const all = globSync('**/*.{test,spec}.{ts,mts,js,mjs}', { cwd: ROOT, exclude })
     expect(TIER_NAMES.flatMap(filesOf).sort()).toEqual(all.sort())
+  })
+
+  test('CI runs every file once, except the release tier, also in shards beside npm test', () => {
+    const chosen = (...args: string[]) => {
+      const { phases, isChosen } = parseRequest(args)
+      return phases.flat().flatMap(({ files }) => files.filter(isChosen))
+    }
+    const all = TIER_NAMES.filter((tier) => tier !== 'release')
+      .flatMap(filesOf)
+      .sort()
+    expect([...chosen('test'), ...chosen('ci', '--after-npm-test')].sort()).toEqual(all)
+    expect([...chosen('test'), ...chosen('ci', '--shard=1/2'), ...chosen('ci', '--shard=2/2')].sort()).toEqual(all)
+    expect(chosen('release').sort()).toEqual(filesOf('release'))
+    expect(() => chosen('ci', '--shard=3/2')).toThrow('use the form 2/4')
   })
 
   test('npm test needs no tool but kubectl', () => {

@@ -2,17 +2,29 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { addTimes, longestFirst, noTimes, readTimes } from './times.ts'
+import { addTimes, longestFirst, noTimes, readTimes, splitIntoShards } from './times.ts'
 
 test('a run replaces its own times, keeps the others, and drops files that are gone', () => {
   using dir = mkdtempDisposableSync(join(tmpdir(), 'kobe-times-'))
   const path = join(dir.path, 'times.json')
-  addTimes(path, { stages: { e2e: 9 }, tools: {}, files: { LICENSE: 1, NOTICE: 2, 'gone.test.ts': 3 } })
-  addTimes(path, { stages: {}, tools: { image: 60 }, files: { NOTICE: 4.6 } })
-  expect(readTimes(path)).toEqual({ stages: { e2e: 9 }, tools: { image: 60 }, files: { LICENSE: 1, NOTICE: 5 } })
+  addTimes(path, { stages: { e2e: 9 }, tools: {}, files: { LICENSE: [1, 2], NOTICE: [2], 'gone.test.ts': [3] } })
+  addTimes(path, { stages: {}, tools: { image: 60 }, files: { NOTICE: [4.66, 0.5] } })
+  expect(readTimes(path)).toEqual({
+    stages: { e2e: 9 },
+    tools: { image: 60 },
+    files: { LICENSE: [1, 2], NOTICE: [4.7, 0.5] },
+  })
 })
 
 test('long files start first, and new ones before short ones', () => {
-  const order = longestFirst({ ...noTimes(), files: { short: 2, long: 100, longest: 200 } })
+  const order = longestFirst({ ...noTimes(), files: { short: [2], long: [100], longest: [200] } })
   expect(['short', 'new', 'long', 'longest'].sort(order)).toEqual(['longest', 'long', 'new', 'short'])
+})
+
+test('shards hold every file once, and take about the same time', () => {
+  const times = { ...noTimes(), files: { a: [10], b: [60], c: [40], d: [20] } } as const
+  expect(splitIntoShards(['a', 'b', 'c', 'd', 'new'], 2, times)).toEqual([
+    ['b', 'd'],
+    ['c', 'new', 'a'],
+  ])
 })

@@ -3,15 +3,13 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ROOT } from './tiers.ts'
 
-type Seconds = Record<string, number>
-
 export interface Times {
-  /** Only stages that ran whole. */
-  readonly stages: Seconds
-  /** Downloads and builds. */
-  readonly tools: Seconds
+  /** Seconds, only of stages that ran whole. */
+  readonly stages: Record<string, number>
+  /** Seconds of downloads and builds. */
+  readonly tools: Record<string, number>
   /** Only files whose tests all passed. */
-  readonly files: Seconds
+  readonly files: Record<string, readonly [wallSeconds: number, cpuSeconds?: number]>
 }
 
 export const RECORD = join(import.meta.dirname, 'times.json')
@@ -28,20 +26,34 @@ export const readTimes = (path: string): Times =>
 /** Keeps the earlier times of what did not run, except for files that are gone. */
 export function addTimes(path: string, times: Times): void {
   const earlier = readTimes(path)
-  const merged = (part: keyof Times): Seconds =>
-    Object.fromEntries(
-      Object.entries({ ...earlier[part], ...times[part] })
-        .filter(([name]) => part !== 'files' || existsSync(join(ROOT, name)))
-        .map(([name, seconds]) => [name, Math.round(seconds)] as const)
-        .sort(([a], [b]) => (a < b ? -1 : 1)),
-    )
-  const all: Times = { stages: merged('stages'), tools: merged('tools'), files: merged('files') }
+  const merged = (part: keyof Times): [string, unknown][] =>
+    Object.entries({ ...earlier[part], ...times[part] })
+      .filter(([name]) => part !== 'files' || existsSync(join(ROOT, name)))
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+  const all = Object.fromEntries(
+    (['stages', 'tools', 'files'] as const).map((part) => [part, Object.fromEntries(merged(part))]),
+  )
+  const text = JSON.stringify(all, (_, value) => (typeof value === 'number' ? Number(value.toFixed(1)) : value), 2)
   mkdirSync(dirname(path), { recursive: true })
-  writeFileSync(path, `${JSON.stringify(all, null, 2)}\n`)
+  // One line for each file, as the formatter writes it.
+  writeFileSync(path, `${text.replace(/\[\s+([^\]]*?)\s+\]/g, (_, list) => `[${list.replace(/\s+/g, ' ')}]`)}\n`)
 }
+
+const secondsOf = ({ files }: Times, file: string): number => files[file]?.[0] ?? UNKNOWN_SECONDS
 
 /** In this order, no worker is left with a long file when the others have finished. */
 export const longestFirst =
-  ({ files }: Times) =>
+  (times: Times) =>
   (a: string, b: string): number =>
-    (files[b] ?? UNKNOWN_SECONDS) - (files[a] ?? UNKNOWN_SECONDS)
+    secondsOf(times, b) - secondsOf(times, a)
+
+/** Splits files into shards of about equal time. */
+export function splitIntoShards(files: readonly string[], count: number, times: Times): string[][] {
+  const shards = Array.from({ length: count }, () => ({ seconds: 0, files: [] as string[] }))
+  for (const file of files.toSorted(longestFirst(times))) {
+    const shortest = shards.reduce((a, b) => (b.seconds < a.seconds ? b : a))
+    shortest.files.push(file)
+    shortest.seconds += secondsOf(times, file)
+  }
+  return shards.map(({ files }) => files)
+}

@@ -53,15 +53,22 @@ export function kubectl(kubeconfig: string, args: readonly string[], options: Ru
   return ok(KUBECTL, ['--kubeconfig', kubeconfig, ...args], options)
 }
 
+/** The test runner knows this error by its name, and tells it apart from a wrong value. */
+export class WaitTimeoutError extends Error {
+  override readonly name = 'WaitTimeoutError'
+}
+
 /** Polls until `check` returns a value. After the deadline, it fails with the last error or `what`. */
 export async function eventually<T>(
   what: string,
   deadlineMs: number,
   check: () => Promise<T | undefined | false>,
 ): Promise<T> {
-  const deadline = Date.now() + deadlineMs
+  const began = Date.now()
+  const deadline = began + deadlineMs
   let last: unknown
   for (;;) {
+    const attemptBegan = Date.now()
     try {
       const value = await check()
       if (value !== undefined && value !== false) return value
@@ -70,9 +77,14 @@ export async function eventually<T>(
       last = error
     }
     if (Date.now() > deadline) {
-      throw new Error(`not within ${deadlineMs} ms: ${what}`, last === undefined ? undefined : { cause: last })
+      throw new WaitTimeoutError(
+        `not within ${deadlineMs} ms: ${what}`,
+        last === undefined ? undefined : { cause: last },
+      )
     }
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    // A check that starts kubectl would otherwise keep a core busy. The pause grows, so that a short wait stays short.
+    const pauseMs = Math.min(4 * (Date.now() - attemptBegan), (Date.now() - began) / 3, 1_000)
+    await new Promise((resolve) => setTimeout(resolve, Math.max(50, pauseMs)))
   }
 }
 

@@ -4,6 +4,8 @@
  * - No workload has fewer ready pods than its budget requires.
  * - At most a minority of the machines that run etcd is down.
  */
+import { deepStrictEqual } from 'node:assert'
+import { onTestFinished } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES, type Node } from '../../../src/api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../../../src/api/builtin/pod.ts'
@@ -51,6 +53,8 @@ export async function startNodeInvariants(
     order: [],
     counts: { events: 0 },
   }
+  // A test that times out never reaches its own assertion, and must not pass for a flaky one.
+  onTestFinished(() => deepStrictEqual(seen.violations, []))
   const stopping = new AbortController()
   const { signal } = stopping
   const running = [

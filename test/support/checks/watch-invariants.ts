@@ -4,6 +4,7 @@
  * also compares it with the writes, and `WatchInvariants` tracks the watches of a whole suite.
  */
 
+import { fail } from 'node:assert'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { KubeClient, WatchEvent, WatchOptions } from '../../../src/kube/client/client.ts'
@@ -252,7 +253,7 @@ export class WatchInvariants {
   /** Throws if there was any violation. Call it at the end of a suite. */
   enforce(): void {
     const broken = this.broken()
-    if (broken.length > 0) throw new Error(`watches violated an invariant:\n${broken.join('\n')}`)
+    if (broken.length > 0) fail(`watches violated an invariant:\n${broken.join('\n')}`)
   }
 }
 

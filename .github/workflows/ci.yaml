@@ -1,0 +1,70 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/set-up
+        with:
+          cache: test
+      - run: npm test -- --oldest-node --no-skips
+
+  # The runners have cgroup v2, so these jobs skip the cluster tier and say so in their last line.
+  shard:
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The upgrade tests build earlier releases.
+          fetch-depth: 0
+      - uses: ./.github/actions/set-up
+        with:
+          cache: shard-${{ matrix.shard }}
+      # Ubuntu's package of Chromium only installs a snap, so the tests get the runner's own browser.
+      - run: test -x /usr/bin/chromium || sudo ln -s /usr/bin/google-chrome /usr/bin/chromium
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - if: always()
+        run: sudo chown -R "$USER" "$XDG_CACHE_HOME"
+
+  kind:
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/set-up
+        with:
+          cache: kind
+      - name: Create a cluster with three workers
+        run: |
+          kind create cluster --kubeconfig "$RUNNER_TEMP/kind.yaml" --wait 5m --config - <<'END'
+          kind: Cluster
+          apiVersion: kind.x-k8s.io/v1alpha4
+          nodes: [{role: control-plane}, {role: worker}, {role: worker}, {role: worker}]
+          END
+      - name: Run the cluster files that switch no node
+        run: >-
+          sudo --preserve-env env "PATH=$PATH" "KOBE_TEST_CLUSTER=$RUNNER_TEMP/kind.yaml"
+          npm run test:cluster -- --no-skips backends/ host.test
+      - if: always()
+        run: sudo chown -R "$USER" "$XDG_CACHE_HOME"

@@ -1,0 +1,37 @@
+/** What earlier runs in this checkout leave for later ones. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Result } from './reporter.ts'
+import type { ToolReasons } from './skips.ts'
+import { ROOT } from './tiers.ts'
+
+export interface Run {
+  readonly results: readonly Result[]
+  readonly missingTools: ToolReasons
+  readonly seconds: number
+}
+
+const pathOf = (name: string): string => join(ROOT, '.cache', `${name}.json`)
+
+function write(name: string, value: unknown): void {
+  mkdirSync(join(ROOT, '.cache'), { recursive: true })
+  writeFileSync(pathOf(name), JSON.stringify(value))
+}
+
+export const saveLastRun = (run: Run): void => write('last-run', run)
+
+export const readLastRun = (): Run => JSON.parse(readFileSync(pathOf('last-run'), 'utf8'))
+
+/** The files and checks that failed and have not passed since. */
+export const readFailed = (): string[] =>
+  existsSync(pathOf('failed')) ? JSON.parse(readFileSync(pathOf('failed'), 'utf8')) : []
+
+/** `started` holds the files and checks of the run. A failure that belongs to none of them counts for all. */
+export function saveFailed(results: readonly Result[], started: readonly string[]): void {
+  const failed = new Set(readFailed())
+  // The test that failed may be among the skipped ones.
+  for (const { name, skipped } of results) if (skipped.length === 0) failed.delete(name)
+  for (const { name } of results.filter(({ failures }) => failures.length > 0))
+    for (const one of started.includes(name) ? [name] : started) failed.add(one)
+  write('failed', [...failed])
+}

@@ -1,0 +1,54 @@
+/** The end of a run's log. */
+
+import type { Run } from './history.ts'
+import { releaseAdvice, releaseStandings } from './release-parts.ts'
+import type { Result } from './reporter.ts'
+import type { Request } from './request.ts'
+import { flakyNotices } from './second-chance.ts'
+import { acceptedSkips, explainSkip, toolsOf } from './skips.ts'
+
+/** Prints why tests were skipped, and returns a failure for each file whose skips the command does not accept. */
+function reportSkips({ results, missingTools }: Run, request: Request): string[] {
+  if (request.testNamePattern !== undefined) return []
+  // A hook that fails also skips its tests.
+  const files = results.filter(({ skipped, failures }) => skipped.length > 0 && failures.length === 0)
+  return files.flatMap(({ name, skipped }) => {
+    const { why, isAccepted } = explainSkip(toolsOf(name), missingTools, acceptedSkips())
+    console.log(`SKIPPED ${skipped.length} in ${name} (${why})`)
+    const what = `${name}: skipped "${skipped[0]}" (${why})`
+    if (request['no-skips']) return `${what}; --no-skips accepts no skip`
+    const isStrict = ['ci', 'release'].includes(request.command)
+    return isStrict && !isAccepted ? `${what}; scripts/tests/skips.ts does not accept that` : []
+  })
+}
+
+function printSlowest(results: readonly Result[]): void {
+  const column = (seconds?: number): string => (seconds === undefined ? '' : `${seconds.toFixed(1)} s`).padStart(10)
+  console.log('\nSlowest files and checks, with wall and processor time:')
+  for (const { name, seconds, cpuSeconds } of results.toSorted((a, b) => b.seconds - a.seconds).slice(0, 10))
+    console.log(`${column(seconds)}${column(cpuSeconds)}  ${name}`)
+}
+
+function printNotices({ command, since }: Request): void {
+  if (command === 'ci') console.log(releaseAdvice(since))
+  if (command === 'release') console.log(releaseStandings())
+  for (const notice of flakyNotices()) console.log(`\n${notice}`)
+}
+
+/** Prints the summary and returns the exit code. */
+export function summarise(run: Run, request: Request): number {
+  const { results, seconds } = run
+  const total = (count: (result: Result) => number): number => results.reduce((sum, result) => sum + count(result), 0)
+  const [passed, skipped] = [total(({ passed }) => passed), total(({ skipped }) => skipped.length)]
+  printSlowest(results)
+  console.log(`\n${seconds.toFixed(0)} s in all`)
+  const failures = [...results.flatMap((result) => result.failures), ...reportSkips(run, request)]
+  const isNothingLeft = results.length === 0 && (request.failed || request.resume)
+  if (isNothingLeft) console.log('No test of this command is left to run.')
+  else if (passed === 0 && failures.length === 0) failures.push('no test ran')
+  printNotices(request)
+  for (const text of failures) console.log(`\nFAILED ${text}`)
+  if (results.some(({ failures }) => failures.length > 0)) console.log('\nAdd --failed to run only what failed.')
+  console.log(`\n${passed} passed, ${failures.length} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
+  return failures.length === 0 ? 0 : 1
+}

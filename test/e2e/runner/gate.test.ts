@@ -1,0 +1,173 @@
+/** `.ci/run` and the test commands, in a small repository that has the real runner and tests that fail on purpose. */
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { actionlintPath } from '../../../scripts/assets/actionlint.ts'
+import { sharedCache } from '../../../scripts/assets/cache.ts'
+import { needs } from '../../support/needs.ts'
+import { NODE, ok, ROOT, run } from '../../support/run.ts'
+
+const COPIED = [
+  '.ci',
+  '.gitignore',
+  'package.json',
+  'vitest.config.ts',
+  'scripts',
+  'src/base',
+  'src/version.ts',
+  'test/support/run.ts',
+]
+const WRONG = `test('t', () => expect(isFirst).toBe(false))`
+const WAITS = `test('t', () => { console.log('run', runs); return until('it is steady', () => !isFirst, 1) })`
+const PASSES = `test('t', () => {})`
+
+/** Each file has a name and its tests. They can read `runs` and `isFirst`. */
+async function createRepository(files: Record<string, string>) {
+  const dir = mkdtempSync(join(tmpdir(), 'kobe-gate-'))
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+  const write = (path: string, text: string) => {
+    mkdirSync(dirname(join(dir, path)), { recursive: true })
+    writeFileSync(join(dir, path), text)
+  }
+  for (const path of COPIED)
+    cpSync(join(ROOT, path), join(dir, path), { recursive: true, filter: (from) => !from.endsWith('.test.ts') })
+  symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'))
+  mkdirSync(join(dir, '.cache', 'kobe'), { recursive: true })
+  symlinkSync(sharedCache('.'), join(dir, '.cache', 'kobe', 'assets'))
+  write('scripts/setup.js', '')
+  write('scripts/tests/release-passes.json', '{}')
+  write('src/linted.ts', 'export const one = 1\n')
+  const lint = `{ lint: ['biome', 'lint', 'src/linted.ts'] }`
+  write('scripts/tests/checks.ts', `export const STATIC_CHECKS = ${lint}, DECLARATIONS_CHECK = {}`)
+  const counter = (name: string) => join(dir, '.cache', name.replaceAll('/', '-'))
+  for (const [name, tests] of Object.entries(files))
+    write(
+      `test/${name}.test.ts`,
+      `import { appendFileSync, statSync } from 'node:fs'
+      import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+      import { until } from '${dir}/test/support/run.ts'
+      appendFileSync('${counter(name)}', '.')
+      const runs = statSync('${counter(name)}').size, isFirst = runs === 1
+      ${tests}`,
+    )
+  const git = 'git -c user.name=test -c user.email=test@example.com -c commit.gpgSign=false'
+  const commit = async () =>
+    (
+      await ok('sh', ['-ec', `git init -q; git add .; ${git} commit -q --allow-empty -m next; git rev-parse HEAD`], {
+        cwd: dir,
+      })
+    ).slice(0, 8)
+  await commit()
+  const options = { cwd: dir, env: { XDG_CACHE_HOME: join(dir, '.cache'), NODE_OPTIONS: '' }, timeoutMs: 200_000 }
+  const execute = async (program: string, args: string[]) => {
+    const { code, stdout, stderr } = await run(program, args, options)
+    return { code, log: stdout + stderr, last: stdout.trim().split('\n').at(-1) }
+  }
+  return {
+    dir,
+    write,
+    commit,
+    head: await commit(),
+    runs: () => Object.keys(files).map((name) => (existsSync(counter(name)) ? readFileSync(counter(name)).length : 0)),
+    ci: (...args: string[]) => execute('bash', ['.ci/run', ...args]),
+    command: (...args: string[]) => execute(NODE, ['scripts/tests/index.ts', ...args]),
+  }
+}
+
+test('a lint error ends the gate before the e2e tier', async () => {
+  const repository = await createRepository({ 'e2e/a': PASSES })
+  repository.write('src/linted.ts', 'debugger\n')
+  const log = expect.stringMatching(/FAILED lint: .*noDebugger/)
+  expect(await repository.ci()).toEqual({ code: 1, log, last: '0 passed, 1 failed' })
+  expect(repository.runs()).toEqual([0])
+})
+
+test('a wait and a set-up that fail once pass the gate, and the machine reports them until their logs are deleted', async () => {
+  const setUp = `beforeEach(() => { if (isFirst) throw new Error('the port is taken') }); ${PASSES}`
+  const repository = await createRepository({ 'e2e/a': WAITS, 'e2e/b': setUp, 'e2e/c': PASSES })
+  const { log, ...result } = await repository.ci()
+  // The lint check of `npm test` counts too.
+  expect(result, log).toEqual({ code: 0, last: '4 passed, 0 failed' })
+  expect(repository.runs()).toEqual([3, 3, 1])
+  expect(log).toMatch(/FLAKY test\/e2e\/a.test.ts failed .*not within 1 ms: it is steady.*run 1\n/s)
+  expect(log).toMatch(/FLAKY test\/e2e\/b.test.ts failed .*the port is taken/s)
+  const notices = async () => (await repository.command('unit', '--failed')).log.match(/^FLAKY /gm) ?? []
+  expect(await notices()).toHaveLength(2)
+  for (const path of globSync(join(repository.dir, '.cache/kobe/flaky/*'))) rmSync(path)
+  expect(await notices()).toEqual([])
+})
+
+test.for<[string, Record<string, string>, number[]]>([
+  ['a wrong value, although it would pass the next time', { 'e2e/a': WRONG }, [1]],
+  ['a wait, and then a violated invariant', { 'e2e/a': `${WAITS}; afterAll(() => expect(isFirst).toBe(false))` }, [1]],
+  ['a third file', { 'e2e/a': WAITS, 'e2e/b': WAITS, 'e2e/c': WAITS }, [1, 1, 1]],
+  ['a file of another tier', { 'proofs/a': WAITS }, [1]],
+  [
+    'a wait beside an unhandled error',
+    { 'e2e/a': WAITS, 'e2e/b': `test('t', () => { Promise.reject(new Error('lost')) })` },
+    [1, 1],
+  ],
+  [
+    'a file that fails again in its last run',
+    { 'e2e/a': `test('t', () => expect.poll(() => runs, { timeout: 100 }).toBe(2))` },
+    [3],
+  ],
+])('the gate fails with %s', async ([, files, runs]) => {
+  const repository = await createRepository(files)
+  const { code, log } = await repository.ci('--shard', '1/1')
+  expect({ code, runs: repository.runs() }, log).toEqual({ code: 1, runs })
+  expect(log).not.toContain('FLAKY')
+})
+
+test('a file that the last commit changed gets no second chance', async () => {
+  const repository = await createRepository({ 'e2e/a': WAITS })
+  repository.write('test/e2e/a.test.ts', `${readFileSync(join(repository.dir, 'test/e2e/a.test.ts'))}\n`)
+  await repository.commit()
+  expect(await repository.ci('e2e/a')).toMatchObject({
+    code: 1,
+    log: expect.stringContaining('changed by the last commit'),
+  })
+  expect(repository.runs()).toEqual([1])
+})
+
+test('other commands give no second chance; --failed runs what failed, and --repeat ends at a failure', async () => {
+  const third = `test('t', () => expect(runs).not.toBe(3)); test.skip('s', () => {})`
+  const { command, runs } = await createRepository({ 'e2e/a': WAITS, 'e2e/b': third })
+  expect((await command('suites')).last).toBe('1 passed, 1 failed, 1 skipped')
+  expect((await command('suites', '--failed')).last).toBe('1 passed, 0 failed')
+  expect((await command('suites', '--failed')).log).toContain('No test of this command is left to run.')
+  const repeated = await command('suites', 'b', '--repeat', '5', '--no-skips')
+  expect(repeated).toMatchObject({ code: 1, log: expect.stringContaining('--no-skips accepts no skip') })
+  expect(runs()).toEqual([2, 3])
+})
+
+test('the release tier resumes with the parts that failed or changed', async () => {
+  const { command, runs, head, write, commit } = await createRepository({
+    'release/k3s/a': PASSES,
+    'release/capi/a': WRONG,
+  })
+  const { log } = await command('release')
+  expect(log).toContain(`k3s         last passed at ${head}, and is unchanged`)
+  expect(log).toContain('capi        has no recorded pass')
+  expect((await command('release', '--resume')).code).toBe(0)
+  expect(runs()).toEqual([1, 2])
+  write('src/backends/k3s/new.ts', '')
+  const next = await commit()
+  expect((await command('release', '--resume')).log).toContain(`k3s         last passed at ${next}`)
+  expect(runs()).toEqual([2, 2])
+})
+
+test.runIf(needs('actionlint'))('actionlint accepts the workflow', async () => {
+  expect(await ok(actionlintPath(), ['.github/workflows/ci.yaml'], { cwd: ROOT })).toBe('')
+})
