@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/harness/kobe.ts'
+import { poolSettled } from '../../support/harness/pool-settled.ts'
 import { needs } from '../../support/needs.ts'
 import { KUBECTL, type Result, ROOT, type Running, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -162,7 +163,7 @@ describe('a machine that does not cooperate', () => {
       expect(readFileSync(data).equals(garbage)).toBe(true)
       writeFileSync(data, original)
       const again = await kobe.up()
-      expect(await kobe.cliOk('status')).toMatch(/ci-small +Healthy +2/)
+      await poolSettled(kobe, 'ci-small', { ready: 2 })
       again.child.kill('SIGINT')
       await again.exited
     },

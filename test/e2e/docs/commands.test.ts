@@ -3,9 +3,9 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { opensshProgram } from '../../../scripts/assets/openssh.ts'
-import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { blocksOf, commandsIn, RUN_IN_ORDER } from '../../support/harness/manual.ts'
+import { poolSettled } from '../../support/harness/pool-settled.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, NODE, ok, ROOT, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -90,7 +90,8 @@ describe.runIf(needs('kubectl', 'openssh')).each(RUN_IN_ORDER)('%s', (document) 
     const output = await shell(command)
     if (document === 'README.md' && command.includes('with-lease'))
       expect(withoutAges(output)).toEqual(withoutAges(printedInReadme))
-    if (command.includes('patch clusterpool')) await settled()
+    // The next command is typed when the pool is at rest again.
+    if (command.includes('patch clusterpool')) await poolSettled(kobe, 'ci-small', { ready: 2 })
   })
 
   /** Machines that are as quick as the test is impatient, and an operation to look at. */
@@ -102,20 +103,5 @@ describe.runIf(needs('kubectl', 'openssh')).each(RUN_IN_ORDER)('%s', (document) 
       (await kobe.cliOk('cluster', 'list')).includes('Running'),
     )
     if (document.includes('runbook')) await kobe.cliOk('node', 'rollout', 'demo')
-  }
-
-  /** The next command is typed when the pool is at rest again. */
-  async function settled(): Promise<void> {
-    // The counts alone look the same before an upgrade begins, and between two of its steps.
-    const get = ['--kubeconfig', kobe.hostKubeconfig, '-n', 'kobe-system', 'get']
-    const version = await ok(KUBECTL, [...get, 'clusterpool', 'ci-small', '-o=jsonpath={.spec.cluster.version}'])
-    const ofReady = '-o=jsonpath={.items[?(@.status.phase=="Ready")].status.createdWith.cluster.version}'
-    await eventually('the Ready members have the version of the pool', 60_000, async () => {
-      const versions = await ok(KUBECTL, [...get, 'clusterinstance', `-l=${Label.pool}=ci-small`, ofReady])
-      return versions.split(' ').every((one) => one === version)
-    })
-    await eventually('the pool is warm', 60_000, async () =>
-      /ci-small +Healthy +2 +\d+ +0 +0/.test(await kobe.cliOk('pools')),
-    )
   }
 })

@@ -3,6 +3,7 @@ import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { poolSettled } from '../../support/harness/pool-settled.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, type Running, run, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -85,6 +86,7 @@ describe.runIf(needs('kubectl'))('a new user', () => {
   }
 
   test('sees the endpoint and a warm pool in `kobe status`', async () => {
+    await poolSettled(kobe, 'ci-small', { ready: 2, leased: 0 })
     const text = await kobe.cliOk('status')
     say('kobe status', text)
     expect(text).toMatch(/ci-small +Healthy +2 +0/)

@@ -3,8 +3,9 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/harness/kobe.ts'
+import { poolSettled } from '../../support/harness/pool-settled.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually, kubectl, run } from '../../support/run.ts'
+import { kubectl, run } from '../../support/run.ts'
 
 describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
   let kobe: TestKobe
@@ -61,8 +62,7 @@ describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
       ].join('\n'),
     )
     await kubectl(kobe.hostKubeconfig, ['apply', '-f', file], { env: kobe.env })
-    const warm = () =>
-      eventually('five warm members', 40_000, async () => /many +Healthy +5 +0/.test(await kobe.cliOk('pools')))
+    const warm = () => poolSettled(kobe, 'many', { ready: 5, leased: 0 })
     await warm()
     const lease = await kobe.json<{ id: string; kubeconfigPath: string }>('lease', 'many')
     expect(await kubectl(lease.kubeconfigPath, ['version'], { env: kobe.env })).toContain('v1.35.0')
