@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
+import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { type Change, createInformer } from '../../../src/kube/cache/informer.ts'
@@ -98,6 +99,7 @@ test('one idempotency key, 50 times in parallel, gives one lease; also after a r
   const ids = new Set(answers.map(({ body }) => body.id))
   expect(ids.size).toBe(1)
   await operator.kill()
+  await endTerm()
   operator = await kobe.start()
   const again = await eventually('the new process serves', 40_000, async () => {
     const answer = await ask('1h')
@@ -114,15 +116,24 @@ test('operators killed at any moment bind no member twice and lose no lease', { 
   const random = seededRandom(20_261_130)
   await kobe.makePool('killed', { scaling: { minReady: 20, maxClusters: 60 } })
   await kobe.untilReady('killed', 20, 90_000)
+  const leases = createInformer(kobe.client, CLUSTER_LEASES, { namespace: NAMESPACE })
+  await leases.start(end.signal)
   for (let round = 0; round < rounds; round += 1) {
     const standby = await kobe.start()
-    const asked = times(20, async (index) => {
-      await new Promise((resolve) => setTimeout(resolve, random() * 500))
-      return await postUntilAnswered(standby, `round-${round}-${index}`)
+    // A lease changes at least twice until it is bound, so some of the 20 are still on their way.
+    const killAfter = 1 + Math.floor(random() * 39)
+    const earlier = new Set(leases.list().map(({ metadata }) => metadata.uid))
+    const isNew = ({ metadata }: ClusterLease) => !earlier.has(metadata.uid)
+    const moment = Promise.withResolvers<ClusterLease[]>()
+    let changed = 0
+    const stopWatching = leases.on(({ object }) => {
+      if (isNew(object) && ++changed === killAfter) moment.resolve(leases.list().filter(isNew))
     })
-    const killAfter = Math.round(random() * 700)
-    await new Promise((resolve) => setTimeout(resolve, killAfter))
+    const asked = times(20, (index) => postUntilAnswered(standby, `round-${round}-${index}`))
+    const atKill = await moment.promise
     await operator.kill()
+    stopWatching()
+    expect(atKill.filter(({ status }) => status?.phase === 'Bound').length).toBeLessThan(20)
     operator = standby
     // The first round waits for the dead leader's term to run out, which takes 15 seconds.
     if (round > 0) await endTerm()
@@ -130,7 +141,7 @@ test('operators killed at any moment bind no member twice and lose no lease', { 
     expect(new Set(ids).size).toBe(20)
     const clusters = await Promise.all(ids.map((id) => untilBound(operator, id)))
     expect(new Set(clusters).size).toBe(20)
-    say(`killed after ${killAfter} ms: 20 leases on 20 clusters`)
+    say(`killed after ${killAfter} changes: 20 leases on 20 clusters`)
     await Promise.all(ids.map((id) => operator.call('DELETE', `/v1/leases/${id}`)))
   }
   const history = createPoolHistory()

@@ -1,6 +1,11 @@
 /** The operator is killed and started again; clusters and leases go on. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
+import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
+import { createInformer } from '../../../src/kube/cache/informer.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
+import { poolSettled } from '../../support/harness/pool-settled.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, type Running } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -34,9 +39,7 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
   test('then a new start: same clusters, same leases, still usable', async () => {
     const lease = await kobe.json<Lease>('lease', 'ci-small')
     await kubectl(lease.kubeconfigPath, ['create', 'namespace', 'kept'], { env: kobe.env })
-    await eventually('the pool is warm again', 40_000, async () =>
-      /ci-small +Healthy +2 +1/.test(await kobe.cliOk('status')),
-    )
+    await poolSettled(kobe, 'ci-small', { ready: 2, leased: 1 })
     const before = await uids()
     await kill9()
     say('killed; starting again')
@@ -49,21 +52,41 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
   })
 
   test('at several moments of a lease: nothing is lost and nothing is doubled', async () => {
-    for (const delayMs of [0, 20, 60, 150]) {
-      const asking = kobe.cli('lease', 'ci-small', '--no-wait', '-o', 'json')
-      await new Promise((resolve) => setTimeout(resolve, delayMs))
-      await kill9()
-      const answer = await asking
+    await using cleanup = new AsyncDisposableStack()
+    const client = cleanup.adopt(createKubeClient({ kubeconfigPath: kobe.hostKubeconfig }), (it) => it.close())
+    const leases = createInformer(client, CLUSTER_LEASES)
+    await leases.start(cleanup.adopt(new AbortController(), (it) => it.abort()).signal)
+    const live = () =>
+      leases.list().filter(({ status }) => status?.phase !== 'Released' && status?.phase !== 'Recycling')
+
+    /** Kills the operator as soon as a watch shows the moment, starts it again, and returns the lease's name. */
+    async function killWhen(isMoment: (lease: ClusterLease) => boolean, ...command: string[]): Promise<string> {
+      let seen: string | undefined
+      const stopWatching = leases.on(({ object }) => {
+        if (seen !== undefined || !isMoment(object)) return
+        seen = object.metadata.name
+        running.child.kill('SIGKILL')
+      })
+      await kobe.cli(...command)
+      const name = await eventually('the watch shows the moment', 40_000, async () => seen)
+      stopWatching()
+      await running.exited
+      expect(running.child.signalCode).toBe('SIGKILL')
       running = await kobe.up()
-      if (answer.code === 0) {
-        const { id }: Lease = JSON.parse(answer.stdout)
-        await eventually(`${id} is bound`, 40_000, async () => {
-          const leases = await kobe.json<{ id: string; phase: string }[]>('list')
-          return leases.find((lease) => lease.id === id)?.phase === 'Bound'
-        })
-      }
-      await releaseAll()
-      await expectSettled()
+      return name
+    }
+
+    const earlier: string[] = []
+    for (const isMoment of [() => true, ({ status }: ClusterLease) => status?.phase === 'Bound']) {
+      const isNew = (lease: ClusterLease) => !earlier.includes(lease.metadata.name) && isMoment(lease)
+      const id = await killWhen(isNew, 'lease', 'ci-small', '--no-wait')
+      earlier.push(id)
+      await expect
+        .poll(live, { timeout: 40_000 })
+        .toMatchObject([{ metadata: { name: id }, status: { phase: 'Bound' } }])
+      await killWhen(({ metadata, status }) => metadata.name === id && status?.phase === 'Released', 'release', id)
+      await poolSettled(kobe, 'ci-small', { ready: 2, leased: 0 })
+      expect(live()).toEqual([])
     }
   })
 
@@ -78,17 +101,4 @@ describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
     )
     expect(seen).toContain('kept')
   })
-
-  async function releaseAll(): Promise<void> {
-    for (const { id } of await kobe.json<Lease[]>('list')) await kobe.cliOk('release', id)
-  }
-
-  async function expectSettled(): Promise<void> {
-    await eventually('two warm members and nothing else', 40_000, async () => {
-      const items: { status?: { phase?: string } }[] = JSON.parse(
-        await host('get', 'clusterinstance', '-n', 'kobe-system', '-o', 'json'),
-      ).items
-      return items.length === 2 && items.every((item) => item.status?.phase === 'Ready')
-    })
-  }
 })

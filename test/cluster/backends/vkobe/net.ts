@@ -23,6 +23,7 @@ import {
   type VkobeWorld,
 } from '../../../support/harness/vkobe/world.ts'
 import { eventually, KUBECTL, ROOT, type Running, run, start } from '../../../support/run.ts'
+import { say } from '../../../support/say.ts'
 
 const GLIBC_LOOKUP = `require('dns').lookup(process.argv[1], { all: true }, (error, found) =>
   console.log(error ? error.code : found.map(({ address }) => address).join('\\n')))`
@@ -259,8 +260,16 @@ function copies(world: () => VkobeWorld, space: () => GuestNamespace): void {
     expect(await space().exec('client', 'sha256sum', '/scratch/large')).toContain(digestOf(sent))
     // Kubernetes itself can drop the end of a large download, in any cluster: a ping resets a connection that is closing.
     // kubectl then reports an error and exits, also with `--retries`. A download that it calls a success must be whole.
-    const download = () => space().kubectl(['cp', 'client:/scratch/large', received])
-    await eventually('kubectl downloads the file', 45_000, download)
+    // Only that error is repeated, and only twice, so that a fault of Kobe's relay still fails the test.
+    const download = (retries: number): Promise<string> =>
+      space()
+        .kubectl(['cp', 'client:/scratch/large', received])
+        .catch((error: Error) => {
+          if (retries === 0 || !/unexpected EOF|connection reset by peer|broken pipe/.test(error.message)) throw error
+          say(`The download is repeated: ${error.message}`)
+          return download(retries - 1)
+        })
+    await download(2)
     expect(digestOf(received)).toBe(digestOf(sent))
   })
 }

@@ -9,6 +9,7 @@ test('edits of a trigger supersede each other exactly once, although the operato
   await using world = await startRotationWorld({ size })
   await world.trigger('freeze', 'hold')
   const story = Promise.withResolvers<'over'>()
+  let deaths = 0
   const restarts = (async () => {
     for (let end: unknown; end !== 'over'; ) {
       const death = Promise.withResolvers<void>()
@@ -23,6 +24,7 @@ test('edits of a trigger supersede each other exactly once, although the operato
       })
       end = await Promise.race([story.promise, death.promise])
       await operator.stop()
+      if (end !== 'over') deaths += 1
     }
   })()
   try {
@@ -38,6 +40,8 @@ test('edits of a trigger supersede each other exactly once, although the operato
     expect((await world.client.list(NODE_OPERATIONS)).items).toHaveLength(2)
     expect((await world.cluster()).spec.nodeGroups.at(-1)?.settings.image).toBe('v3')
     expect(await world.images()).toEqual(['a:v1', 'b:v1'])
+    // Two operations were created, and one was superseded.
+    expect(deaths).toBeGreaterThanOrEqual(3)
   } finally {
     story.resolve('over')
     await restarts
