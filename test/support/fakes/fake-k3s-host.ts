@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { createServer as createHttpServer, type ServerResponse } from 'node:http'
 import { createServer, request, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import { createServer as createTcpServer } from 'node:net'
 import { stringify } from 'yaml'
 import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { SECRETS, SERVICES } from '../../../src/api/builtin/core.ts'
@@ -122,10 +123,19 @@ async function startFakeMember(client: KubeClient, member: string, guest: Server
   }
 }
 
-/** Listening on port 0 would pick a port outside the NodePort range. */
+/**
+ * Listening on port 0 would pick a port outside the NodePort range. A member does not listen all the time, so this process holds the next
+ * port as a lock until it exits.
+ */
 async function freeNodePort(listen: (port: number | undefined) => Promise<void>): Promise<number> {
-  const port = randomInt(30_000, 32_768)
+  const port = 30_000 + 2 * randomInt(1_384)
   try {
+    await once(
+      createTcpServer()
+        .listen(port + 1, '127.0.0.1')
+        .unref(),
+      'listening',
+    )
     await listen(port)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error
