@@ -32,8 +32,11 @@ const OPTIONS = {
 } as const
 
 const QUOTA = { services: '250', 'services.nodeports': '20' }
-/** Three serial specs make 100 pods only to see them collected, which would stall a small machine. Another needs 15 to run. */
-const QUOTAS = { shared: QUOTA, serial: { ...QUOTA, pods: '15' }, listed: QUOTA }
+/**
+ * Three serial specs make 100 pods only to see them collected, which would stall a small machine. Another needs 15 to run.
+ * The spec on endpoint latency makes 201 Services, beside those that earlier specs have left and the host has not removed yet.
+ */
+const QUOTAS = { shared: QUOTA, serial: { ...QUOTA, pods: '15', services: '450' }, listed: QUOTA }
 
 /** With their usual small requests, the members would get no more of a busy node than any of their pods. */
 const CPU = { shared: '600m', serial: '500m', listed: '20m' }
