@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
+import { createSecureContext, type SecureContext } from 'node:tls'
 import { unbracketed } from '../../base/unbracketed.ts'
 import { nodeHttp } from '../../net/node-http.ts'
 import { throughProxy } from '../../net/proxy-agent.ts'
@@ -15,6 +16,12 @@ interface OwnConnections {
   disconnect(): void
 }
 
+interface Identity {
+  readonly cert: string | undefined
+  readonly key: string | undefined
+  readonly secureContext?: SecureContext
+}
+
 export function createOwnConnections(connection: Connection, userAgent: string): OwnConnections {
   const base = new URL(connection.server)
   const module = base.protocol === 'http:' ? nodeHttp : https
@@ -23,10 +30,18 @@ export function createOwnConnections(connection: Connection, userAgent: string):
   const agent = connection.proxy
     ? throughProxy(new module.Agent({ keepAlive: true, timeout: 30_000 }), () => connection.proxy)
     : new module.Agent({ keepAlive: false })
+  // Parsing the certificates takes longer than the handshake, and every watch has a connection of its own.
+  let last: Identity | undefined
+  const identityOf = ({ cert, key, agent: given }: Credentials): Identity => {
+    // A context would override the TLS options of that agent.
+    if (given !== undefined) return { cert, key }
+    if (last === undefined || last.cert !== cert || last.key !== key)
+      last = { cert, key, secureContext: createSecureContext({ ...tls, cert, key }) }
+    return last
+  }
   return {
     open: (request, credentials, cancellation) =>
       new Promise((resolve, reject) => {
-        const { cert, key } = credentials
         const outgoing = module.request({
           host: unbracketed(base.hostname),
           port: base.port === '' ? undefined : base.port,
@@ -34,7 +49,7 @@ export function createOwnConnections(connection: Connection, userAgent: string):
           path: prefix + request.path,
           headers: headersOf(request, userAgent, credentials),
           agent: credentials.agent ?? agent,
-          ...(base.protocol === 'https:' ? { ...tls, cert, key } : {}),
+          ...(base.protocol === 'https:' ? { ...tls, ...identityOf(credentials) } : {}),
         })
         outgoing.on('response', (response) => {
           if (response.statusCode === 401) connection.rejected?.(credentials)
