@@ -67,8 +67,10 @@ describe.runIf(needs('kubectl'))('an upgrade of a pool of 4', () => {
       if (!calm || status.currentSpecHash === before) return undefined
       // A new hash is stored before the first member moves: only the members tell that the roll is over.
       const idle = (await instances()).filter((item) => item.status?.phase !== 'Leased')
-      const current = idle.filter((item) => item.status?.specHash === status.currentSpecHash)
-      return before === undefined || current.length === 4 ? status : undefined
+      const isCurrent = ({ status: it }: WatchedInstance) =>
+        it?.specHash === status.currentSpecHash && it.phase === 'Ready'
+      // With the surge, four members have the new template while the last old one is still there.
+      return before === undefined || (idle.length === 4 && idle.every(isCurrent)) ? status : undefined
     })
   }
 
