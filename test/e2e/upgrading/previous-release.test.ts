@@ -14,11 +14,11 @@ import { commandsUnder } from '../install/support.ts'
 const RELEASES = [
   { commit: '2a887e5', simulates: false, initialObjects: '' },
   { commit: '3a7d871', simulates: true, initialObjects: '' },
-  {
-    commit: 'c80f35c0',
+  ...['c80f35c0', '46461230'].map((commit) => ({
+    commit,
     simulates: true,
     initialObjects: 'node/simulated-1\nstorageclass.storage.k8s.io/standard\nendpoints/kubernetes\n',
-  },
+  })),
 ]
 
 /** Waits until the cluster has either simulated a failing Job, or has said that nothing runs it. */
