@@ -2,13 +2,14 @@
 import { X509Certificate } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { certificatesIn } from '../../../src/operator/tls/authority/authority.ts'
 import { issueFrom, isUsable } from '../../../src/operator/tls/serving-certificate.ts'
+import { refreshCertificatesEverySecond } from '../../support/harness/fast-refresh.ts'
 import { deployChart, NAMESPACE, startReplica } from '../../support/harness/helm.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { startRealPair } from '../../support/harness/real-pair.ts'
@@ -19,6 +20,9 @@ import { callApi, commandsUnder } from '../install/support.ts'
 
 const DAY_MS = 86_400_000
 const soon = <T>(what: string, check: () => Promise<T | false>) => eventually(what, 60_000, check)
+
+// The first test sets options of its own, and so keeps the real interval.
+beforeEach(refreshCertificatesEverySecond)
 
 function newKobe(): TestKobe {
   const kobe = createTestKobe()

@@ -1,12 +1,13 @@
 /** Operator processes with the chart's arguments and rights, on a real API server: certificates and what clients are told. */
 import { hostname } from 'node:os'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { issueFrom, isUsable } from '../../../src/operator/tls/serving-certificate.ts'
+import { refreshCertificatesEverySecond } from '../../support/harness/fast-refresh.ts'
 import { deployChart, NAMESPACE, startReplica } from '../../support/harness/helm.ts'
 import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { needs } from '../../support/needs.ts'
@@ -26,6 +27,8 @@ describe.runIf(needs('kubectl', 'kubernetes'))('stateless replicas', () => {
     client.close()
     await host.stop()
   })
+
+  beforeEach(refreshCertificatesEverySecond)
 
   const ref = (name: string) => ({ namespace: NAMESPACE, name })
   const value = async (name: string, key: string) => secretText(await client.get(SECRETS, ref(name)), key)!

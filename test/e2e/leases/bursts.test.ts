@@ -55,17 +55,6 @@ async function untilBound(from: FakeOperator, id: string): Promise<string> {
   })
 }
 
-test(`${BURST} parallel requests on ${BURST} warm members are all bound, none of them twice`, async () => {
-  await kobe.makePool('burst', { scaling: { minReady: BURST, maxClusters: BURST + 20 } })
-  await kobe.untilReady('burst', BURST, 150_000)
-  const clusters = await times(BURST, async () => {
-    const { status, body } = await post(operator, { profile: 'burst', ttl: '1h' })
-    expect(status).toBe(202)
-    return await untilBound(operator, body.id)
-  })
-  expect(new Set(clusters).size).toBe(BURST)
-})
-
 test('a cap of 3 against 100 parallel requests gives exactly 3 leases and 97 clean refusals; over two replicas too', async () => {
   const second = await kobe.start()
   await kobe.makePool('capped', { size: 5 })
@@ -144,10 +133,26 @@ test('operators killed at any moment bind no member twice and lose no lease', { 
     say(`killed after ${killAfter} changes: 20 leases on 20 clusters`)
     await Promise.all(ids.map((id) => operator.call('DELETE', `/v1/leases/${id}`)))
   }
+})
+
+// This comes late, because every operator that starts afterwards would have to reconcile its members.
+test(`${BURST} parallel requests on ${BURST} warm members are all bound, none of them twice`, async () => {
+  await kobe.makePool('burst', { scaling: { minReady: BURST, maxClusters: BURST + 20 } })
+  await kobe.untilReady('burst', BURST, 150_000)
+  const clusters = await times(BURST, async () => {
+    const { status, body } = await post(operator, { profile: 'burst', ttl: '1h' })
+    expect(status).toBe(202)
+    return await untilBound(operator, body.id)
+  })
+  expect(new Set(clusters).size).toBe(BURST)
+})
+
+test('no member was ever bound twice', () => {
   const history = createPoolHistory()
   for (const change of changes) history.record(change)
   expect(history.violations).toEqual([])
   for (const instances of history.bindings.values()) expect(instances).toHaveLength(1)
+  expect(history.bindings.size).toBeGreaterThanOrEqual(BURST)
 })
 
 async function endTerm(): Promise<void> {

@@ -5,7 +5,7 @@ import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, type Running, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
-const IDLE_SECONDS = 20
+const IDLE_SECONDS = 15
 
 interface Lease {
   id: string
@@ -60,14 +60,15 @@ describe.runIf(needs('kubectl')).concurrent('a lease with an idle timeout', () =
   test('lives while kubectl is run, and while a watch is open; without use it ends', async ({ onTestFinished }) => {
     const { kobe, lease, namespaces, untilIdle, working, watching } = await startKobe(onTestFinished)
     const used = await lease()
-    const stop = working(used, 5)
+    const stop = working(used, 3)
     const watched = await lease()
     const watch = watching(watched)
     // It is younger than the two, so when it goes they have lived for longer than their idle timeout.
     const unused = await lease()
     expect(await kobe.cliOk('list')).toMatch(new RegExp(`${unused.id} .*, ${IDLE_SECONDS}s unused`))
     await untilIdle(unused)
-    await seconds(40)
+    // Once more, so that both have needed several renewals.
+    await untilIdle(await lease())
     say(
       `${unused.id} went; kubectl was run ${(await stop()).count} times on ${used.id}, the watch of ${watched.id} is open`,
     )
@@ -85,10 +86,10 @@ describe.runIf(needs('kubectl')).concurrent('a lease with an idle timeout', () =
     await namespaces(used)
     running.child.kill('SIGKILL')
     await running.exited
-    await seconds(IDLE_SECONDS + 5)
+    await seconds(IDLE_SECONDS + 2)
     await kobe.up()
-    const stop = working(used, 5)
-    await seconds(IDLE_SECONDS * 1.5)
+    const stop = working(used, 3)
+    await untilIdle(await lease())
     const { count, last } = await stop()
     await untilIdle(used)
     const after = Math.round((performance.now() - last) / 1000)

@@ -1,6 +1,7 @@
 /** A leased cluster through `/connect`, with the real kubectl: what people do, for as long as they do it. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startStubGuest } from '../../support/fakes/stub-guest.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
@@ -18,43 +19,36 @@ interface Lease {
 describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
   let kobe: TestKobe
   let lease: Lease
+  let watch: Running
+  let silentForLongEnough: Promise<void>
 
   beforeAll(async () => {
     kobe = createTestKobe()
     await kobe.up()
     lease = await kobe.json<Lease>('lease', 'ci-small')
+    // Sockets need real time, which passes during the other tests.
+    watch = running(lease, 'get', 'configmaps', '-n', 'kube-public', '--watch', '-o', 'name')
+    await shows('early')
+    silentForLongEnough = delay(WATCH_SECONDS * 1000)
   })
-  afterAll(() => kobe.dispose())
+  afterAll(async () => {
+    watch?.child.kill()
+    await kobe.dispose()
+  })
 
   const guest = (...args: string[]) => kubectl(lease.kubeconfigPath, args, { env: kobe.env })
   const running = (of: Lease, ...args: string[]): Running =>
     start(KUBECTL, ['--kubeconfig', of.kubeconfigPath, ...args], { env: kobe.env })
-  const watching = async (of: Lease): Promise<Running> => {
-    const watch = running(of, 'get', 'configmaps', '-n', 'default', '--watch', '-o', 'name')
-    await eventually('the watch shows what is there', 40_000, async () => watch.output().includes('kube-root-ca.crt'))
-    return watch
+  /** Creates a ConfigMap in the namespace of the long watch, which no other test writes to, and waits for its event. */
+  const shows = async (name: string) => {
+    await guest('create', 'configmap', name, '-n', 'kube-public')
+    await eventually(`the watch shows ${name}`, 30_000, async () => watch.output().includes(`configmap/${name}`))
   }
 
   test('reads and writes', async () => {
     expect(await guest('get', 'namespaces', '-o', 'name')).toContain('namespace/default')
     await guest('create', 'configmap', 'small', '--from-literal=a=b')
     expect(await guest('get', 'configmap', 'small', '-o', 'jsonpath={.data.a}')).toBe('b')
-  })
-
-  test(`keeps a watch open (for ${WATCH_SECONDS} s) and shows what happens from its beginning to its end`, {
-    timeout: 240_000,
-  }, async () => {
-    const watch = await watching(lease)
-    const shows = async (name: string) => {
-      await guest('create', 'configmap', name)
-      await eventually(`the watch shows ${name}`, 30_000, async () => watch.output().includes(`configmap/${name}`))
-    }
-    await shows('early')
-    await new Promise((resolve) => setTimeout(resolve, WATCH_SECONDS * 1000))
-    expect(watch.child.exitCode).toBeNull()
-    await shows('late')
-    watch.child.kill()
-    await watch.exited
   })
 
   test('applies an object of 900 kB, on the server, and gets it back whole', async () => {
@@ -117,5 +111,11 @@ describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
       await stub.close()
       await kobe.cliOk('release', other.id)
     }
+  })
+
+  test(`keeps a silent watch open for ${WATCH_SECONDS} s, and then shows its next event`, async () => {
+    await silentForLongEnough
+    expect(watch.child.exitCode).toBeNull()
+    await shows('late')
   })
 })

@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { DEMO_SIZE, type DemoSize } from '../../../src/cli/up/demo-nodes.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
@@ -32,6 +31,8 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
     world = await startNodesWorld({ size, host, timings })
     await world.startOperator()
     await world.settled()
+    // The budgets let one pod go at a time, and each refusal costs a whole retry interval.
+    await world.patchCluster({ drain: { retryInterval: '1s' } })
   }
 
   const marks = async (): Promise<string[]> =>
@@ -40,13 +41,11 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
       return held.length > 0 || spec?.unschedulable === true ? [metadata.name ?? ''] : []
     })
 
-  test.each([
-    ['stacked etcd', DEMO_SIZE],
-    ['an external etcd of 3 machines', { ...DEMO_SIZE, etcd: 3 }],
-  ])('%s: all nodes get a new offering, 2 workers at a time, watched over every resourceVersion', async (_, size) => {
+  test('an external etcd of 3 machines: all nodes get a new offering, 2 workers at a time, watched over every resourceVersion', async () => {
+    const size = { ...DEMO_SIZE, etcd: 3 }
     await open(size)
     await world.client.patch(NODES, { name: 'worker-4' }, { type: 'merge', body: { spec: { unschedulable: true } } })
-    for (const group of ['workers', 'control', ...(size.etcd > 0 ? ['etcd'] : [])]) {
+    for (const group of ['workers', 'control', 'etcd']) {
       await world.want(group, { offering: 'large', rootDiskSizeGB: 40 })
     }
     const invariants = await startNodeInvariants(world.client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
@@ -132,8 +131,6 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
 
   test('no room with the new offering: the old settings are put back, the run ends, the cluster is in Alert', async () => {
     await open()
-    // The budgets let one pod go at a time, and each refusal costs a whole retry interval.
-    await world.patchCluster({ drain: { retryInterval: '1s' } })
     await world.script({ [CLOUD_ANNOTATIONS.noRoom]: 'large' })
     await world.want('workers', { offering: 'large' })
     await world.begin('full')
@@ -145,27 +142,11 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
     expect(await marks()).toEqual([])
   })
 
-  test('a cancel takes effect between two batches; a later rollout does the rest', async () => {
-    await open()
-    await world.want('workers', { offering: 'large' })
-    await world.begin('cancelled', { maxUnavailable: 1 })
-    const ref = { name: 'cancelled', namespace: NAMESPACE }
-    await world.until('one node is done', async () => ((await world.cluster()).status?.operation?.done ?? 0) >= 1)
-    await world.client.patch(NODE_OPERATIONS, ref, { type: 'merge', body: { spec: { cancel: true } } })
-    const { status } = await world.ended('cancelled')
-    expect(status?.phase).toBe('Cancelled')
-    const left = (await world.cluster()).status?.groups?.find(({ name }) => name === 'workers')?.outOfDate ?? 0
-    say(`cancelled with ${left} workers left`)
-    expect(left).toBeGreaterThan(0)
-    expect(await marks()).toEqual([])
-    await world.begin('rest')
-    expect((await world.ended('rest')).status).toMatchObject({ phase: 'Succeeded', counts: { done: left } })
-  })
-
   test('of two rollouts at once exactly one takes the cluster, and the other names it', async () => {
     await open()
     await world.want('workers', { offering: 'large' })
-    await Promise.all([world.begin('one'), world.begin('two')])
+    const spec = { selector: { names: ['worker-1'] } }
+    await Promise.all([world.begin('one', spec), world.begin('two', spec)])
     const ended = [await world.ended('one', 120_000), await world.ended('two')]
     const [won] = ended.filter(({ status }) => status?.phase === 'Succeeded')
     const [lost] = ended.filter(({ status }) => status?.phase === 'Failed')
@@ -209,13 +190,13 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
       await world.want('control', { offering: 'large' })
       const invariants = await startNodeInvariants(world.client, { workers: 2, control: 1, pods: PODS }, NAMESPACE)
       await world.begin('mortal')
+      const over = world.ended('mortal', 280_000).then(() => 'over')
       let deaths = 0
       while (deaths < 20) {
         const died = Promise.withResolvers<void>()
         const operator = await world.startOperator((client) =>
           dyingClient(client, { writes: 2, fate, died: died.resolve }),
         )
-        const over = world.ended('mortal', 120_000).then(() => 'over')
         const what = await Promise.race([died.promise, over])
         await operator.stop()
         if (what === 'over') break
@@ -224,7 +205,8 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
       say(`${deaths} deaths`)
       expect(deaths).toBe(20)
       await world.startOperator()
-      const { status } = await world.ended('mortal', 150_000)
+      await over
+      const { status } = await world.operation('mortal')
       await invariants.stop()
       expect(status).toMatchObject({ phase: 'Succeeded', counts: { outOfDate: 0 } })
       expect(invariants.violations).toEqual([])

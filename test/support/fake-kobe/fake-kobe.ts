@@ -17,7 +17,7 @@ import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/cli
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
 import { checkAnswer, committedCheck } from '../checks/answer-check.ts'
-import { eventually, NODE } from '../run.ts'
+import { eventually, NODE, ROOT } from '../run.ts'
 import { NAMESPACE, type OperatorFigures } from './figures.ts'
 
 export interface Answer {
@@ -60,8 +60,10 @@ export async function createFakeKobe(options: { readonly execArgv?: readonly str
   const dir = mkdtempSync(join(tmpdir(), 'kobe-fake-'))
   const kubeconfig = join(dir, 'host.kubeconfig')
   const children = new Set<ChildProcess>()
+  // Otherwise every process strips the types of a thousand sources again.
+  const env = { ...process.env, NODE_COMPILE_CACHE: join(ROOT, 'node_modules', '.cache', 'kobe-tests') }
   const launch = async (program: string, args: readonly string[], execArgv: readonly string[] = []) => {
-    const child = fork(join(import.meta.dirname, program), [...args], { execPath: NODE, execArgv: [...execArgv] })
+    const child = fork(join(import.meta.dirname, program), [...args], { execPath: NODE, execArgv: [...execArgv], env })
     children.add(child)
     child.once('exit', () => children.delete(child))
     return { child, hello: await messageOf<{ httpUrl: string }>(child, 'ready') }
