@@ -9,15 +9,22 @@ import { leaseVariables } from '../src/cli/dotenv.ts'
 import { reportFailure, reportKeeping } from '../src/cli/failure-report.ts'
 import { createLogProgress } from '../src/cli/progress.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
+import { keepLease, releaseAfterForks } from '../src/client/end-lease.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { accessOf, DEFAULT_IDLE_TIMEOUT, keepAlive } from '../src/client/keep-alive.ts'
-import { keepLease, releaseAfterForks, requestLease } from '../src/client/lease-cluster.ts'
+import { requestLease } from '../src/client/lease-cluster.ts'
 import { isProcessGone } from '../src/client/process-gone.ts'
 import { countDown } from '../src/client/retry.ts'
 import { contentOf, writePrivate } from '../src/client/save-file.ts'
 import type { ApiTarget } from '../src/client/transport.ts'
 import { parseCertificates, readUserFile } from '../src/client/user-file.ts'
-import { describeWait, type UsableLease, waitForLease } from '../src/client/wait-for-lease.ts'
+import {
+  adviceAfterTimeout,
+  describeWait,
+  outdatedWarning,
+  type UsableLease,
+  waitForLease,
+} from '../src/client/wait-for-lease.ts'
 import { type Environment, processEnv, readEnvironment } from '../src/config.ts'
 import { startLocalKobe, stopLocalKobe } from './local-kobe.ts'
 import { explain, type Runner } from './runner.ts'
@@ -38,6 +45,8 @@ interface Held {
 /** The `source` of a Kobe that was started for the job. */
 const LOCAL = 'this job'
 const REPORTED = 'reported'
+/** A job that was cancelled or timed out is killed soon. */
+const CANCELLED_REPORT_MS = 5_000
 const HELD = 'lease.json'
 /** What `keep` has noticed, one line each; and why the lease ended, if it did. */
 const [TROUBLE, LOSS] = ['trouble.txt', 'loss.txt']
@@ -70,7 +79,7 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const leftMs = countDown(waitTimeoutMs)
   const pool = runner.input('pool') ?? (await onlyPool(api, signal))
   const request = { pool, ttl: runner.input('ttl'), metadata: runner.metadata, idleTimeout, waitTimeoutMs, signal }
-  const { id } = await requestLease(api, request)
+  const { id } = await requestLease(api, { ...request, ...requestSwitches(runner) })
   const save = (held: Held) => writePrivate(join(folder, HELD), JSON.stringify(held))
   save({ ...settings, id })
   const bound = await awaitCluster(runner, api, id, { signal, timeoutMs: leftMs() })
@@ -84,7 +93,20 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const outputs = { kubeconfig, 'lease-id': id, cluster: bound.cluster_name ?? '', ...served }
   runner.publish(folder, { ...local, variables, outputs })
   runner.report('info', `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`)
+  const warning = outdatedWarning(bound)
+  if (warning !== undefined) runner.report('warning', warning)
 }
+
+const isOn = (runner: Runner, name: string): boolean => (runner.input(name)?.toLowerCase() ?? 'false') !== 'false'
+
+function requestSwitches(runner: Runner) {
+  const progress = logProgress(runner)
+  const onRetry = (error: KobeError): void => progress.show(`waiting - ${error.message}: ${error.why}`)
+  const waitForQuota = isOn(runner, 'wait-for-quota')
+  return { fresh: isOn(runner, 'fresh'), waitForQuota, ...(waitForQuota && { onRetry }) }
+}
+
+const logProgress = (runner: Runner) => createLogProgress({ write: (line) => runner.report('info', line.trimEnd()) })
 
 function durationOf(name: string, text: string): number {
   const ms = parseDuration(text)
@@ -131,7 +153,7 @@ function teamServer(runner: Runner, endpoint: string, env: Environment): ApiTarg
 
 /** A misspelt variable is empty, and a job whose pods only seem to run would be green. */
 function admitLocal(runner: Runner, tokenVariable: string | undefined): void {
-  if ((runner.input('require-endpoint')?.toLowerCase() ?? 'false') !== 'false')
+  if (isOn(runner, 'require-endpoint'))
     throw new KobeError('config', 'no endpoint is given, and require-endpoint is set', {
       fix: 'set the endpoint, and check the name of the variable or secret that holds it',
     })
@@ -158,12 +180,12 @@ async function onlyPool(api: KobeApi, signal: AbortSignal): Promise<string> {
 
 /** The post step releases the request if the wait fails. */
 async function awaitCluster(runner: Runner, api: KobeApi, id: string, limits: Parameters<typeof waitForLease>[2]) {
-  const progress = createLogProgress({ write: (line) => runner.report('info', line.trimEnd()) })
+  const progress = logProgress(runner)
   try {
     return await waitForLease(api, id, { ...limits, onWaiting: (waiting) => progress.show(describeWait(waiting)) })
   } catch (error) {
     if (!(error instanceof KobeError) || error.code !== 'timeout') throw error
-    throw new KobeError('timeout', error.message, { why: error.why, fix: 'allow a longer wait, or enlarge the pool' })
+    throw new KobeError('timeout', error.message, { why: error.why, fix: adviceAfterTimeout(error) })
   }
 }
 
@@ -194,7 +216,7 @@ export async function post(runner: Runner, folder: string): Promise<void> {
 async function finish(runner: Runner, folder: string, held: Held): Promise<void> {
   const api = connect(runner, held)
   for (const line of read(folder, TROUBLE).split('\n').filter(Boolean)) runner.report('warning', line)
-  const loss = read(folder, LOSS).trim() || (await findLoss(api, held))
+  const loss = read(folder, LOSS).trim() || (await findLoss(runner, api, held))
   const isKept = loss === undefined && (await afterFailure(runner, api, folder, held))
   rmSync(join(folder, HELD))
   if (isKept) return
@@ -211,25 +233,31 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
 export async function report(runner: Runner, folder: string, dir: string | undefined): Promise<void> {
   const bound = heldIn(folder)?.bound
   if (bound === undefined) return
-  await reportFailure(bound, dir, (line) => runner.report('info', line))
+  const stop = runner.input('job-status') === 'cancelled' ? AbortSignal.timeout(CANCELLED_REPORT_MS) : undefined
+  await reportFailure(bound, dir, (line) => runner.report('info', line), stop)
   writePrivate(join(folder, REPORTED), '')
 }
 
 /** Returns whether the cluster is kept. */
 async function afterFailure(runner: Runner, api: KobeApi, folder: string, held: Held): Promise<boolean> {
   const { id, bound, keepFor, target } = held
-  if (runner.input('job-status') !== 'failure' || bound === undefined) return false
+  const status = runner.input('job-status')
+  if ((status !== 'failure' && status !== 'cancelled') || bound === undefined) return false
   if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir)
-  if (keepFor === undefined) return false
+  if (keepFor === undefined || status === 'cancelled') return false
   const say = (line: string) => runner.report('warning', line)
   if (target.source !== LOCAL) return await reportKeeping(id, keepLease(api, id, keepFor), say)
   say(`${id} is not kept, because its Kobe ends with the job`)
   return false
 }
 
-async function findLoss(api: KobeApi, { bound, idleTimeoutMs }: Held): Promise<string | undefined> {
+async function findLoss(runner: Runner, api: KobeApi, { bound, idleTimeoutMs }: Held): Promise<string | undefined> {
   if (bound === undefined) return undefined
-  const alive = keepAlive(api, bound, { idleTimeoutMs, extend: false })
+  // `keep` may not have read the lease since the job's last step.
+  const onTrouble = (error: KobeError) => {
+    if (error.reason === 'ReplicaStopped') runner.report('warning', explain(error))
+  }
+  const alive = keepAlive(api, bound, { idleTimeoutMs, extend: false, onTrouble })
   try {
     await alive.check()
     return undefined

@@ -3,12 +3,14 @@
  * the server needs no storage. Nothing here throws, because that would hide the job's own failure.
  */
 import { join } from 'node:path'
+import { codeOf } from '../base/error-code.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { KobeError } from '../client/errors.ts'
 import { accessOf } from '../client/keep-alive.ts'
 import { targetOf } from '../client/probe-cluster.ts'
 import { exchange } from '../client/transport.ts'
-import { collect, type Guest, LIMITS } from '../diagnostics/collect.ts'
+import type { Guest } from '../diagnostics/bundle.ts'
+import { collect, LIMITS } from '../diagnostics/collect.ts'
 import { summarize } from '../diagnostics/summary.ts'
 import { bundleFiles, plainName, writeBundle } from './unpack-diagnostics.ts'
 import { UserError } from './user-error.ts'
@@ -19,17 +21,20 @@ interface Lease {
   readonly kubeconfig: string
 }
 
+/** When `stop` aborts, the report is written with what has been read by then. */
 export async function reportFailure(
   lease: Lease,
   dir: string | undefined,
   say: Say,
-  signal?: AbortSignal,
+  stop?: AbortSignal,
 ): Promise<void> {
   const logLines = dir === undefined ? undefined : LIMITS.logLines
   const start = new Date()
+  const late = new AbortController()
+  const timer = setTimeout(() => late.abort(), LIMITS.totalMs)
+  const deadline = AbortSignal.any([late.signal, ...(stop ? [stop] : [])])
   try {
-    const hasTime = () => Date.now() - start.getTime() < LIMITS.totalMs
-    const collected = await collect(guestOf(lease, signal), { maxBytes: LIMITS.maxBytes, logLines, hasTime })
+    const collected = await collect(guestOf(lease, deadline), { maxBytes: LIMITS.maxBytes, logLines, deadline })
     const { omitted } = collected
     const summary = [...summarize(collected), ...omitted.slice(0, 2).map((what) => `not read: ${what}`)]
     for (const line of summary) say(line)
@@ -39,7 +44,9 @@ export async function reportFailure(
     writeBundle(folder, bundleFiles({ ...head, ...collected }), true)
     say(`the cluster's objects, Events and logs are in ${folder}`)
   } catch (error) {
-    if (!signal?.aborted) say(`no report on ${lease.id} was made: ${withCause(error)}`)
+    say(`no report on ${lease.id} was made: ${withCause(error)}`)
+  } finally {
+    clearTimeout(timer)
   }
 }
 
@@ -59,15 +66,16 @@ const withCause = (error: unknown): string =>
     ? `${error.message} (${error.why})`
     : errorMessage(error)
 
-function guestOf(lease: Lease, signal: AbortSignal | undefined): Guest {
+function guestOf(lease: Lease, signal: AbortSignal): Guest {
+  const limits = { signal, timeoutMs: LIMITS.requestMs, maxResponseBytes: 4 << 20 }
   const target = targetOf(accessOf(lease))
   return async (path) => {
     try {
-      const { status, body } = await exchange(target, { method: 'GET', path, signal, timeoutMs: LIMITS.requestMs })
+      const { status, body } = await exchange(target, { method: 'GET', path, ...limits })
       return status === 200 ? { body } : { failure: `status ${status}` }
     } catch (error) {
       if (!(error instanceof KobeError)) throw error
-      return { failure: 'Unreachable' }
+      return { failure: codeOf(error.cause) === 'EMSGSIZE' ? 'TooLarge' : 'Unreachable' }
     }
   }
 }

@@ -47,6 +47,8 @@ export interface ApiRequest {
   readonly signal?: AbortSignal | undefined
   /** Inactivity timeout; default 90 s. */
   readonly timeoutMs?: number | undefined
+  /** A larger response fails, with a cause whose code is `EMSGSIZE`. Default 64 MiB. */
+  readonly maxResponseBytes?: number
 }
 
 export interface ApiResponse {
@@ -65,7 +67,7 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024
 
 /** Resolves for any status. Throws `KobeError` `unreachable` if there is no response, or the signal's reason on abort. */
 export const exchange = (target: ApiTarget, request: ApiRequest): Promise<ApiResponse> =>
-  transfer(target, request, readAnswer)
+  transfer(target, request, (incoming) => readAnswer(incoming, request.maxResponseBytes))
 
 /**
  * Like `exchange`, but streams a successful body to `onText`. Resolves when the server ends the response; a broken
@@ -129,13 +131,13 @@ async function send(
   }
 }
 
-async function readAnswer(incoming: IncomingMessage): Promise<ApiResponse> {
+async function readAnswer(incoming: IncomingMessage, maxBytes = MAX_ANSWER_BYTES): Promise<ApiResponse> {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of incoming as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     size += chunk.length
-    if (size > MAX_ANSWER_BYTES) throw new Error('the response is too large')
+    if (size > maxBytes) throw Object.assign(new Error('the response is too large'), { code: 'EMSGSIZE' })
   }
   return { ...headOf(incoming), body: parse(Buffer.concat(chunks).toString('utf8')) }
 }

@@ -3,7 +3,7 @@ import { KubeError } from '../kube/errors.ts'
 import { type CollectOptions, collect } from './collect.ts'
 import { redact } from './redact.ts'
 
-const OPTIONS: CollectOptions = { logLines: 10, maxBytes: 1_000_000, hasTime: () => true }
+const OPTIONS: CollectOptions = { logLines: 10, maxBytes: 1_000_000, deadline: new AbortController().signal }
 const pod = {
   metadata: {
     name: 'web',
@@ -25,22 +25,45 @@ const pod = {
   },
 }
 
-/** Answers by path without the query; others are empty lists. */
+/** Answers by path without the query; others are empty lists. A function gets the query. */
 function guest(answers: Record<string, unknown>) {
   const asked: string[] = []
   const read = async (path: string) => {
     asked.push(path)
-    const answer = answers[path] ?? answers[path.split('?')[0] ?? '']
+    const { pathname, searchParams } = new URL(path, 'https://guest')
+    const given = answers[pathname]
+    const answer = typeof given === 'function' ? given(searchParams) : given
     return answer instanceof KubeError ? { failure: answer.code } : { body: answer ?? { items: [] } }
   }
   return Object.assign(read, { asked })
+}
+
+const TOO_LARGE = new KubeError('TooLarge', 'too large')
+
+/** Serves a list in pages, as an API server does. A page of more than `mostItems` exceeds the client's limit. */
+const paged =
+  (all: readonly object[], mostItems = Number.POSITIVE_INFINITY) =>
+  (query: URLSearchParams) => {
+    const from = Number(query.get('continue'))
+    const to = from + Number(query.get('limit'))
+    const items = all.slice(from, to)
+    return items.length > mostItems ? TOO_LARGE : { items, metadata: to < all.length ? { continue: `${to}` } : {} }
+  }
+const events = (all: readonly { type: string; message?: string }[]) => (query: URLSearchParams) =>
+  paged(all.filter(({ type }) => (type === 'Warning') === (query.get('fieldSelector') === 'type=Warning')))(query)
+
+/** Like a kubelet, this goes back `tailLines` and then sends the first `limitBytes`. */
+const logOf = (lines: readonly string[]) => (query: URLSearchParams) => {
+  const tail = lines.slice(-Number(query.get('tailLines'))).join('\n')
+  const text = tail.slice(0, Number(query.get('limitBytes') ?? tail.length))
+  return text.length > 4 << 20 ? TOO_LARGE : text
 }
 
 describe('collect', () => {
   it('collects events, resources and the end of every log, and never reads Secrets or ConfigMaps', async () => {
     const cluster = guest({
       '/api/v1/pods': { items: [pod] },
-      '/api/v1/events': { items: [{ metadata: { name: 'e' }, message: 'failed' }] },
+      '/api/v1/events': events([{ type: 'Warning', message: 'failed' }]),
       '/api/v1/namespaces/shop/pods/web/log': 'last words\n',
     })
     const { resources, logs, omitted } = await collect(cluster, OPTIONS)
@@ -97,12 +120,44 @@ describe('collect', () => {
   })
 
   it('keeps the warnings among too many Events', async () => {
-    const [normal, warning] = ['a', 'b'].map((uid) => ({ metadata: { uid } }))
+    const cluster = guest({ '/api/v1/events': events([...Array(600).fill({ type: 'Normal' }), { type: 'Warning' }]) })
+    const { resources, omitted } = await collect(cluster, OPTIONS)
+    expect(resources['events']).toHaveLength(501)
+    expect(resources['events']?.[0]).toMatchObject({ type: 'Warning' })
+    expect(omitted).toEqual(['events: only the first 500'])
+  })
+
+  it.each([200, 16_000])(
+    'keeps the end of a log of 1,000 lines of %i bytes, and says that it was cut',
+    async (bytes) => {
+      const lines = [...Array(999).fill('x'.repeat(bytes)), 'fatal: no route to postgres://u:hunter2@db']
+      const cluster = guest({ '/api/v1/pods': { items: [pod] }, '/api/v1/namespaces/shop/pods/web/log': logOf(lines) })
+      const { logs, omitted } = await collect(cluster, { ...OPTIONS, logLines: 1000 })
+      expect(logs[1]?.text).toHaveLength(64 * 1024)
+      expect(logs[1]?.text).toMatch(/fatal: no route to postgres:\/\/\(left out\)@db$/)
+      expect(omitted).toContain('log of shop/web/app: only the last 64 KiB')
+    },
+  )
+
+  it('reads large objects in smaller pages, and no more of them than fit', async () => {
+    const large = Array(80).fill({ metadata: {}, spec: 'x'.repeat(200_000) })
     const cluster = guest({
-      '/api/v1/events': { items: [normal], metadata: { continue: 'x' } },
-      '/api/v1/events?limit=500&fieldSelector=type%3DWarning': { items: [warning] },
+      '/api/v1/nodes': paged(large, 3),
+      '/api/v1/services': paged(large, 0),
+      '/api/v1/pods': paged([pod]),
     })
-    expect((await collect(cluster, OPTIONS)).resources['events']).toMatchObject([warning, normal])
+    const { resources, omitted } = await collect(cluster, OPTIONS)
+    expect([resources['nodes']?.length, resources['pods']?.length]).toEqual([2, 1])
+    expect(cluster.asked.filter((path) => path.includes('nodes')).map((path) => /limit=(\d+)/.exec(path)?.[1])).toEqual(
+      ['10', '1', '10', '1', '10', '1'],
+    )
+    expect(omitted).toEqual(['nodes: the bundle has reached 500000 bytes', 'services: the response is too large'])
+  })
+
+  it('goes on after an object that is nested too deeply', async () => {
+    const deep = JSON.parse(`{"spec":${'['.repeat(50_000)}${']'.repeat(50_000)}}`)
+    const { resources, omitted } = await collect(guest({ '/api/v1/pods': { items: [deep, pod] } }), OPTIONS)
+    expect([resources['pods']?.length, omitted]).toEqual([1, ['pods: an object is nested too deeply']])
   })
 
   it('stops after two requests to an unreachable cluster', async () => {
@@ -114,14 +169,14 @@ describe('collect', () => {
   })
 
   it('stops at its time or size limit, and reports that', async () => {
-    const none = await collect(guest({}), { ...OPTIONS, hasTime: () => false })
+    const none = await collect(guest({}), { ...OPTIONS, deadline: AbortSignal.abort() })
     expect(none.omitted).toContain('events: the time was over')
     const many = {
       items: Array.from({ length: 50 }, (_, n) => ({ metadata: { name: `e${n}` }, message: 'x'.repeat(100) })),
     }
-    const bounded = await collect(guest({ '/api/v1/events': many }), { ...OPTIONS, maxBytes: 1000 })
-    expect(Buffer.byteLength(JSON.stringify(bounded.resources['events']))).toBeLessThan(1100)
-    expect(bounded.omitted).toEqual(['events: the bundle has reached 1000 bytes'])
+    const bounded = await collect(guest({ '/api/v1/nodes': many }), { ...OPTIONS, maxBytes: 1000 })
+    expect(Buffer.byteLength(JSON.stringify(bounded.resources['nodes']))).toBeLessThan(550)
+    expect(bounded.omitted).toEqual(['nodes: the bundle has reached 500 bytes'])
   })
 })
 

@@ -4,11 +4,12 @@
  */
 import type { KubeObject } from '../api/resource.ts'
 import { isBuiltinGroup } from '../base/builtin-group.ts'
-import { redact, redactCustom } from './redact.ts'
+import { plural } from '../base/plural.ts'
+import { Bundle, type BundleLimits, type Guest, sizeOf } from './bundle.ts'
+import { redact, redactCustom, redactText } from './redact.ts'
 
-/** The built-in resources to collect, most useful first, because the rest is dropped at a limit. Never Secrets or ConfigMaps. */
+/** The built-in resources to collect after Events, most useful first, because the rest is dropped at a limit. Never Secrets or ConfigMaps. */
 const RESOURCES: readonly (readonly [name: string, path: string])[] = [
-  ['events', '/api/v1/events'],
   ['nodes', '/api/v1/nodes'],
   ['pods', '/api/v1/pods'],
   ['namespaces', '/api/v1/namespaces'],
@@ -30,18 +31,14 @@ const RESOURCES: readonly (readonly [name: string, path: string])[] = [
 ]
 /** The limits of one bundle. The time is well below that which an ended lease waits for its diagnostics. */
 export const LIMITS = { totalMs: 25_000, requestMs: 5_000, maxBytes: 8 * 1024 * 1024, logLines: 1000 }
-const MAX_ITEMS = 500
+const MAX_KINDS = 1000
 const MAX_LOGS = 100
 /** The size limit for one log. */
 const LOG_BYTES = 64 * 1024
 
-export interface CollectOptions {
+export interface CollectOptions extends BundleLimits {
   /** The line limit for each log. Without it, no log is read. */
   readonly logLines: number | undefined
-  /** The size limit for the whole bundle, in bytes of JSON. */
-  readonly maxBytes: number
-  /** Returns false when the time limit is reached. */
-  hasTime(): boolean
 }
 
 interface PodLog {
@@ -60,33 +57,29 @@ export interface Collected {
   readonly skipped: readonly string[]
 }
 
-/** Reads a path of the cluster's API. The failure `Unreachable` means that no answer came. */
-export type Guest = (path: string) => Promise<{ readonly body?: unknown; readonly failure?: string }>
-
-interface CollectionState {
-  readonly guest: Guest
-  readonly options: CollectOptions
-  readonly resources: Record<string, object[]>
-  readonly logs: PodLog[]
-  readonly omitted: string[]
-  bytes: number
-  /** The cluster does not answer. */
-  silent: boolean
+/** One kind takes at most half of the space that is left, so that it cannot crowd out the other kinds and the logs. */
+export async function collect(guest: Guest, options: CollectOptions): Promise<Collected> {
+  const bundle = new Bundle(guest, options)
+  const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2)
+  const resources: Record<string, object[]> = { events: await listEvents(bundle, half()) }
+  for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half())
+  const { custom, skipped } = await discover(bundle, Object.keys(resources))
+  // All custom kinds share one half.
+  const maxBytes = half()
+  for (const [name, path] of custom) {
+    const items = await bundle.list(name, `${path}?`, redactCustom, maxBytes)
+    if (items.length > 0) resources[name] = items
+  }
+  const pods = resources['pods'] as KubeObject[]
+  const logs = options.logLines === undefined ? [] : await collectLogs(bundle, pods, options.logLines)
+  return { resources, logs, omitted: bundle.omitted, skipped }
 }
 
-export async function collect(guest: Guest, options: CollectOptions): Promise<Collected> {
-  const gathering: CollectionState = { guest, options, resources: {}, logs: [], omitted: [], bytes: 0, silent: false }
-  const pods: KubeObject[] = []
-  for (const [name, path] of RESOURCES) {
-    const items = await list(gathering, name, path)
-    if (name === 'pods') pods.push(...items)
-    gathering.resources[name] = items.map(redact).filter((item) => fits(gathering, name, item))
-  }
-  const { custom, skipped } = await discover(gathering)
-  await collectCustom(gathering, custom)
-  if (options.logLines !== undefined) await collectLogs(gathering, pods)
-  const { resources, logs, omitted } = gathering
-  return { resources, logs, omitted: [...new Set(omitted)], skipped }
+/** Warnings come first, so that normal Events do not crowd them out. */
+async function listEvents(bundle: Bundle, maxBytes: number): Promise<object[]> {
+  const list = (what: string, selector: string) =>
+    bundle.list(what, `/api/v1/events?fieldSelector=${encodeURIComponent(selector)}&`, redact, maxBytes)
+  return [...(await list('warning events', 'type=Warning')), ...(await list('events', 'type!=Warning'))]
 }
 
 interface Discovery {
@@ -95,8 +88,8 @@ interface Discovery {
 }
 
 /** Discovery is far smaller than the list of CRDs. It names a group's preferred version first, which need not have every kind. */
-async function discover(gathering: CollectionState) {
-  const read = async (path: string) => ((await ask(gathering, `the kinds of ${path}`, path)) ?? {}) as Discovery
+async function discover(bundle: Bundle, collected: readonly string[]) {
+  const read = async (path: string) => ((await bundle.read(`the kinds of ${path}`, () => path)).body ?? {}) as Discovery
   const { groups = [] } = await read('/apis')
   const versions = groups.flatMap(({ name, versions = [] }) =>
     versions.map(({ groupVersion }) => [name, `/apis/${groupVersion}`] as const),
@@ -104,8 +97,9 @@ async function discover(gathering: CollectionState) {
   const [custom, skipped] = [new Map<string, string>(), new Set<string>()]
   const add = (group: string, plural: string, path: string): void => {
     const name = group === '' ? plural : `${plural}.${group}`
-    if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path)
-    else if (!Object.hasOwn(gathering.resources, plural)) skipped.add(name)
+    if (custom.size + skipped.size >= MAX_KINDS) bundle.omit('kinds', `only the first ${MAX_KINDS}`)
+    else if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path)
+    else if (!collected.includes(plural)) skipped.add(name)
   }
   for (const [group, path] of [['', '/api/v1'] as const, ...versions]) {
     if (group.endsWith('metrics.k8s.io')) skipped.add(`*.${group}`)
@@ -114,76 +108,41 @@ async function discover(gathering: CollectionState) {
   return { custom, skipped: [...skipped] }
 }
 
+/** A resource's name is a DNS label, and a subresource has a slash. */
 const listable = ({ resources = [] }: Discovery): string[] =>
-  resources.filter(({ name, verbs }) => !name.includes('/') && verbs?.includes('list')).map(({ name }) => name)
+  resources.filter(({ name, verbs }) => /^[\w-]{1,63}$/.test(name) && verbs?.includes('list')).map(({ name }) => name)
 
-/** Half of the room that is left is kept for the logs. */
-async function collectCustom(gathering: CollectionState, paths: ReadonlyMap<string, string>): Promise<void> {
-  const maxBytes = Math.floor((gathering.bytes + gathering.options.maxBytes) / 2)
-  for (const [name, path] of paths) {
-    const items = (await list(gathering, name, path)).map(redactCustom)
-    if (items.length > 0) gathering.resources[name] = items.filter((item) => fits(gathering, name, item, maxBytes))
-  }
-}
-
-async function list(
-  gathering: CollectionState,
-  name: string,
-  path: string,
-  query = '',
-): Promise<readonly KubeObject[]> {
-  const answer = await ask(gathering, name, `${path}?limit=${MAX_ITEMS}${query}`)
-  const { items, metadata } = (answer ?? {}) as { items?: KubeObject[]; metadata?: { continue?: string } }
-  if (!metadata?.continue) return items ?? []
-  gathering.omitted.push(`${name}: only the first ${MAX_ITEMS}`)
-  if (name !== 'events') return items ?? []
-  // Warnings must not be crowded out by normal Events.
-  const warnings = await list(gathering, 'warning events', path, '&fieldSelector=type%3DWarning')
-  return [...new Map([...warnings, ...(items ?? [])].map((event) => [event.metadata.uid, event])).values()]
-}
-
-async function collectLogs(gathering: CollectionState, pods: readonly KubeObject[]): Promise<void> {
+async function collectLogs(bundle: Bundle, pods: readonly KubeObject[], lines: number): Promise<PodLog[]> {
   const containers = pods.flatMap(containersOf)
-  if (containers.length > MAX_LOGS) gathering.omitted.push(`logs: only of the first ${MAX_LOGS} containers`)
-  const query = `tailLines=${gathering.options.logLines}&limitBytes=${LOG_BYTES}`
-  for (const { namespace, pod, container } of containers.slice(0, MAX_LOGS)) {
-    const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`
-    const what = `log of ${namespace}/${pod}/${container}`
-    const answer = await ask(gathering, what, `${path}?container=${encodeURIComponent(container)}&${query}`)
-    if (answer === undefined) continue
-    // The client parses a log that is valid JSON.
-    const log = { namespace, pod, container, text: typeof answer === 'string' ? answer : JSON.stringify(answer) }
-    if (fits(gathering, 'logs', log)) gathering.logs.push(log)
+  if (containers.length > MAX_LOGS) bundle.omit('logs', `only of the first ${MAX_LOGS} containers`)
+  const logs: PodLog[] = []
+  for (const container of containers.slice(0, MAX_LOGS)) {
+    const log = await readLog(bundle, container, lines)
+    if (log !== undefined && bundle.reserve('logs', sizeOf(log))) logs.push(log)
   }
+  return logs
 }
 
-function containersOf({ metadata, ...rest }: KubeObject): { namespace: string; pod: string; container: string }[] {
+/** The request has no `limitBytes`: a kubelet would send the first bytes of the tail, and drop the end with the error. */
+async function readLog(bundle: Bundle, source: Omit<PodLog, 'text'>, lines: number): Promise<PodLog | undefined> {
+  const { namespace, pod, container } = source
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`
+  const what = `log of ${namespace}/${pod}/${container}`
+  const pathFor = (count: number) => `${path}?container=${encodeURIComponent(container)}&tailLines=${count}`
+  const { body, count } = await bundle.read(what, pathFor, lines)
+  if (body === undefined) return undefined
+  // The client parses a log that is valid JSON.
+  const whole = typeof body === 'string' ? body : JSON.stringify(body)
+  // The margin keeps the cut from separating a credential from its name.
+  const redacted = Buffer.from(redactText(whole.slice(-2 * LOG_BYTES)))
+  if (redacted.length > LOG_BYTES || whole.length > 2 * LOG_BYTES) bundle.omit(what, 'only the last 64 KiB')
+  else if (count < lines) bundle.omit(what, `only the last ${plural(count, 'line')}`)
+  return { ...source, text: redacted.subarray(-LOG_BYTES).toString() }
+}
+
+function containersOf({ metadata, ...rest }: KubeObject): Omit<PodLog, 'text'>[] {
   const { spec } = rest as { spec?: { containers?: { name: string }[]; initContainers?: { name: string }[] } }
   const { namespace = '', name: pod } = metadata
   const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
   return all.map(({ name: container }) => ({ namespace, pod, container }))
-}
-
-/** Returns undefined if the request fails, and adds the reason to `omitted`. */
-async function ask(gathering: CollectionState, what: string, path: string): Promise<unknown> {
-  const { guest, options, omitted, silent } = gathering
-  if (silent || !options.hasTime()) {
-    omitted.push(`${what}: ${silent ? 'the cluster does not answer' : 'the time was over'}`)
-    return undefined
-  }
-  const { body, failure } = await guest(path)
-  if (failure !== undefined) omitted.push(`${what}: ${failure}`)
-  // One conversion webhook or kubelet that hangs says nothing about the rest.
-  if (failure === 'Unreachable') gathering.silent = (await guest('/version')).failure !== undefined
-  return body
-}
-
-function fits(gathering: CollectionState, what: string, item: object, maxBytes = gathering.options.maxBytes): boolean {
-  const bytes = Buffer.byteLength(JSON.stringify(item))
-  if (gathering.bytes + bytes > maxBytes) {
-    gathering.omitted.push(`${what}: the bundle has reached ${maxBytes} bytes`)
-    return false
-  }
-  gathering.bytes += bytes
-  return true
 }

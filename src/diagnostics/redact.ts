@@ -4,43 +4,58 @@ import { isRecord } from '../base/is-record.ts'
 
 const LEFT_OUT = '(left out)'
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
-const CREDENTIAL =
-  /(passw(or)?d|passphrase|secret|token|credential|(private|api|access|secret)[-_]?key|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i
-const URL_LOGIN = /(?<=:\/\/)(?:[^\s/:]*:(?!\d+\/)\S{1,256}|[^\s/@]+)(?=@)|(?<!\S)\S+(?=@(?:tcp|unix)\()/g
-const ASSIGNED = /(?<=(?:passw(?:or)?d|token|secret|api[-_]?key)=)[^\s&;]+/gi
+/** These names are credentials in every kind. Others, such as `secret`, also name references in built-in kinds. */
+const PLAIN_CREDENTIAL = /(passw(or)?d|passphrase|authorization|cookie|(private|api|access|secret)[-_]?key)s?$/i
+const LIKELY_CREDENTIAL =
+  /(secret|token|credential|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i
+const isCredential = (name: string): boolean => PLAIN_CREDENTIAL.test(name) || LIKELY_CREDENTIAL.test(name)
 
-/** Messages and annotations often quote a connection string. */
-const withoutLogins = (text: string): string =>
-  text.includes('PRIVATE KEY-----') ? LEFT_OUT : text.replace(URL_LOGIN, LEFT_OUT).replace(ASSIGNED, LEFT_OUT)
+/** The first group of each pattern is kept, and the rest of the match is left out. */
+const IN_TEXT = [
+  /()-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----.*?(?:PRIVATE KEY-----|$)/gs,
+  /(:\/\/)(?:[^\s/:]*:(?!\d+\/)\S{1,256}|[^\s/@]+)(?=@)/g,
+  /()(?<!\S)\S+(?=@(?:tcp|unix)\()/g,
+  /((?:passw(?:or)?d|token|secret|(?:api|access|secret)[-_]?key)=)[^\s&;]+/gi,
+  /((?:passw(?:or)?d|token|(?:api|access|secret)[-_]?key)\\?": ?\\?")[^"\\]+/gi,
+  /(authorization(?:\\?["']?[:=] {0,8}|\s{1,8}(?=["']|basic ))\[?\\?["']?)(?:[\w-]{1,20} )?[^\s"'\\]+/gi,
+  /(\bBearer )(?!token\b|realm=)[\w.~+/=-]+/g,
+  /()(?<![\w-])eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*/g,
+]
+/** Most texts have none of these, and are then spared the patterns. */
+const SUSPECT = /@|key|passw|token|secret|authorization|bearer|eyJ/i
+
+/** Messages, annotations and logs often quote a connection string or a header. */
+export const redactText = (text: string): string =>
+  SUSPECT.test(text) ? IN_TEXT.reduce((rest, pattern) => rest.replace(pattern, `$1${LEFT_OUT}`), text) : text
 
 /** Deployment tools and agents keep whole manifests and settings in annotations, as JSON. */
-const annotationOf = ([key, value]: [string, string]): [string, string] => [
-  key,
-  CREDENTIAL.test(key) || /^\s*[[{]/.test(value) ? LEFT_OUT : value,
-]
+function redactAnnotations(annotations: Readonly<Record<string, unknown>>): object {
+  const kept = Object.entries(annotations).filter(([key]) => key !== LAST_APPLIED)
+  const isHidden = (key: string, value: unknown) => isCredential(key) || /^\s*[[{]/.test(String(value))
+  return Object.fromEntries(kept.map(([key, value]) => [key, isHidden(key, value) ? LEFT_OUT : withoutValues(value)]))
+}
 
 /** Returns a copy without literal values of variables and probe headers, arguments, and kubectl's applied manifest. */
 export function redact(object: DraftObject): object {
-  const { managedFields: _bookkeeping, annotations, ...metadata } = (object.metadata ?? {}) as Record<string, unknown>
-  const kept = Object.entries((annotations ?? {}) as Record<string, string>).filter(([key]) => key !== LAST_APPLIED)
-  return withoutValues({
-    ...object,
-    metadata: { ...metadata, annotations: Object.fromEntries(kept.map(annotationOf)) },
-  }) as object
+  const { managedFields: _bookkeeping, ...metadata } = (object.metadata ?? {}) as Record<string, unknown>
+  return withoutValues({ ...object, metadata }) as object
 }
 
 /** These fields are redacted wherever they stand: in containers, probes and hooks of pods and of pod templates. */
 function withoutValues(value: unknown, key = ''): unknown {
-  if (typeof value === 'string') return withoutLogins(value)
-  if (Array.isArray(value)) {
-    if (/(^env|Env)(s|Vars)?$|^httpHeaders$/.test(key)) return value.map(withoutValue)
-    if (key === 'args') return value.map(() => LEFT_OUT)
-    // The program's name is kept, because a wrong one is a common reason for a crash.
-    if (key === 'command') return value.map((word, index) => (index === 0 && !/\s/.test(word) ? word : LEFT_OUT))
-    return value.map((item) => withoutValues(item))
-  }
+  if (typeof value === 'string') return PLAIN_CREDENTIAL.test(key) ? LEFT_OUT : redactText(value)
+  if (Array.isArray(value)) return listWithoutValues(value, key)
   if (!isRecord(value)) return value
+  if (/annotations$/i.test(key)) return redactAnnotations(value)
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutValues(part, name)]))
+}
+
+function listWithoutValues(list: readonly unknown[], key: string): unknown[] {
+  if (/(^env|Env)(s|Vars)?$|^httpHeaders$/.test(key)) return list.map(withoutValue)
+  if (key === 'args') return list.map(() => LEFT_OUT)
+  // The program's name is kept, because a wrong one is a common reason for a crash.
+  if (key === 'command') return list.map((word, index) => (index === 0 && !/\s/.test(String(word)) ? word : LEFT_OUT))
+  return list.map((item) => withoutValues(item))
 }
 
 const withoutValue = (pair: unknown): unknown =>
@@ -50,7 +65,7 @@ const withoutValue = (pair: unknown): unknown =>
 export function redactCustom(object: DraftObject): object {
   const parts = Object.entries(redact(object)).map(([name, part]) => {
     const isContent = !['apiVersion', 'kind', 'metadata', 'status'].includes(name)
-    return [name, withoutCredentials(part, isContent && (CREDENTIAL.test(name) || CREDENTIAL.test(object.kind ?? '')))]
+    return [name, withoutCredentials(part, isContent && (isCredential(name) || isCredential(object.kind ?? '')))]
   })
   return Object.fromEntries(parts)
 }
@@ -63,7 +78,7 @@ function withoutCredentials(value: unknown, isSecret: boolean): unknown {
   return Object.fromEntries(
     Object.entries(value).map(([name, part]) => [
       name,
-      withoutCredentials(part, isSecret || CREDENTIAL.test(labelOf(name))),
+      withoutCredentials(part, isSecret || isCredential(labelOf(name))),
     ]),
   )
 }

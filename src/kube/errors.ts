@@ -14,6 +14,8 @@ export type KubeErrorCode =
   | 'Timeout'
   /** No response: connection refused or reset, or a TLS failure. A write may or may not have been applied. */
   | 'Unreachable'
+  /** The response exceeded the client's size limit. */
+  | 'TooLarge'
   | 'ServerError'
   | 'Unknown'
 

@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net'
 import { NAMESPACES, type Namespace, SECRETS, SERVICES, type Service } from '../../api/builtin/core.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { BackendError } from '../../backends/backend.ts'
-import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { createGuestClient } from '../../kube/client/kube-client.ts'
 import { renderKubeconfig } from '../../pki/index.ts'
 import { findOwn, GUEST_KIND, type HostMember, recorded, secretValue } from './member.ts'
 
@@ -53,7 +53,7 @@ function urlOf(host: string | undefined, port: number | undefined): string | und
  * @throws KubeError unless the API server is ready
  */
 export async function systemNamespace(kubeconfig: string): Promise<Namespace> {
-  const client = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+  const client = createGuestClient(kubeconfig, REQUEST_TIMEOUT_MS)
   try {
     await client.raw('GET', '/readyz')
     return await client.get(NAMESPACES, { name: 'kube-system' })

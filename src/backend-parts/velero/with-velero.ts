@@ -2,7 +2,7 @@
 
 import type { Backend, CopyState, DestroyState, MemberTarget, SnapshotRef } from '../../backends/backend.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
-import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { createGuestClient } from '../../kube/client/kube-client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
 import { wrongNamespace } from './location.ts'
@@ -32,7 +32,7 @@ export function withVelero(backend: Backend, { client, log, velero }: VeleroOpti
     const misplaced = wrongNamespace(host, snapshot)
     if (misplaced !== undefined) return failed(misplaced)
     const kubeconfig = await backend.kubeconfig(member)
-    const guest = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+    const guest = createGuestClient(kubeconfig, REQUEST_TIMEOUT_MS, 'setup')
     try {
       return await step({ host, flavour, member, snapshot, kubeconfig, guest })
     } catch (error) {

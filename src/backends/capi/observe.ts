@@ -8,7 +8,7 @@ import { Label } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { failed, held, retrying } from '../../backend-parts/pods/causes.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
-import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { createGuestClient } from '../../kube/client/kube-client.ts'
 import { kubeconfigConnection } from '../../kube/client/kubeconfig.ts'
 import { refuseKubeconfig } from '../../kube/client/kubeconfig-check.ts'
 import { systemClock } from '../../kube/clock.ts'
@@ -49,7 +49,7 @@ export async function observe(member: CapiMember, cluster: CapiCluster): Promise
 }
 
 async function reach(target: MemberTarget, cluster: CapiCluster, kubeconfig: string): Promise<MemberState> {
-  const client = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+  const client = createGuestClient(kubeconfig, REQUEST_TIMEOUT_MS)
   try {
     // Unlike /readyz, this path needs the credential, and every provider serves it.
     await client.raw('GET', '/api')

@@ -1,7 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type CliBench, json, startCliBench } from '../../../test/support/harness/cli-bench.ts'
+import { type CliBench, inTurn, json, startCliBench } from '../../../test/support/harness/cli-bench.ts'
+import type { CliIo } from '../cli-io.ts'
+import { Interrupt } from '../interrupt.ts'
 
 const ID = 'lease-aabbccddeeff'
 const BOUND = { id: ID, phase: 'Bound', profile: 'ci', cluster_name: 'c-1', kubeconfig: 'kind: Config\n' }
@@ -47,6 +49,83 @@ test.each([
 test('a cluster that cannot be read or kept is released, and the exit code stands', async () => {
   const result = await bench.kobe('with-lease', 'ci', '--keep-on-failure=5m', '--', 'sh', '-c', 'exit 7')
   expect(result).toMatchObject({ code: 7, stderr: expect.stringMatching(/no report.*could not be kept.* released/s) })
+})
+
+test('SIGTERM writes the report within the grace period, although the cluster stops answering', async () => {
+  const kubeconfig = ` server: ${bench.server.url}\n token: t\n`
+  bench.answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, kubeconfig })
+  bench.answers['GET /api/v1/pods'] = json(200, { items: [{ metadata: { name: 'db' }, status: { phase: 'Pending' } }] })
+  bench.answers['GET /api/v1/services'] = () => undefined
+  const onSignal: CliIo['onSignal'] = (listener) => {
+    bench.interrupt.abort(new Interrupt('SIGTERM'))
+    listener('SIGTERM')
+    return () => undefined
+  }
+  const flags = ['--report-dir=r', '--grace-period=2s', '--keep-on-failure=5m']
+  const { code, stderr } = await bench.kobeWith({ onSignal }, 'with-lease', 'ci', ...flags, '--', 'sleep', '60')
+  expect([code, stderr]).toEqual([143, expect.stringMatching(/not ready: pods db: Pending.* released/s)])
+  const { omitted } = JSON.parse(readFileSync(join(bench.dir, 'r', ID, 'bundle.json'), 'utf8'))
+  expect(omitted).toContain('services: the time was over')
+})
+
+test.each([
+  ['ReplicaStopped', 0],
+  ['ExitCodeLost', 125],
+])('a session that was cut with the reason %s is reported, and the exit code is %i', async (reason, code) => {
+  const conditions = [{ type: 'SessionCut', status: 'True', reason, message: 'a replica of Kobe stopped' }]
+  bench.answers[`GET /v1/leases/${ID}`] = inTurn(json(200, BOUND), json(200, { ...BOUND, conditions }))
+  const result = await bench.kobe('with-lease', 'ci', '--', 'true')
+  expect(result).toMatchObject({ code, stderr: expect.stringContaining('was cut (a replica of Kobe stopped)') })
+})
+
+test('says that the cluster is outdated, also with --quiet', async () => {
+  bench.answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, outdated: 'it was built from an earlier template' })
+  expect(await bench.kobe('with-lease', 'ci', '--quiet', '--', 'true')).toMatchObject({
+    code: 0,
+    stderr: `kobe: warning: the cluster of ${ID} is outdated: it was built from an earlier template\n`,
+  })
+})
+
+test.each([
+  ['--quiet', 125, /limit.*--wait-for-quota/s],
+  ['--wait-for-quota', 0, /waiting for quota/],
+  ['--wait-for-quota --wait-timeout=1s', 125, /waiting for quota.*kobe: Concurrent lease limit/s],
+])('at the quota, `with-lease %s` exits with %i', async (flags, code, stderr) => {
+  const refused = json(429, { error: 'Concurrent lease limit (2) reached', reason: 'quota_exhausted' })
+  bench.answers['POST /v1/leases'] = inTurn(refused, refused, refused, json(202, BOUND))
+  const result = await bench.kobe('with-lease', 'ci', ...flags.split(' '), '--', 'true')
+  expect(result).toMatchObject({ code, stderr: expect.stringMatching(stderr) })
+})
+
+test.each([
+  [{ failing: 'chart "shop" 9.9.9 not found' }, /pool ci is stalled: CreateFailed.*9.9.9 not found/s],
+  [{}, /not ready in time.*fix the pool/s],
+])('a pool in backoff with %j ends the wait with fitting advice', async (pool, stderr) => {
+  bench.answers[`GET /v1/leases/${ID}`] = json(200, { id: ID, phase: 'Pending', profile: 'ci', reason: 'Backoff' })
+  bench.answers['GET /v1/pools/ci'] = json(200, { name: 'ci', ready: 0, ...pool })
+  const result = await bench.kobe('with-lease', 'ci', '--wait-timeout=3s', '--', 'true')
+  expect(result).toMatchObject({ code: 125, stderr: expect.stringMatching(stderr) })
+  expect(bench.sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
+})
+
+test.each([
+  ['new', '--fresh', 0, /^$/],
+  ['old', '--ttl=1h', 0, /warning: db.kobe is outdated/],
+  ['old', '--fresh', 125, /db.kobe is outdated.*save it again/s],
+  [undefined, '--fresh', 0, /warning: db.kobe was saved by an earlier release/],
+])('a file of the template %s, opened with %s, exits with %i', async (saved, flag, code, stderr) => {
+  const lease = {
+    ...BOUND,
+    kubeconfig: ` server: ${bench.server.url}\n token: t\n`,
+    spec_hash: saved,
+    pool_spec_hash: 'new',
+  }
+  bench.answers[`GET /v1/leases/${ID}`] = json(200, lease)
+  for (const method of ['GET', 'HEAD', 'PUT']) bench.answers[`${method} /content`] = json(200, { format: 1 })
+  expect(await bench.kobe('save', ID, 'db.kobe')).toMatchObject({ code: 0 })
+  const result = await bench.kobe('with-lease', 'ci', '--quiet', '--from-file=db.kobe', flag, '--', 'true')
+  expect(result).toMatchObject({ code, stderr: expect.stringMatching(stderr) })
+  expect(bench.sent('PUT /content')).toHaveLength(code === 0 ? 1 : 0)
 })
 
 test('stops waiting for `kobe up` if none starts', async () => {

@@ -19,7 +19,15 @@ import { leaseVariables } from '../dotenv.ts'
 import { findLease } from '../find-lease.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
-import { fileOption, type OpenFile, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
+import { watchJob } from '../job-report.ts'
+import {
+  fileOption,
+  type OpenFile,
+  REQUEST_OPTIONS,
+  reportQuotaWait,
+  requestOptions,
+  takeCluster,
+} from '../lease-options.ts'
 import { requireServerRuntime } from '../listener-options.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
@@ -41,10 +49,12 @@ export const withLeaseCommand = defineCommand({
     '--idle-timeout. After SIGKILL the command keeps running, and a private folder $TMPDIR/kobe-* keeps the kubeconfig. With --local,',
     "a second one keeps the dead cluster's keys, and the next run removes both. The files of leases that the command took stay.",
     '',
-    'If the command fails, kobe prints what is not ready in the cluster, and the last warnings.',
+    'If the command fails, kobe prints what is not ready in the cluster, and the last warnings. After SIGTERM, and with --report-dir',
+    'after any of these signals, it does so at once and within the grace period, so a job that times out keeps its report.',
     '',
     'If the lease ends or its cluster is lost, kobe says why, stops the command as for SIGTERM, and exits with 125. It also exits',
     'with 125 if the cluster is down when the command ends and is not back within 15 seconds.',
+    'If a stopping replica of Kobe cuts a session, kobe says so. It exits with 125 if the client of that session could not be told.',
     '',
     "Otherwise exits with the command's exit code, or 128 + n if signal n killed it; 125: kobe failed, 126: the command is not",
     'executable, 127: it was not found.',
@@ -78,7 +88,7 @@ export const withLeaseCommand = defineCommand({
     },
     {
       flags: '--report-dir <folder>',
-      description: "if the command fails, write the cluster's objects, Events and logs there",
+      description: "if the command fails or is stopped, write the cluster's objects, Events and logs there",
       complete: 'file',
     },
     { flags: '--keep-on-failure <duration>', description: 'if the command fails, keep the cluster this long' },
@@ -186,6 +196,7 @@ async function runWithLease(
     ...options,
     signal,
     onWaiting: reportWaiting(context, options.waitTimeoutMs),
+    onRetry: reportQuotaWait(context),
     onTrouble: (error) => output.note(`kobe: ${error.message}${error.why === undefined ? '' : ` (${error.why})`}`),
     onEnded: (error) => output.note(errorLines({ message: 'the cluster is gone', why: error.why, fix: undefined })),
   }).finally(output.progressDone)
@@ -195,32 +206,22 @@ async function runWithLease(
   let exitCode: number
   let loss: unknown
   let isKept = false
+  const report = watchJob(context, cluster, { ...onFailure, gracePeriodMs })
   try {
-    await openFile?.(cluster)
+    await takeCluster(context, api, cluster, openFile)
     exitCode = signal.aborted
       ? interruptCode(signal)
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
     loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
-    isKept = exitCode !== 0 && loss === undefined && (await afterFailure(context, cluster, onFailure))
+    isKept = exitCode !== 0 && loss === undefined && (await report.afterFailure())
   } finally {
+    await report.finish()
     if (!isKept) await releaseCluster(context, cluster, options.idleTimeout)
   }
   if (receiptFile !== undefined && !signal.aborted) await saveReceipt(context, cluster, receiptFile)
   else if (options.verified) output.hint(`\`kobe receipt ${cluster.id} --wait\` shows the proof of its cleanup`)
   if (loss !== undefined) throw loss
   return exitCode
-}
-
-/** Returns whether the cluster is kept. A job that was cancelled has not failed. */
-async function afterFailure(
-  { output, signal, cwd }: CommandContext,
-  cluster: LeasedCluster,
-  { dir, keep }: Flags['onFailure'],
-): Promise<boolean> {
-  const { reportFailure, reportKeeping } = await import('../failure-report.ts')
-  const say = (line: string) => output.note(`kobe: ${line}`)
-  await reportFailure(cluster, dir && resolve(cwd, dir), say, signal)
-  return keep !== undefined && !signal.aborted && (await reportKeeping(cluster.id, cluster.keep(keep), say))
 }
 
 async function saveReceipt(

@@ -33,6 +33,12 @@ export class ConnectionFailure extends Error {
   }
 }
 
+export class ResponseTooLarge extends Error {
+  constructor(maxBytes: number) {
+    super(`the response is larger than ${maxBytes} bytes`)
+  }
+}
+
 interface Limits {
   /** The request's name, for messages. */
   readonly name: string
@@ -40,7 +46,7 @@ interface Limits {
   readonly signal?: AbortSignal | undefined
 }
 
-/** @throws KubeError `Timeout` or `Unreachable`, or the reason of the signal. */
+/** @throws KubeError `Timeout`, `TooLarge` or `Unreachable`, or the reason of the signal. */
 export async function underDeadline<R>(
   { name, timeoutMs, signal }: Limits,
   exchange: (cancellation: Cancellation) => Promise<R>,
@@ -58,6 +64,7 @@ export async function underDeadline<R>(
     return await exchange(cancellation)
   } catch (error) {
     signal?.throwIfAborted()
+    if (error instanceof ResponseTooLarge) throw new KubeError('TooLarge', `${name}: ${error.message}`)
     const cause = error instanceof ConnectionFailure ? error.cause : error
     if (late) throw new KubeError('Timeout', `${name}: no answer within ${timeoutMs} ms`, {}, cause)
     throw unreachable(name, cause)

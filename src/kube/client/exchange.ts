@@ -1,17 +1,18 @@
 /** Sends one request and parses the response. Retries reads when the server asks for it. */
 import type { IncomingMessage } from 'node:http'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import { systemClock } from '../clock.ts'
 import { KubeError } from '../errors.ts'
-import { type HttpAnswer, type HttpRequest, requestName, retryAfterSeconds, warningsOf } from './http-request.ts'
+import { type HttpAnswer, type HttpRequest, requestName, warningsOf } from './http-request.ts'
 import { parseSlim } from './parse-slim.ts'
 import { errorOfAnswer } from './response-error.ts'
+import { readAnswer } from './stream-transport.ts'
 import type { Transport } from './transport.ts'
 
 const READ_ATTEMPTS = 4
 /** Longer waits are left to the caller. */
 const LONGEST_RETRY_AFTER_SECONDS = 10
 const SHORTEST_RETRY_MS = 50
+const LONGEST_REFUSAL_BYTES = 1 << 20
 
 function parsed(text: string, slim = false): unknown {
   try {
@@ -73,15 +74,6 @@ export async function exchangeObject<R>(transport: Transport, request: HttpReque
 export async function openStream(transport: Transport, request: HttpRequest): Promise<IncomingMessage> {
   const response = await transport.open(request)
   if (response.statusCode === 200) return response
-  const chunks: Buffer[] = []
-  for await (const chunk of response) chunks.push(chunk as Buffer)
-  const retryAfter = retryAfterSeconds(response.headers['retry-after']) ?? 0
-  throw errorOfAnswer(
-    requestName(request),
-    omitUndefined({
-      status: response.statusCode ?? 0,
-      body: parsed(Buffer.concat(chunks).toString('utf8')),
-      retryAfterSeconds: retryAfter > 0 ? retryAfter : undefined,
-    }),
-  )
+  const answer = await readAnswer(response, LONGEST_REFUSAL_BYTES)
+  throw errorOfAnswer(requestName(request), { ...answer, body: parsed(answer.text) })
 }

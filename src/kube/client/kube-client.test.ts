@@ -12,7 +12,7 @@ import { kubeconfigText } from '../../../test/support/fixtures/kubeconfig.ts'
 import { LEASES } from '../../api/builtin/coordination.ts'
 import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'
 import type { KubeErrorCode } from '../errors.ts'
-import { type ClosableKubeClient, createKubeClient } from './kube-client.ts'
+import { type ClosableKubeClient, createGuestClient, createKubeClient } from './kube-client.ts'
 
 const cleanups: (() => unknown)[] = []
 afterEach(async () => {
@@ -337,5 +337,20 @@ describe('Retry-After', () => {
     })
     await expect(client.get(CONFIG_MAPS, REF)).rejects.toMatchObject({ details: { status: 503 } })
     expect(server.requests).toHaveLength(requests)
+  })
+})
+
+describe('a client of a guest', () => {
+  it.each([200, 500])('hangs up on an endless response with status %i, and stays usable', async (status) => {
+    await using server = await startScriptedServer(({ index }, response) => {
+      if (index > 0) return sendJson(response, 200, OBJECT)
+      const chunk = Buffer.alloc(1 << 20, ' ')
+      response.writeHead(status).on('drain', () => response.write(chunk))
+      response.write(chunk)
+    })
+    const client = createGuestClient(kubeconfigText(server.url), 30_000)
+    cleanups.push(client.close)
+    await expect(client.get(CONFIG_MAPS, REF)).rejects.toMatchObject({ code: 'TooLarge' })
+    expect(await client.get(CONFIG_MAPS, REF)).toEqual(OBJECT)
   })
 })

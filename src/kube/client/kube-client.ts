@@ -39,6 +39,8 @@ export interface KubeClientOptions {
   readonly userAgent?: string
   /** Per attempt; for a watch, until the response headers. Default 30000. */
   readonly requestTimeoutMs?: number
+  /** A larger response fails as `TooLarge`. It does not apply to watches. Default: no limit. */
+  readonly maxResponseBytes?: number
 }
 
 /** A client that owns connections. */
@@ -68,6 +70,7 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
     connection,
     userAgent: options.userAgent ?? 'kobe',
     requestTimeoutMs: options.requestTimeoutMs ?? DEFAULT_TIMEOUT_MS,
+    maxResponseBytes: options.maxResponseBytes ?? Number.POSITIVE_INFINITY,
   })
   return {
     ...clientOver(transport),
@@ -75,6 +78,22 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
     close: () => transport.close(),
     disconnect: () => transport.disconnect(),
   }
+}
+
+const GUEST_RESPONSE_BYTES = {
+  /** An API server accepts objects of up to 3 MiB. */
+  leased: 4 << 20,
+  /** Only the pool's administrator has written to the member so far, and setup lists all Secrets of its charts. */
+  setup: 64 << 20,
+}
+
+/** A client for a pool member. Its tenant decides what it returns, so every response is limited in size and time. */
+export function createGuestClient(
+  kubeconfig: string,
+  requestTimeoutMs: number,
+  stage: keyof typeof GUEST_RESPONSE_BYTES = 'leased',
+): ClosableKubeClient {
+  return createKubeClient({ kubeconfig, requestTimeoutMs, maxResponseBytes: GUEST_RESPONSE_BYTES[stage] })
 }
 
 /** The default adds a post-quantum key, which makes a connection several times dearer and guards only against recorded traffic. */

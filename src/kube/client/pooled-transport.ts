@@ -4,7 +4,7 @@
  */
 import { Client, type Dispatcher, Pool } from 'undici'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type Cancellation, ConnectionFailure } from './cancellation.ts'
+import { type Cancellation, ConnectionFailure, ResponseTooLarge } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 
@@ -25,6 +25,7 @@ interface KeptConnectionsOptions {
   readonly userAgent: string
   /** For opening a connection. Milliseconds. */
   readonly connectTimeoutMs: number
+  readonly maxResponseBytes: number
 }
 
 /** A single connection that tracks whether it has been reused. */
@@ -50,11 +51,14 @@ class Exchange implements Dispatcher.DispatchHandler {
   readonly #answered = Promise.withResolvers<HttpAnswer>()
   readonly #chunks: Buffer[] = []
   readonly #cancellation: Cancellation
+  readonly #maxBytes: number
+  #bytes = 0
   #isReused = false
   #head: { readonly status: number; readonly headers: Dispatcher.ResponseData['headers'] } | undefined
 
   /** A request cancelled while waiting for a connection is never sent. */
-  constructor(cancellation: Cancellation) {
+  constructor(cancellation: Cancellation, maxBytes: number) {
+    this.#maxBytes = maxBytes
     this.#cancellation = cancellation
     cancellation.onCancel(this.#answered.reject)
   }
@@ -77,7 +81,9 @@ class Exchange implements Dispatcher.DispatchHandler {
   }
 
   onResponseData(_: unknown, chunk: Buffer): void {
-    this.#chunks.push(chunk)
+    this.#bytes += chunk.length
+    if (this.#bytes > this.#maxBytes) this.#cancellation.cancel(new ResponseTooLarge(this.#maxBytes))
+    else this.#chunks.push(chunk)
   }
 
   onResponseEnd(): void {
@@ -106,7 +112,7 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
   }
   return {
     send(request, credentials, cancellation) {
-      const exchange = new Exchange(cancellation)
+      const exchange = new Exchange(cancellation, options.maxResponseBytes)
       if (cancellation.isCancelled) return exchange.answer
       const { method, path, body } = request
       const outgoing = {

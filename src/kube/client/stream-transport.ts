@@ -6,7 +6,7 @@ import { createSecureContext, type SecureContext } from 'node:tls'
 import { unbracketed } from '../../base/unbracketed.ts'
 import { nodeHttp } from '../../net/node-http.ts'
 import { throughProxy } from '../../net/proxy-agent.ts'
-import { type Cancellation, ConnectionFailure } from './cancellation.ts'
+import { type Cancellation, ConnectionFailure, ResponseTooLarge } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 
@@ -64,10 +64,15 @@ export function createOwnConnections(connection: Connection, userAgent: string):
 }
 
 /** Uses events, because an async iterator costs more than reading most responses. */
-export function readAnswer(response: IncomingMessage): Promise<HttpAnswer> {
+export function readAnswer(response: IncomingMessage, maxBytes: number): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
-    response.on('data', (chunk: Buffer) => chunks.push(chunk))
+    let bytes = 0
+    response.on('data', (chunk: Buffer) => {
+      bytes += chunk.length
+      if (bytes > maxBytes) response.destroy(new ResponseTooLarge(maxBytes))
+      else chunks.push(chunk)
+    })
     response.on('end', () => {
       resolve(answerOf(response.statusCode ?? 0, response.headers, Buffer.concat(chunks).toString('utf8')))
     })

@@ -8,7 +8,7 @@ import { unreachable } from './response-error.ts'
 import { createOwnConnections, readAnswer } from './stream-transport.ts'
 
 export interface Transport {
-  /** Returns the full response. @throws KubeError `Unreachable` or `Timeout`, or the signal's reason. */
+  /** Returns the full response. @throws KubeError `Unreachable`, `Timeout` or `TooLarge`, or the signal's reason. */
   send(request: HttpRequest): Promise<HttpAnswer>
   /** Opens a streaming response on a dedicated connection. Aborting the signal closes it. */
   open(request: HttpRequest): Promise<IncomingMessage>
@@ -22,10 +22,12 @@ interface TransportOptions {
   readonly userAgent: string
   /** For a whole exchange, milliseconds. */
   readonly requestTimeoutMs: number
+  readonly maxResponseBytes: number
 }
 
-export function createTransport({ connection, userAgent, requestTimeoutMs: timeoutMs }: TransportOptions): Transport {
-  const kept = createKeptConnections({ connection, userAgent, connectTimeoutMs: timeoutMs })
+export function createTransport(options: TransportOptions): Transport {
+  const { connection, userAgent, requestTimeoutMs: timeoutMs, maxResponseBytes } = options
+  const kept = createKeptConnections({ connection, userAgent, connectTimeoutMs: timeoutMs, maxResponseBytes })
   const own = createOwnConnections(connection, userAgent)
   let isClosed = false
   const disconnect = (): void => {
@@ -41,7 +43,7 @@ export function createTransport({ connection, userAgent, requestTimeoutMs: timeo
     // A retry or a slow credential lookup may get here after `close`.
     refuseWhenClosed(request)
     if (credentials.agent ?? connection.proxy)
-      return await readAnswer(await own.open(request, credentials, cancellation))
+      return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes)
     const answer = await kept.send(request, credentials, cancellation)
     if (answer.status === 401) connection.rejected?.(credentials)
     return answer

@@ -68,6 +68,8 @@ describe('diagnostics that a lease asks for', () => {
     const bundle = (await json(await found!.open())) as Record<string, Record<string, unknown>>
     expect(bundle).toMatchObject({ lease_id: name, pool: 'a', lease: { status: { phase: 'Released' } } })
     expect(Object.keys(bundle['resources']!)).toContain('events')
+    expect(bundle['member']).toHaveProperty('status.phase')
+    for (const template of ['spec', 'status.createdWith']) expect(bundle['member']).not.toHaveProperty(template)
     const text = JSON.stringify(bundle)
     for (const secret of [PASSWORD, token.data!['token']!, 'client-key-data', host.kubeconfig.slice(-80)]) {
       expect(text).not.toContain(secret)

@@ -51,6 +51,8 @@ export interface OperatorOptions {
   /** Milliseconds from the creation of a member until it responds. Defaults to 0. */
   readonly provisionMs?: number
   readonly execArgv?: readonly string[]
+  /** The kubeconfig of every member. By default, members cannot be reached. */
+  readonly guestKubeconfig?: string
 }
 
 const TOKEN = 'a'.repeat(32)
@@ -74,8 +76,12 @@ export async function createFakeKobe(options: { readonly execArgv?: readonly str
   await installCustomResources(client, customResourceDefinitions(), systemClock)
   const kobe: FakeKobe = {
     client,
-    async start({ provisionMs = 0, execArgv } = {}) {
-      const { child, hello } = await launch('operator.ts', [kubeconfig, dir, String(provisionMs)], execArgv)
+    async start({ provisionMs = 0, execArgv, guestKubeconfig = '' } = {}) {
+      const { child, hello } = await launch(
+        'operator.ts',
+        [kubeconfig, dir, String(provisionMs), guestKubeconfig],
+        execArgv,
+      )
       return operatorOf(child, hello.httpUrl)
     },
     async hostCpuMs() {

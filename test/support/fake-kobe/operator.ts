@@ -1,8 +1,10 @@
 /**
- * Runs the whole operator (controllers and HTTP) with an in-memory backend. The arguments are the kubeconfig, the state folder, and the
- * milliseconds until a member responds. It adopts the members of an earlier process, as a real backend would. On the message `figures`, it
+ * Runs the whole operator (controllers and HTTP) with an in-memory backend. The arguments are the kubeconfig, the state folder, the
+ * milliseconds until a member responds, and optionally a kubeconfig that all members share.
+ * It adopts the members of an earlier process, as a real backend would. On the message `figures`, it
  * reports its writes and its event loop delay since the previous such message.
  */
+import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -15,7 +17,7 @@ import { ensureServingCertificate } from '../../../src/operator/tls/serving-cert
 import { createFakeBackend, type FakeMember } from '../fakes/fake-backend.ts'
 import { NAMESPACE, type OperatorFigures } from './figures.ts'
 
-const [kubeconfigPath = '', stateDir = '', provisionMs = '0'] = process.argv.slice(2)
+const [kubeconfigPath = '', stateDir = '', provisionMs = '0', guestKubeconfig] = process.argv.slice(2)
 
 let written: Record<string, number> = {}
 let read: Record<string, number> = {}
@@ -62,6 +64,7 @@ const world = new Map<string, FakeMember>()
 const backend = Object.assign(createFakeBackend({ clock: systemClock, world, provisionMs: Number(provisionMs) }), {
   type: 'k3s',
 })
+if (guestKubeconfig) backend.kubeconfig = async () => guestKubeconfig
 const client = createKubeClient({ kubeconfigPath })
 const log = process.env['KOBE_TEST_LOG'] === undefined ? silentLog : createOperatorLog('info').log
 
@@ -82,6 +85,7 @@ const operator = await startOperator({
   listen: { host: '127.0.0.1', httpsPort: 0, httpPort: 0 },
   tls: await ensureServingCertificate(stateDir, ['127.0.0.1', 'localhost'], { clock: systemClock, warn: console.warn }),
   installCrds: true,
+  diagnosticsDir: join(stateDir, 'diagnostics'),
   onLeading: takeOver,
   clock: systemClock,
   log,

@@ -1,6 +1,6 @@
 /** A member that has run before and whose files are gone. Recreating it would put an empty cluster behind a dead kubeconfig. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import { createKubeClient } from '../../../kube/client/kube-client.ts'
+import { createGuestClient } from '../../../kube/client/kube-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { MemberProblem } from '../../backend.ts'
 
@@ -15,7 +15,7 @@ export async function lostMember(kubeconfig: string | undefined): Promise<Member
 }
 
 async function isListening(kubeconfig: string): Promise<boolean> {
-  const client = createKubeClient({ kubeconfig, requestTimeoutMs: 2_000 })
+  const client = createGuestClient(kubeconfig, 2_000)
   try {
     await client.raw('GET', '/readyz')
     return true

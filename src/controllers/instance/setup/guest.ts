@@ -1,7 +1,7 @@
 /** A member during setup: its client, and the steps that this process has already completed in it. */
 
 import type { KubeClient } from '../../../kube/client/client.ts'
-import { type ClosableKubeClient, createKubeClient } from '../../../kube/client/kube-client.ts'
+import { type ClosableKubeClient, createGuestClient } from '../../../kube/client/kube-client.ts'
 import { KubeError } from '../../../kube/errors.ts'
 import { createGuestKinds, type GuestKinds } from './manifest/guest-kinds.ts'
 import type { StepResult } from './step-result.ts'
@@ -61,7 +61,7 @@ export function createGuestSession(): GuestSession {
     connect(kubeconfig) {
       if (connection?.kubeconfig === kubeconfig) return
       close()
-      connection = { kubeconfig, client: createKubeClient({ kubeconfig, requestTimeoutMs: GUEST_TIMEOUT_MS }) }
+      connection = { kubeconfig, client: createGuestClient(kubeconfig, GUEST_TIMEOUT_MS, 'setup') }
     },
     close() {
       forgotten.abort()

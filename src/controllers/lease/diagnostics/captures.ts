@@ -1,4 +1,5 @@
 /** Diagnostics captures in progress. They run in the background; reconciles observe their state. */
+import type { DraftObject } from '../../../api/resource.ts'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { DAY_MS } from '../../../base/day.ts'
@@ -6,13 +7,15 @@ import { BUNDLE_INDEX, ownerKey } from '../../../core/access/owner.ts'
 import type { CaptureState } from '../../../core/lease/diagnostics.ts'
 import { type Collected, collect, LIMITS } from '../../../diagnostics/collect.ts'
 import { redact } from '../../../diagnostics/redact.ts'
-import { createKubeClient } from '../../../kube/client/kube-client.ts'
+import { createGuestClient } from '../../../kube/client/kube-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import type { ControllerDeps } from '../../deps.ts'
 import { memberOf } from '../../instance/member-target.ts'
 
 const DEFAULT_RETENTION_DAYS = 7
+/** Each capture holds its bundle in memory, and one holder can end many leases at once. */
+const CAPTURES_AT_ONCE = 4
 
 export interface Captures {
   start(lease: ClusterLease, instance: ClusterInstance): void
@@ -25,6 +28,18 @@ export interface Captures {
 export function createCaptures(deps: ControllerDeps): Captures {
   const known = new Map<string, CaptureState>()
   const listeners = new Set<(key: string) => void>()
+  const queued: (() => Promise<void>)[] = []
+  let running = 0
+  const startNext = (): void => {
+    const next = running < CAPTURES_AT_ONCE ? queued.shift() : undefined
+    if (next === undefined) return
+    running += 1
+    next().then(onEnd, onEnd)
+  }
+  const onEnd = (): void => {
+    running -= 1
+    startNext()
+  }
   const finish = (lease: ClusterLease, seen: CaptureState): void => {
     known.set(lease.metadata.uid, seen)
     for (const listener of listeners) listener(objectKey(lease))
@@ -34,13 +49,16 @@ export function createCaptures(deps: ControllerDeps): Captures {
       const uid = lease.metadata.uid
       if (known.has(uid)) return
       known.set(uid, { state: 'running' })
-      capture(deps, lease, instance).then(
-        (complete) => finish(lease, { state: 'stored', complete }),
-        (error: unknown) => {
-          deps.log.warn({ lease: lease.metadata.name, err: error }, 'failed to capture diagnostics')
-          finish(lease, { state: 'failed', message: 'failed to capture or store diagnostics; see the operator log' })
-        },
+      queued.push(() =>
+        capture(deps, lease, instance).then(
+          (complete) => finish(lease, { state: 'stored', complete }),
+          (error: unknown) => {
+            deps.log.warn({ lease: lease.metadata.name, err: error }, 'failed to capture diagnostics')
+            finish(lease, { state: 'failed', message: 'failed to capture or store diagnostics; see the operator log' })
+          },
+        ),
       )
+      startNext()
     },
     seen: ({ metadata }) => known.get(metadata.uid) ?? unavailable(deps),
     forget: (uid) => {
@@ -64,8 +82,8 @@ async function capture(deps: ControllerDeps, lease: ClusterLease, instance: Clus
   const capturedAt = clock.now()
   const pool = caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)
   const { logLines = LIMITS.logLines, retentionDays = DEFAULT_RETENTION_DAYS } = pool?.spec.diagnostics ?? {}
-  const hasTime = () => clock.now() - capturedAt < LIMITS.totalMs
-  const collected = await fromGuest(deps, instance, { logLines, maxBytes: LIMITS.maxBytes, hasTime })
+  const deadline = AbortSignal.timeout(LIMITS.totalMs)
+  const collected = await fromGuest(deps, instance, { logLines, maxBytes: LIMITS.maxBytes, deadline })
   const { omitted, ...found } = collected
   const complete = omitted.length === 0
   const head = {
@@ -76,13 +94,19 @@ async function capture(deps: ControllerDeps, lease: ClusterLease, instance: Clus
     complete,
     omitted,
     lease: redact(lease),
-    member: redact(instance),
+    member: redact(withoutTemplate(instance)),
   }
   const owner = ownerKey(lease.spec.requester)
   const meta = { lease: lease.metadata.name, capturedAt, keptUntil: capturedAt + retentionDays * DAY_MS, complete }
   await diagnostics?.write({ ...meta, owner: BUNDLE_INDEX, json: JSON.stringify({ owner, pool: head.pool }) })
   await diagnostics?.write({ ...meta, owner, json: JSON.stringify({ ...head, ...found }) })
   return complete
+}
+
+/** The holder reads the bundle, and may not read the pool's arguments, variables and addons. */
+function withoutTemplate({ spec: _template, ...instance }: ClusterInstance): DraftObject {
+  const { createdWith: _createdWith, ...status } = instance.status ?? {}
+  return Object.assign(instance, { status })
 }
 
 async function fromGuest(
@@ -95,9 +119,9 @@ async function fromGuest(
     return { resources: {}, logs: [], skipped: [], omitted: ['the cluster: its backend is not known here'] }
   }
   const kubeconfig = await member.backend.kubeconfig(member.target)
-  const guest = createKubeClient({ kubeconfig, requestTimeoutMs: LIMITS.requestMs })
+  const guest = createGuestClient(kubeconfig, LIMITS.requestMs)
   const read = (path: string) =>
-    guest.raw('GET', path).then(
+    guest.raw('GET', path, undefined, { signal: options.deadline }).then(
       (body) => ({ body }),
       (error: unknown) => (isKubeError(error) ? { failure: error.code } : Promise.reject(error)),
     )

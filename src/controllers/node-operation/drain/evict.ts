@@ -101,6 +101,7 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
     case 'Unreachable':
     case 'Timeout':
       return 'NoAnswer'
+    case 'TooLarge':
     case 'ServerError':
       return 'ServerError'
     // Our request is well-formed, so this comes from an admission webhook, which may move the pod itself.

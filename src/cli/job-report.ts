@@ -1,0 +1,59 @@
+/** When `with-lease` reports on its cluster: after the command has failed, or as soon as a signal ends the job. */
+import { resolve } from 'node:path'
+import type { LeasedCluster } from '../client/lease-cluster.ts'
+import type { CommandContext } from './define-command.ts'
+import { interruptCode } from './interrupt.ts'
+import { EXIT } from './user-error.ts'
+
+interface FailureOptions {
+  readonly dir: string | undefined
+  /** How long to keep the cluster. */
+  readonly keep: string | undefined
+  readonly gracePeriodMs: number
+}
+
+interface JobReport {
+  /** Returns whether the cluster is kept. A job that was cancelled has not failed. */
+  afterFailure(): Promise<boolean>
+  /** Waits for a report in progress, which needs the cluster. */
+  finish(): Promise<void>
+}
+
+/** The rest of the grace period is for writing the files and releasing the cluster. */
+const READING_SHARE = 0.7
+
+/** A job that times out gets a signal and is killed soon after, so its report cannot wait for the command to exit. */
+export function watchJob(
+  { output, signal, cwd }: CommandContext,
+  cluster: LeasedCluster,
+  { dir, keep, gracePeriodMs }: FailureOptions,
+): JobReport {
+  const say = (line: string) => output.note(`kobe: ${line}`)
+  const load = () => import('./failure-report.ts')
+  const stop = new AbortController()
+  let report: Promise<void> | undefined
+  let timer: NodeJS.Timeout | undefined
+  const start = (): Promise<void> => {
+    report ??= load().then(({ reportFailure }) => reportFailure(cluster, dir && resolve(cwd, dir), say, stop.signal))
+    return report
+  }
+  const onSignal = (): void => {
+    // Somebody who presses Ctrl-C wants no summary, but GitHub also ends a job with SIGINT.
+    const isWanted = dir !== undefined || interruptCode(signal) === EXIT.terminated
+    timer = setTimeout(() => stop.abort(), isWanted ? Math.min(gracePeriodMs * READING_SHARE, 60_000) : 0)
+    if (isWanted) report = start()
+  }
+  signal.addEventListener('abort', onSignal)
+  return {
+    async afterFailure() {
+      if (!signal.aborted) await start()
+      if (keep === undefined || signal.aborted) return false
+      return await (await load()).reportKeeping(cluster.id, cluster.keep(keep), say)
+    },
+    async finish() {
+      signal.removeEventListener('abort', onSignal)
+      await report
+      clearTimeout(timer)
+    },
+  }
+}
