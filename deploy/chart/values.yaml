@@ -13,6 +13,8 @@ imagePullSecrets: []
 
 # All replicas serve requests; one runs the controllers.
 replicaCount: 2
+# How long a stopping replica serves open exec, attach, port-forward and log sessions. It exits as soon as they have ended.
+shutdownTimeoutSeconds: 600
 
 # debug, info, warn or error.
 logLevel: info

@@ -15,7 +15,7 @@ export interface KeepAliveOptions {
   /** Extends the lease by its granted TTL before it expires. Default true. */
   readonly extend?: boolean | undefined
   readonly onEnded?: ((error: KobeError) => void) | undefined
-  /** A request failed and will be retried, an extension was rejected, or the cluster is not ready. */
+  /** A request failed and will be retried, an extension was rejected, the cluster is not ready, or a session was cut. */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
   readonly onExtended?: ((expiresAt: string) => void) | undefined
 }
@@ -39,6 +39,9 @@ const SILENT = 'its API server does not respond'
 /** Why the cluster is down; undefined if it is not known to be. */
 type Outage = Pick<KobeError, 'why' | 'reason'> | undefined
 
+const cutOf = ({ conditions }: LeaseDetail) => conditions?.find(({ type }) => type === 'SessionCut')
+type Cut = ReturnType<typeof cutOf>
+
 export function keepAlive(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): LeaseKeeper {
   const keeper = new LeaseKeeper(api, lease, options)
   keeper.start()
@@ -57,6 +60,9 @@ class LeaseKeeper {
   #extendBy: string | undefined
   #isFailing = false
   #isDown = false
+  /** The last cut that is known. One from before this holder's time is not reported. */
+  #cut: Cut
+  #lostResult: KobeError | undefined
 
   constructor(api: KobeApi, lease: UsableLease, options: KeepAliveOptions) {
     this.#api = api
@@ -64,6 +70,7 @@ class LeaseKeeper {
     this.#lease = lease
     this.#options = options
     this.expiresAt = lease.expires_at
+    this.#cut = cutOf(lease)
     this.#extendBy = options.extend === false ? undefined : lease.ttl
   }
 
@@ -81,8 +88,8 @@ class LeaseKeeper {
   }
 
   /**
-   * Throws `KobeError` `ended` if the lease has ended or its cluster stays down. The operator learns of a loss seconds
-   * after it happens, so this asks the cluster itself too.
+   * Throws `KobeError` `ended` if the lease has ended, its cluster stays down, or a command's result was lost. The operator
+   * learns of a loss seconds after it happens, so this asks the cluster itself too.
    */
   async check(): Promise<void> {
     const deadline = this.#clock.now() + VERDICT_TIMEOUT_MS
@@ -90,6 +97,7 @@ class LeaseKeeper {
       this.signal.throwIfAborted()
       const outage = await this.#observe(true)
       this.signal.throwIfAborted()
+      if (this.#lostResult !== undefined) throw this.#lostResult
       if (outage === undefined) return
       if (this.#clock.now() > deadline) throw this.#notReady('ended', outage)
       await this.#clock.pause(SHORTEST_PAUSE_MS, {})
@@ -200,7 +208,20 @@ class LeaseKeeper {
       return now.status === 401 || now.status === 403 ? this.#byProbeAlone(probed ?? (await probe())) : undefined
     }
     if (ENDED_PHASES.has(now.phase)) this.#end({ why: now.message })
+    this.#noticeCut(cutOf(now))
     return outageOf(now, probed)
+  }
+
+  #noticeCut(cut: Cut): void {
+    if (cut === undefined || cut.message === this.#cut?.message) return
+    this.#cut = cut
+    const error = new KobeError('ended', `a session of ${this.#lease.id} was cut`, {
+      why: cut.message,
+      reason: cut.reason,
+      fix: "run the job again; the chart's shutdownTimeoutSeconds gives sessions more time",
+    })
+    if (cut.reason === 'ExitCodeLost') this.#lostResult = error
+    this.#options.onTrouble?.(new KobeError('unreachable', error.message, { ...error }))
   }
 
   /** The caller's token may expire or be revoked while the lease, which has a token of its own, goes on. */

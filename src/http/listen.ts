@@ -33,8 +33,8 @@ export interface RunningHttp {
   readonly httpUrl?: string
   /** Open connections keep their certificate. */
   setTls(tls: ServingTls): void
-  /** Stops listening, ends waits, streams, tunnels and proxied requests, lets other requests finish. */
-  close(): Promise<void>
+  /** Stops listening, and ends watches and waits. Other requests to leased clusters may finish within `timeoutMs`. Default 0. */
+  close(timeoutMs?: number): Promise<void>
 }
 
 /** Headers must be complete in this time. */
@@ -71,11 +71,16 @@ export async function startHttp(
   const { secure, setTls } = createSecureServer(app, https)
   secure.on('secureConnection', readThroughStream)
   acceptUpgrades(app, secure)
+  releaseConnectionsOnStop(secure)
   const servers = new Map<Server, () => void>([[secure, trackSockets(secure)]])
   secure.headersTimeout = headersTimeoutMs
   try {
     await listen(secure, https)
-    const running = { httpsUrl: urlOf('https', secure), setTls, close: () => closeAll(app, servers) }
+    const running = {
+      httpsUrl: urlOf('https', secure),
+      setTls,
+      close: (timeoutMs?: number) => closeAll(app, servers, timeoutMs),
+    }
     if (http === undefined) return running
     const plain = nodeHttp.createServer(LIMITS, app.routing)
     plain.headersTimeout = headersTimeoutMs
@@ -135,6 +140,16 @@ function acceptUpgrades(app: FastifyInstance, server: Server): void {
   })
 }
 
+/** A client that kept its connection would send its next requests to a replica that is stopping. */
+function releaseConnectionsOnStop(server: Server): void {
+  server.prependListener('request', ({ socket }, outgoing) => {
+    if (!server.listening) outgoing.shouldKeepAlive = false
+    outgoing.once('finish', () => {
+      if (!server.listening) socket.end()
+    })
+  })
+}
+
 function listen(server: Server, { host, port }: HttpListener): Promise<void> {
   answerClientErrors(server)
   server.keepAliveTimeout = KEEP_ALIVE_MS
@@ -149,11 +164,12 @@ function listen(server: Server, { host, port }: HttpListener): Promise<void> {
   })
 }
 
-/** Stops accepting connections, ends streams, then gives other requests the grace period. */
-async function closeAll(app: FastifyInstance, servers: ReadonlyMap<Server, () => void>): Promise<void> {
+/** Stops accepting connections, lets sessions finish, ends the remaining streams, then gives other requests the grace period. */
+async function closeAll(app: FastifyInstance, servers: ReadonlyMap<Server, () => void>, timeoutMs = 0): Promise<void> {
   const closed = [...servers.keys()]
     .filter((server) => server.listening)
     .map((server) => new Promise<void>((resolve) => server.close(() => resolve())))
+  await app.connectProxy.finishRequests(timeoutMs)
   await app.close()
   for (const server of servers.keys()) server.closeIdleConnections()
   const force = setTimeout(() => {

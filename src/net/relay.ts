@@ -46,6 +46,8 @@ export interface Relay {
   readonly rewrite?: ((answer: IncomingMessage) => Answer) | undefined
   /** Called when the headers of the answer arrive, before they are passed on. */
   readonly onAnswered?: () => void
+  /** Called with the destination's side of a tunnel, in the tick in which it is joined to the client. */
+  readonly onUpgraded?: ((answer: IncomingMessage) => void) | undefined
 }
 
 /** Resolves with the status when the response is complete. If either side breaks off, the other is cut and this rejects. */
@@ -86,6 +88,7 @@ export async function tunnel(relay: Relay, client: Duplex, head?: Buffer): Promi
   client.write(responseHead(statusOf(answer), [...responseHeaders(answer.rawHeaders, relay.requestId), ...own]))
   if (isUpgraded) {
     if (head?.length) answer.socket.write(head)
+    relay.onUpgraded?.(answer)
     await joinSockets(client, answer.socket, signal)
   } else {
     // The answer may be a watch that never ends, and only a socket that is read notices that its client has gone.

@@ -60,6 +60,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly metricsAuth?: boolean
   /** HTTP API limits. */
   readonly limits?: Partial<HttpLimits>
+  /** How long `stop` waits for open sessions to leased clusters, in milliseconds. Default 0. */
+  readonly shutdownTimeoutMs?: number
   /** The pod that this process runs in, if all replicas are pods of `namespace`. Leadership then moves faster. */
   readonly podName?: string
   /** Called whenever this replica becomes the leader, before its controllers start. */
@@ -83,7 +85,7 @@ export interface RunningOperator {
   followCertificates(read: () => CertificateEnds): void
   /** Rejects on a fatal failure; resolves after `stop`. */
   readonly done: Promise<void>
-  /** Gives up leadership and stops HTTP and the controllers. Members keep running; the caller closes backends and client. */
+  /** Gives up leadership at once, and stops HTTP when its sessions have ended. Members keep running; the caller closes backends and client. */
   stop(): Promise<void>
 }
 
@@ -92,7 +94,7 @@ const SEES_ALL = { satisfied: () => true }
 
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
   const { log, namespace } = options
-  const stopping = new AbortController()
+  const [stopping, stopped] = [new AbortController(), new AbortController()]
   const registry = new Registry()
   const caches = createCaches(options)
   const diagnostics = await openDiagnostics(options)
@@ -100,10 +102,11 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   const { migrate = (install) => install() } = options
   if (options.installCrds) await migrate(() => installCrds(deps))
   let certificates: (() => CertificateEnds) | undefined
+  let { ca } = options.tls
   const isOfChart = options.podName !== undefined
-  const examine = () => examineInstallation(deps, { namespace, isOfChart, certificates: certificates?.() })
+  const examine = () => examineInstallation(deps, { namespace, isOfChart, ca, certificates: certificates?.() })
   const http = await serve(options, deps, { registry, diagnostics, examine })
-  const started = waitForCaches(startCaches(caches, stopping.signal), requiredCaches(caches), options)
+  const started = waitForCaches(startCaches(caches, stopped.signal), requiredCaches(caches), options)
   const role = { isLeader: false }
   const leading = started.then(() => lead(options, deps, role, stopping.signal))
   return await onceStarted(started, {
@@ -112,7 +115,10 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     caches,
     registry,
     isLeader: () => role.isLeader,
-    setTls: http.setTls,
+    setTls(tls) {
+      http.setTls(tls)
+      ca = tls.ca
+    },
     followCertificates(read) {
       certificates = read
       createCertificateMetric(registry, read)
@@ -122,7 +128,9 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       stopping.abort()
       log.info({}, 'stopping')
       diagnostics.close()
-      await Promise.allSettled([http.close(), leading])
+      // The caches run on while sessions finish, so that the end of a lease still cuts them.
+      const closed = http.close(options.shutdownTimeoutMs).finally(() => stopped.abort())
+      await Promise.allSettled([closed, leading])
       // Even a replica that never led has opened sessions for its HTTP API.
       await deps.sessions.close()
       await deps.recorder.flush()

@@ -1,3 +1,5 @@
+{{- /* `helm upgrade --reuse-values` leaves out values that the previous chart lacked. */}}
+{{- $shutdownSeconds := ternary .Values.shutdownTimeoutSeconds 600 (hasKey .Values "shutdownTimeoutSeconds") | int -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -26,8 +28,8 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: kobe-operator
-      {{- /* The preStop sleep, then up to 30 s for reconciles in progress. */}}
-      terminationGracePeriodSeconds: 45
+      {{- /* The preStop sleep, the wait for open sessions, and up to 30 s for reconciles in progress. */}}
+      terminationGracePeriodSeconds: {{ add $shutdownSeconds 45 }}
       {{- include "kobe.pod" . | nindent 6 }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
@@ -73,6 +75,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
+            - name: KOBE_SHUTDOWN_TIMEOUT_SECONDS
+              value: {{ quote $shutdownSeconds }}
             {{- if (.Values.vkobe).enabled }}
             - name: KOBE_SYNC_IMAGE
               value: {{ .Values.vkobe.syncImage | default (include "kobe.image" .) | quote }}

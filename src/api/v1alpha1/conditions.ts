@@ -50,6 +50,8 @@ export const ConditionType = {
   Bound: 'Bound',
   /** Lease: the pool can serve it, now or later. */
   Satisfiable: 'Satisfiable',
+  /** Lease: a stopping replica has cut one of its sessions; absent otherwise. */
+  SessionCut: 'SessionCut',
   /** Lease: its cluster is proven to be gone; present only with a teardown receipt. */
   CleanupVerified: 'CleanupVerified',
   /** Lease: its diagnostics are stored; present only on an ended lease with diagnostics enabled. */

@@ -205,6 +205,10 @@ export const Reason = {
   BindLost: 'BindLost',
   /** The cluster of the lease is lost; the message says why. */
   InstanceVanished: 'InstanceVanished',
+  /** A stopping replica cut a session of the lease, and its client got an error. */
+  ReplicaStopped: 'ReplicaStopped',
+  /** A stopping replica cut an `exec` or `attach` session, and could not tell its client. */
+  ExitCodeLost: 'ExitCodeLost',
   /** The lease stays until somebody acknowledges its teardown receipt. */
   ReceiptUnacknowledged: 'ReceiptUnacknowledged',
 

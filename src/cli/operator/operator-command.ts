@@ -8,7 +8,7 @@ import { type RunningOperator, startOperator } from '../../operator/operator.ts'
 import { replicaIdentity } from '../../operator/replica-identity.ts'
 import { type OpenBackends, openBackends } from '../../operator/start/backends.ts'
 import { createOperatorLog } from '../../operator/start/operator-log.ts'
-import { readServing } from '../../operator/start/serving-config.ts'
+import { readServing, readShutdownTimeout } from '../../operator/start/serving-config.ts'
 import { gitWarning, openStateDir, stateDirAt } from '../../operator/start/state-dir.ts'
 import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'
 import { type ListenerOptions, openFileTls } from '../../operator/tls/listener-tls.ts'
@@ -74,6 +74,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         installCrds: options.installCrds,
         charts: readChartSettings(processEnv(), false),
         ...readServing(processEnv(), stateless ? undefined : stateDir),
+        shutdownTimeoutMs: readShutdownTimeout(processEnv()),
         migrate: backends.migrate,
         onLeading: backends.destroyOrphans,
         publicUrl: options.publicUrl,

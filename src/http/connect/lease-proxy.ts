@@ -7,6 +7,7 @@ import { createPlaces } from './places.ts'
 import { type ConnectProxy, createConnectProxy } from './proxy.ts'
 import { createServiceAccounts } from './service-accounts.ts'
 import { createConnectSessions } from './sessions.ts'
+import { createProxyShutdown } from './shutdown.ts'
 
 export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
   const { deps, store, writes, tokens, limits, metrics } = leases
@@ -41,6 +42,7 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     random,
     guests,
     sessions,
+    shutdown: createProxyShutdown({ clock, log, recordCut: writes.recordCut }),
     use: createLeaseUse({ clock, log, store, writes }),
     metrics,
     limits,

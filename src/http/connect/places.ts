@@ -2,13 +2,14 @@
 import { ownerOf } from '../../core/access/owner.ts'
 import type { LeaseServices } from '../leases/lease-services.ts'
 import { createShares } from '../server/shares.ts'
+import { streamOf } from './route.ts'
 import { ConnectError, type Refusal } from './status-body.ts'
 
 /** Returns the function that frees the place. Throws `ConnectError` if the holder has used up its share. */
 export type TakePlace = (leaseName: string, isUpgrade: boolean, target: string) => () => void
 
-/** Only these are tunnels. Java clients open a WebSocket for every watch, which counts like any other request. */
-const STREAM_INTO_CLUSTER = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(?:exec|attach|portforward|proxy)(?:[/?]|$)/
+/** Only these are tunnels. Java clients open a WebSocket for every watch and log, which counts like any other request. */
+const leadsIntoCluster = (target: string): boolean => (streamOf(target) ?? 'log') !== 'log'
 
 const TOO_MANY_TUNNELS: Refusal = {
   status: 503,
@@ -31,7 +32,7 @@ export function createPlaces({ limits, store }: LeaseServices): TakePlace {
   const requests = createShares(limits.proxiedRequests)
   return (leaseName, isUpgrade, target) => {
     const lease = store.peek(leaseName)
-    const isTunnel = isUpgrade && STREAM_INTO_CLUSTER.test(target)
+    const isTunnel = isUpgrade && leadsIntoCluster(target)
     const free = (isTunnel ? tunnels : requests).take(lease === undefined ? leaseName : ownerOf(lease))
     if (free === undefined) throw new ConnectError(isTunnel ? TOO_MANY_TUNNELS : TOO_MANY_REQUESTS)
     return free

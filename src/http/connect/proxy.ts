@@ -17,8 +17,9 @@ import type { RefusalLog } from '../server/refusal-log.ts'
 import type { Authorize, AuthorizedAccess } from './authorize.ts'
 import { destinationIn, type Guests } from './guest.ts'
 import type { TakePlace } from './places.ts'
-import { type ConnectRoute, routeOf } from './route.ts'
+import { type ConnectRoute, isWatch, routeOf, streamOf } from './route.ts'
 import type { ConnectSessions } from './sessions.ts'
+import type { OpenRequest, ProxyShutdown } from './shutdown.ts'
 import {
   ConnectError,
   type Refusal,
@@ -28,12 +29,15 @@ import {
   statusBody,
   unreachable,
 } from './status-body.ts'
+import { endableWatch, SpdyExec } from './stream-endings.ts'
 
 export interface ConnectProxy {
   /** Returns undefined if the request is not for a leased cluster. */
   route(incoming: IncomingMessage): ConnectRoute | undefined
   handle(route: ConnectRoute, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
   handleUpgrade(route: ConnectRoute, incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>
+  /** Ends watches, and waits this long for the other requests and tunnels. */
+  finishRequests(timeoutMs: number): Promise<void>
   /** Closes all open requests and tunnels. */
   close(): Promise<void>
 }
@@ -45,6 +49,7 @@ interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
   readonly refusals: RefusalLog
   readonly guests: Guests
   readonly sessions: ConnectSessions
+  readonly shutdown: ProxyShutdown
   readonly use: LeaseUse
   readonly metrics: HttpMetrics
   readonly limits: HttpLimits
@@ -82,7 +87,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
       outgoing.once('close', () => {
         if (!outgoing.writableFinished) visit.abort.abort()
       })
-      await run(deps, visit, requestHandler(visit, outgoing))
+      await run(deps, visit, requestHandler(deps, visit, outgoing))
     },
     async handleUpgrade(route, incoming, client, head) {
       const visit = visitOf(deps, 'upgrade', route, incoming)
@@ -90,6 +95,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
       client.once('close', () => visit.abort.abort())
       await run(deps, visit, tunnelHandler(deps, visit, client, head))
     },
+    finishRequests: deps.shutdown.finishRequests,
     async close() {
       deps.sessions.closeAll()
       deps.guests.closeAll()
@@ -98,9 +104,12 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
   }
 }
 
-function requestHandler(visit: ProxiedRequest, outgoing: ServerResponse): Handler {
+function requestHandler({ shutdown }: ConnectProxyDeps, visit: ProxiedRequest, outgoing: ServerResponse): Handler {
+  const rewrite = isWatch(visit.route.target)
+    ? (answer: IncomingMessage) => endableWatch(answer, shutdown.signal)
+    : undefined
   return {
-    pass: (relay) => forward(relay, outgoing),
+    pass: (relay) => forward({ ...relay, rewrite }, outgoing),
     refuse: (refusal) => answerRefusal(outgoing, refusal, visit.requestId),
     drop: () => outgoing.destroy(),
   }
@@ -108,10 +117,15 @@ function requestHandler(visit: ProxiedRequest, outgoing: ServerResponse): Handle
 
 function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, client: Duplex, head: Buffer): Handler {
   return {
-    pass(relay) {
+    pass(relay, request) {
       // A session can last for hours, and its closing line is lost if the operator is killed.
       audit(deps.log, 'connect.open', auditFields(deps, visit, {}))
-      return tunnel(relay, client, head)
+      const onUpgraded = ({ headers, socket }: IncomingMessage): void => {
+        const hasExitCode = ['exec', 'attach'].includes(streamOf(request.target) ?? '')
+        if (hasExitCode && /^spdy/i.test(headers.upgrade ?? '')) request.spdy = new SpdyExec(socket, client)
+      }
+      const signal = isWatch(request.target) ? AbortSignal.any([relay.signal, deps.shutdown.signal]) : relay.signal
+      return tunnel({ ...relay, signal, onUpgraded }, client, head)
     },
     refuse(refusal) {
       if (client.destroyed) return false
@@ -143,7 +157,7 @@ function relayOf(deps: ConnectProxyDeps, visit: ProxiedRequest, { guest }: Autho
 
 interface Handler {
   /** Returns the HTTP status once forwarding is complete. */
-  pass(relay: Relay): Promise<number>
+  pass(relay: Relay, request: OpenRequest): Promise<number>
   /** Returns false if the response has already started. */
   refuse(refusal: Refusal): boolean
   drop(): void
@@ -159,12 +173,14 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
     visit.passage = passage
     ends.push(deps.takePlace(passage.leaseName, visit.kind === 'upgrade', visit.route.target))
     visit.admitted = true
+    const request: OpenRequest = { leaseName: passage.leaseName, target: visit.route.target }
     const cut = (): void => {
       visit.ended = true
+      request.spdy?.fail(LEASE_ENDED.message)
       visit.abort.abort()
     }
-    ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName))
-    const status = await handler.pass(relayOf(deps, visit, passage))
+    ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName), deps.shutdown.track(request))
+    const status = await handler.pass(relayOf(deps, visit, passage), request)
     metrics.connectOutcomes.inc({ outcome: 'ok' })
     audit(deps.log, 'connect', auditFields(deps, visit, visit.ended ? { status, cut: true } : { status }))
   } catch (error) {

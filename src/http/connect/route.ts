@@ -40,3 +40,11 @@ export function routeOf(
 function expectsKubernetes(url: string, headers: IncomingMessage['headers']): boolean {
   return KUBERNETES_PATH.test(url) || headers['user-agent']?.includes(CLIENT_GO_AGENT) === true
 }
+
+const STREAM = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(exec|attach|portforward|proxy|log)(?:[/?]|$)/
+const WATCH = /^\/(?:api|apis\/[^/?]+)\/[^/?]+\/watch\/|[?&]watch=(?:true|1)(?:&|$)/i
+
+/** The subresource through which a request reaches into a container or a node, if it does. */
+export const streamOf = (target: string): string | undefined => STREAM.exec(target)?.[1]
+
+export const isWatch = (target: string): boolean => WATCH.test(target) && streamOf(target) === undefined

@@ -5,13 +5,14 @@
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
+import { ConditionType, findCondition, setCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PolicyFinder } from '../../core/access/lease-grant.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
-import { endedStatus, releasedStatus } from '../../core/lease/lease-status.ts'
+import { endedStatus, type LeaseCause, releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { assertStatusStored, StatusPrunedError } from '../../kube/pruned-status.ts'
@@ -35,6 +36,8 @@ export interface LeaseWrites {
    * `lease` was read.
    */
   use(lease: ClusterLease, at?: number): Promise<boolean>
+  /** Tells the holder that this replica cuts one of its sessions. */
+  recordCut(leaseName: string, cause: LeaseCause): Promise<void>
 }
 
 interface LeaseWritesDeps {
@@ -86,6 +89,23 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
         return status
       })
       return stored
+    },
+    async recordCut(leaseName, cause) {
+      const lease = deps.store.peek(leaseName)
+      if (lease === undefined) return
+      await change(deps, lease, (now) => {
+        const conditions = now.status?.conditions
+        // A later cut must not hide that a command's result is unknown.
+        if (isOver(now) || findCondition(conditions, ConditionType.SessionCut)?.reason === Reason.ExitCodeLost)
+          return undefined
+        return {
+          conditions: setCondition(
+            conditions,
+            { type: ConditionType.SessionCut, status: 'True', ...cause },
+            clock.now(),
+          ),
+        }
+      })
     },
   }
 }

@@ -23,6 +23,13 @@ export function readServing(
   })
 }
 
+/** `KOBE_SHUTDOWN_TIMEOUT_SECONDS`, in milliseconds. It is 0 by default, because a single replica takes no requests meanwhile. */
+export function readShutdownTimeout(env: Variables): number {
+  const text = env['KOBE_SHUTDOWN_TIMEOUT_SECONDS'] || '0'
+  if (/^\d+$/.test(text)) return Number(text) * 1000
+  throw new ConfigError(`KOBE_SHUTDOWN_TIMEOUT_SECONDS=${text} is not a whole number of seconds`)
+}
+
 function readS3(env: Variables): OperatorOptions['diagnosticsS3'] {
   const url = env['KOBE_DIAGNOSTICS_S3_URL']
   if (!url) return undefined

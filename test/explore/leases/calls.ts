@@ -119,8 +119,10 @@ function direct(world: World, { by, idles, priority = 50 }: Ask): World {
   return create(world, CLUSTER_LEASES, lease).world
 }
 
+export type WriteVerb = Exclude<keyof LeaseWrites, 'recordCut'>
+
 /** Runs a release, extension, heartbeat or use of a lease. A refused one changes nothing. */
-export async function runWrite(start: World, lease: ClusterLease, verb: keyof LeaseWrites): Promise<World> {
+export async function runWrite(start: World, lease: ClusterLease, verb: WriteVerb): Promise<World> {
   const session = openSession(start)
   const deps = depsOf(start, session, start.serial)
   const writes = createLeaseWrites({

@@ -6,12 +6,11 @@ import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { bindingOf } from '../../../src/core/lease/candidates.ts'
 import { leaseStatusOf, NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
-import type { LeaseWrites } from '../../../src/http/leases/lease-writes.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from '../pools/by-hand.ts'
 import { pruned } from '../pools/pruning.ts'
 import { patch, remove } from './api-server.ts'
-import { runAsk, runWrite } from './calls.ts'
+import { runAsk, runWrite, type WriteVerb } from './calls.ts'
 import type { Budget } from './config.ts'
 import { isBound } from './invariants.ts'
 import type { Begin } from './operator-pass.ts'
@@ -76,7 +75,7 @@ async function asks(world: World): Promise<Step<World>[]> {
   return found
 }
 
-async function writes(world: World, verb: keyof LeaseWrites, what: keyof Budget): Promise<Step<World>[]> {
+async function writes(world: World, verb: WriteVerb, what: keyof Budget): Promise<Step<World>[]> {
   if (world.budget[what] === 0) return []
   const found: Step<World>[] = []
   for (const lease of leasesOf(world)) {
