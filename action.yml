@@ -16,6 +16,10 @@ inputs:
     description: The CA of the server, as PEM or as the path of a file. Default is the variable KOBE_CA, else the system's CAs.
   ttl:
     description: How long the lease lasts before it is extended, such as 30m. Default is the pool's TTL.
+  fresh:
+    description: With true, accept only a cluster of the pool's current template. Default is false, which warns of an outdated one.
+  wait-for-quota:
+    description: With true, a job at its policy's limit of leases waits for one to end. Default is false, which fails it.
   wait-timeout:
     description: How long to wait for a cluster. Default is the pool's queue timeout.
   idle-timeout:

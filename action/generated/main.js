@@ -5,7 +5,7 @@ import { X509Certificate, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { appendFileSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { setTimeout as setTimeout$1 } from "node:timers/promises";
+import { setImmediate, setTimeout as setTimeout$1 } from "node:timers/promises";
 import tls from "node:tls";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -468,13 +468,13 @@ async function send(target, request, payload, read) {
 		throw unreachable(target, error);
 	}
 }
-async function readAnswer(incoming) {
+async function readAnswer(incoming, maxBytes = MAX_ANSWER_BYTES) {
 	const chunks = [];
 	let size = 0;
 	for await (const chunk of incoming) {
 		chunks.push(chunk);
 		size += chunk.length;
-		if (size > MAX_ANSWER_BYTES) throw new Error("the response is too large");
+		if (size > maxBytes) throw Object.assign(new Error("the response is too large"), { code: "EMSGSIZE" });
 	}
 	return {
 		...headOf(incoming),
@@ -543,7 +543,7 @@ var init_transport = __esmMin((() => {
 	ANSWER_TIMEOUT_MS = 9e4;
 	CONNECT_TIMEOUT_MS = 1e4;
 	MAX_ANSWER_BYTES = 67108864;
-	exchange = (target, request) => transfer(target, request, readAnswer);
+	exchange = (target, request) => transfer(target, request, (incoming) => readAnswer(incoming, request.maxResponseBytes));
 	exchangeStream = (target, request, onText) => transfer(target, request, (incoming) => readPieces(incoming, onText));
 	headOf = ({ statusCode = 0, headers }) => ({
 		status: statusCode,
@@ -1063,6 +1063,7 @@ const STALL_CHECK_INTERVAL_MS = 1e4;
 async function waitForLease(api, id, options = {}) {
 	const { signal, timeoutMs, onWaiting } = options;
 	const failIfStalled = createStallCheck(api, signal);
+	let hasSeenFailure = false;
 	return await poll(api, {
 		signal,
 		timeoutMs,
@@ -1083,6 +1084,7 @@ async function waitForLease(api, id, options = {}) {
 		async isDone(lease, leftMs) {
 			if (lease.phase === "Bound" && lease.kubeconfig !== void 0) return true;
 			if (ENDED_PHASES.has(lease.phase)) throw ended(lease);
+			hasSeenFailure ||= lease.reason === "Backoff";
 			await onWaiting?.(lease);
 			await failIfStalled(lease, leftMs);
 			return false;
@@ -1090,10 +1092,22 @@ async function waitForLease(api, id, options = {}) {
 		timedOut: (last) => ({
 			message: `${id} was not ready in time`,
 			why: last && describeWait(last),
+			reason: hasSeenFailure && last?.reason === "Warming" ? "Backoff" : last?.reason,
 			fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`
 		})
 	});
 }
+const FIX_THE_POOL = "fix the pool, since waiting longer will not help; `kobe explain pool` shows the details";
+const ADVICE_BY_REASON = {
+	Backoff: FIX_THE_POOL,
+	Paused: FIX_THE_POOL,
+	HostFull: "make room on the host, or allow a longer wait",
+	Quarantined: "release the quarantined members, which `kobe quarantine list` shows",
+	QuotaReached: "release one of your leases, or allow a longer wait",
+	NotAllowed: "ask an administrator to check your AccessPolicy"
+};
+const adviceAfterTimeout = ({ reason = "" }) => ADVICE_BY_REASON[reason] ?? "allow a longer wait, or enlarge the pool";
+const outdatedWarning = ({ id, outdated }) => outdated && `the cluster of ${id} is outdated: ${outdated}`;
 function createStallCheck(api, signal) {
 	let lastReason;
 	let dueAt = 0;
@@ -1109,6 +1123,10 @@ function createStallCheck(api, signal) {
 		};
 		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
 		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled);
+		if (pool?.failing !== void 0 && lease.reason === "Backoff") throw stalledPoolError(pool.name, {
+			reason: "CreateFailed",
+			message: pool.failing
+		});
 	};
 }
 function stalledPoolError(pool, { reason, message }) {
@@ -1159,6 +1177,7 @@ const READ_INTERVAL_MS = 5e3;
 const READS_PER_PROBE = 6;
 const VERDICT_TIMEOUT_MS = 15e3;
 const SILENT = "its API server does not respond";
+const cutOf = ({ conditions }) => conditions?.find(({ type }) => type === "SessionCut");
 function keepAlive(api, lease, options) {
 	const keeper = new LeaseKeeper(api, lease, options);
 	keeper.start();
@@ -1175,12 +1194,15 @@ var LeaseKeeper = class {
 	#extendBy;
 	#isFailing = false;
 	#isDown = false;
+	#cut;
+	#lostResult;
 	constructor(api, lease, options) {
 		this.#api = api;
 		this.#clock = api.clock ?? systemClock;
 		this.#lease = lease;
 		this.#options = options;
 		this.expiresAt = lease.expires_at;
+		this.#cut = cutOf(lease);
 		this.#extendBy = options.extend === false ? void 0 : lease.ttl;
 	}
 	get signal() {
@@ -1198,6 +1220,7 @@ var LeaseKeeper = class {
 			this.signal.throwIfAborted();
 			const outage = await this.#observe(true);
 			this.signal.throwIfAborted();
+			if (this.#lostResult !== void 0) throw this.#lostResult;
 			if (outage === void 0) return;
 			if (this.#clock.now() > deadline) throw this.#notReady("ended", outage);
 			await this.#clock.pause(SHORTEST_PAUSE_MS, {});
@@ -1311,7 +1334,19 @@ var LeaseKeeper = class {
 			return now.status === 401 || now.status === 403 ? this.#byProbeAlone(probed ?? await probe()) : void 0;
 		}
 		if (ENDED_PHASES.has(now.phase)) this.#end({ why: now.message });
+		this.#noticeCut(cutOf(now));
 		return outageOf(now, probed);
+	}
+	#noticeCut(cut) {
+		if (cut === void 0 || cut.message === this.#cut?.message) return;
+		this.#cut = cut;
+		const error = new KobeError("ended", `a session of ${this.#lease.id} was cut`, {
+			why: cut.message,
+			reason: cut.reason,
+			fix: "run the job again; the chart's shutdownTimeoutSeconds gives sessions more time"
+		});
+		if (cut.reason === "ExitCodeLost") this.#lostResult = error;
+		this.#options.onTrouble?.(new KobeError("unreachable", error.message, { ...error }));
 	}
 	#byProbeAlone({ state, message }) {
 		if (state === "ended") this.#end({ why: message });
@@ -1338,36 +1373,143 @@ function accessOf({ kubeconfig }) {
 // src/base/builtin-group.ts
 const GROUPS = new Set("admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration".split(" ").map((name) => `${name}.k8s.io`));
 const isBuiltinGroup = (group) => !group.includes(".") || GROUPS.has(group);
+// src/base/plural.ts
+function plural(count, one, many = `${one}s`) {
+	return `${count} ${count === 1 ? one : many}`;
+}
+// src/diagnostics/bundle.ts
+const MAX_ITEMS = 500;
+const PAGE_ITEMS = 100;
+const MAX_OMISSIONS = 300;
+const SHRINK_FACTOR = 10;
+var Bundle = class {
+	bytes = 0;
+	#guest;
+	#limits;
+	#omitted = new Set();
+	#isUnreachable = false;
+	constructor(guest, limits) {
+		this.#guest = guest;
+		this.#limits = limits;
+	}
+	get omitted() {
+		return [...this.#omitted];
+	}
+	omit(what, why) {
+		this.#omitted.add(this.#omitted.size < MAX_OMISSIONS ? `${what}: ${why}` : "more than is listed here");
+	}
+	reserve(what, bytes, maxBytes = this.#limits.maxBytes) {
+		const fits = this.bytes + bytes <= maxBytes;
+		if (fits) this.bytes += bytes;
+		else this.omit(what, `the bundle has reached ${maxBytes} bytes`);
+		return fits;
+	}
+	async read(what, pathFor, count = 1) {
+		const { body, failure } = await this.#request(pathFor(count));
+		if (failure === "TooLarge" && count > 1) return await this.read(what, pathFor, Math.ceil(count / SHRINK_FACTOR));
+		if (failure !== void 0) this.omit(what, failure === "TooLarge" ? "the response is too large" : failure);
+		if (failure === "Unreachable") this.#isUnreachable = (await this.#request("/version")).failure !== void 0;
+		return {
+			body,
+			count
+		};
+	}
+	async list(what, path, redact, maxBytes) {
+		const kept = [];
+		for await (const object of this.#objects(what, path)) {
+			try {
+				const bytes = sizeOf({
+					...object,
+					metadata: {
+						...object.metadata,
+						managedFields: void 0
+					}
+				});
+				if (!this.reserve(what, bytes, maxBytes)) break;
+				const redacted = redact(object);
+				if (!this.reserve(what, Math.max(0, sizeOf(redacted) - bytes), maxBytes)) break;
+				kept.push(redacted);
+			} catch (error) {
+				if (!(error instanceof RangeError)) throw error;
+				this.omit(what, "an object is nested too deeply");
+			}
+			await setImmediate();
+		}
+		return kept;
+	}
+	async *#objects(what, path) {
+		let [left, pageItems, next] = [
+			MAX_ITEMS,
+			PAGE_ITEMS,
+			""
+		];
+		while (left > 0) {
+			const { body, count } = await this.read(what, (limit) => `${path}limit=${limit}${next}`, pageItems);
+			const page = body ?? {};
+			const { items, token } = {
+				items: page.items ?? [],
+				token: page.metadata?.continue
+			};
+			yield* items.slice(0, left);
+			if (!token && items.length <= left) return;
+			left -= items.length;
+			pageItems = count;
+			next = `&continue=${encodeURIComponent(String(token))}`;
+		}
+		this.omit(what, `only the first ${MAX_ITEMS}`);
+	}
+	async #request(path) {
+		const { deadline } = this.#limits;
+		const late = { failure: "the time was over" };
+		if (this.#isUnreachable) return { failure: "the cluster does not answer" };
+		if (deadline.aborted) return late;
+		return await this.#guest(path).catch((error) => deadline.aborted ? late : Promise.reject(error));
+	}
+};
+const sizeOf = (value) => Buffer.byteLength(JSON.stringify(value));
 // src/diagnostics/redact.ts
 init_is_record();
 const LEFT_OUT = "(left out)";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
-const CREDENTIAL = /(passw(or)?d|passphrase|secret|token|credential|(private|api|access|secret)[-_]?key|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
-const URL_LOGIN = /(?<=:\/\/)(?:[^\s/:]*:(?!\d+\/)\S{1,256}|[^\s/@]+)(?=@)|(?<!\S)\S+(?=@(?:tcp|unix)\()/g;
-const ASSIGNED = /(?<=(?:passw(?:or)?d|token|secret|api[-_]?key)=)[^\s&;]+/gi;
-const withoutLogins = (text) => text.includes("PRIVATE KEY-----") ? LEFT_OUT : text.replace(URL_LOGIN, LEFT_OUT).replace(ASSIGNED, LEFT_OUT);
-const annotationOf = ([key, value]) => [key, CREDENTIAL.test(key) || /^\s*[[{]/.test(value) ? LEFT_OUT : value];
+const PLAIN_CREDENTIAL = /(passw(or)?d|passphrase|authorization|cookie|(private|api|access|secret)[-_]?key)s?$/i;
+const LIKELY_CREDENTIAL = /(secret|token|credential|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
+const isCredential = (name) => PLAIN_CREDENTIAL.test(name) || LIKELY_CREDENTIAL.test(name);
+const IN_TEXT = [
+	/()-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----.*?(?:PRIVATE KEY-----|$)/gs,
+	/(:\/\/)(?:[^\s/:]*:(?!\d+\/)\S{1,256}|[^\s/@]+)(?=@)/g,
+	/()(?<!\S)\S+(?=@(?:tcp|unix)\()/g,
+	/((?:passw(?:or)?d|token|secret|(?:api|access|secret)[-_]?key)=)[^\s&;]+/gi,
+	/((?:passw(?:or)?d|token|(?:api|access|secret)[-_]?key)\\?": ?\\?")[^"\\]+/gi,
+	/(authorization(?:\\?["']?[:=] {0,8}|\s{1,8}(?=["']|basic ))\[?\\?["']?)(?:[\w-]{1,20} )?[^\s"'\\]+/gi,
+	/(\bBearer )(?!token\b|realm=)[\w.~+/=-]+/g,
+	/()(?<![\w-])eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*/g
+];
+const SUSPECT = /@|key|passw|token|secret|authorization|bearer|eyJ/i;
+const redactText = (text) => SUSPECT.test(text) ? IN_TEXT.reduce((rest, pattern) => rest.replace(pattern, `$1${LEFT_OUT}`), text) : text;
+function redactAnnotations(annotations) {
+	const kept = Object.entries(annotations).filter(([key]) => key !== LAST_APPLIED);
+	const isHidden = (key, value) => isCredential(key) || /^\s*[[{]/.test(String(value));
+	return Object.fromEntries(kept.map(([key, value]) => [key, isHidden(key, value) ? LEFT_OUT : withoutValues(value)]));
+}
 function redact(object) {
-	const { managedFields: _bookkeeping, annotations, ...metadata } = object.metadata ?? {};
-	const kept = Object.entries(annotations ?? {}).filter(([key]) => key !== LAST_APPLIED);
+	const { managedFields: _bookkeeping, ...metadata } = object.metadata ?? {};
 	return withoutValues({
 		...object,
-		metadata: {
-			...metadata,
-			annotations: Object.fromEntries(kept.map(annotationOf))
-		}
+		metadata
 	});
 }
 function withoutValues(value, key = "") {
-	if (typeof value === "string") return withoutLogins(value);
-	if (Array.isArray(value)) {
-		if (/(^env|Env)(s|Vars)?$|^httpHeaders$/.test(key)) return value.map(withoutValue);
-		if (key === "args") return value.map(() => LEFT_OUT);
-		if (key === "command") return value.map((word, index) => index === 0 && !/\s/.test(word) ? word : LEFT_OUT);
-		return value.map((item) => withoutValues(item));
-	}
+	if (typeof value === "string") return PLAIN_CREDENTIAL.test(key) ? LEFT_OUT : redactText(value);
+	if (Array.isArray(value)) return listWithoutValues(value, key);
 	if (!isRecord(value)) return value;
+	if (/annotations$/i.test(key)) return redactAnnotations(value);
 	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutValues(part, name)]));
+}
+function listWithoutValues(list, key) {
+	if (/(^env|Env)(s|Vars)?$|^httpHeaders$/.test(key)) return list.map(withoutValue);
+	if (key === "args") return list.map(() => LEFT_OUT);
+	if (key === "command") return list.map((word, index) => index === 0 && !/\s/.test(String(word)) ? word : LEFT_OUT);
+	return list.map((item) => withoutValues(item));
 }
 const withoutValue = (pair) => isRecord(pair) && "value" in pair ? {
 	...pair,
@@ -1380,7 +1522,7 @@ function redactCustom(object) {
 			"kind",
 			"metadata",
 			"status"
-		].includes(name) && (CREDENTIAL.test(name) || CREDENTIAL.test(object.kind ?? "")))];
+		].includes(name) && (isCredential(name) || isCredential(object.kind ?? "")))];
 	});
 	return Object.fromEntries(parts);
 }
@@ -1388,11 +1530,10 @@ function withoutCredentials(value, isSecret) {
 	if (Array.isArray(value)) return value.map((item) => withoutCredentials(item, isSecret));
 	if (!isRecord(value)) return isSecret ? LEFT_OUT : value;
 	const labelOf = (name) => name === "value" && typeof value["name"] === "string" ? value["name"] : name;
-	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutCredentials(part, isSecret || CREDENTIAL.test(labelOf(name)))]));
+	return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutCredentials(part, isSecret || isCredential(labelOf(name)))]));
 }
 // src/diagnostics/collect.ts
 const RESOURCES = [
-	["events", "/api/v1/events"],
 	["nodes", "/api/v1/nodes"],
 	["pods", "/api/v1/pods"],
 	["namespaces", "/api/v1/namespaces"],
@@ -1418,45 +1559,42 @@ const LIMITS = {
 	maxBytes: 8388608,
 	logLines: 1e3
 };
-const MAX_ITEMS = 500;
+const MAX_KINDS = 1e3;
 const MAX_LOGS = 100;
 const LOG_BYTES = 65536;
 async function collect(guest, options) {
-	const gathering = {
-		guest,
-		options,
-		resources: {},
-		logs: [],
-		omitted: [],
-		bytes: 0,
-		silent: false
-	};
-	const pods = [];
-	for (const [name, path] of RESOURCES) {
-		const items = await list(gathering, name, path);
-		if (name === "pods") pods.push(...items);
-		gathering.resources[name] = items.map(redact).filter((item) => fits(gathering, name, item));
+	const bundle = new Bundle(guest, options);
+	const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2);
+	const resources = { events: await listEvents(bundle, half()) };
+	for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half());
+	const { custom, skipped } = await discover(bundle, Object.keys(resources));
+	const maxBytes = half();
+	for (const [name, path] of custom) {
+		const items = await bundle.list(name, `${path}?`, redactCustom, maxBytes);
+		if (items.length > 0) resources[name] = items;
 	}
-	const { custom, skipped } = await discover(gathering);
-	await collectCustom(gathering, custom);
-	if (options.logLines !== void 0) await collectLogs(gathering, pods);
-	const { resources, logs, omitted } = gathering;
+	const pods = resources["pods"];
 	return {
 		resources,
-		logs,
-		omitted: [...new Set(omitted)],
+		logs: options.logLines === void 0 ? [] : await collectLogs(bundle, pods, options.logLines),
+		omitted: bundle.omitted,
 		skipped
 	};
 }
-async function discover(gathering) {
-	const read = async (path) => await ask(gathering, `the kinds of ${path}`, path) ?? {};
+async function listEvents(bundle, maxBytes) {
+	const list = (what, selector) => bundle.list(what, `/api/v1/events?fieldSelector=${encodeURIComponent(selector)}&`, redact, maxBytes);
+	return [...await list("warning events", "type=Warning"), ...await list("events", "type!=Warning")];
+}
+async function discover(bundle, collected) {
+	const read = async (path) => (await bundle.read(`the kinds of ${path}`, () => path)).body ?? {};
 	const { groups = [] } = await read("/apis");
 	const versions = groups.flatMap(({ name, versions = [] }) => versions.map(({ groupVersion }) => [name, `/apis/${groupVersion}`]));
 	const [custom, skipped] = [new Map(), new Set()];
 	const add = (group, plural, path) => {
 		const name = group === "" ? plural : `${plural}.${group}`;
-		if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path);
-		else if (!Object.hasOwn(gathering.resources, plural)) skipped.add(name);
+		if (custom.size + skipped.size >= MAX_KINDS) bundle.omit("kinds", `only the first ${MAX_KINDS}`);
+		else if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path);
+		else if (!collected.includes(plural)) skipped.add(name);
 	};
 	for (const [group, path] of [["", "/api/v1"], ...versions]) if (group.endsWith("metrics.k8s.io")) skipped.add(`*.${group}`);
 	else for (const name of listable(await read(path))) add(group, name, `${path}/${name}`);
@@ -1465,38 +1603,32 @@ async function discover(gathering) {
 		skipped: [...skipped]
 	};
 }
-const listable = ({ resources = [] }) => resources.filter(({ name, verbs }) => !name.includes("/") && verbs?.includes("list")).map(({ name }) => name);
-async function collectCustom(gathering, paths) {
-	const maxBytes = Math.floor((gathering.bytes + gathering.options.maxBytes) / 2);
-	for (const [name, path] of paths) {
-		const items = (await list(gathering, name, path)).map(redactCustom);
-		if (items.length > 0) gathering.resources[name] = items.filter((item) => fits(gathering, name, item, maxBytes));
-	}
-}
-async function list(gathering, name, path, query = "") {
-	const { items, metadata } = await ask(gathering, name, `${path}?limit=${MAX_ITEMS}${query}`) ?? {};
-	if (!metadata?.continue) return items ?? [];
-	gathering.omitted.push(`${name}: only the first ${MAX_ITEMS}`);
-	if (name !== "events") return items ?? [];
-	const warnings = await list(gathering, "warning events", path, "&fieldSelector=type%3DWarning");
-	return [...new Map([...warnings, ...items ?? []].map((event) => [event.metadata.uid, event])).values()];
-}
-async function collectLogs(gathering, pods) {
+const listable = ({ resources = [] }) => resources.filter(({ name, verbs }) => /^[\w-]{1,63}$/.test(name) && verbs?.includes("list")).map(({ name }) => name);
+async function collectLogs(bundle, pods, lines) {
 	const containers = pods.flatMap(containersOf);
-	if (containers.length > MAX_LOGS) gathering.omitted.push(`logs: only of the first ${MAX_LOGS} containers`);
-	const query = `tailLines=${gathering.options.logLines}&limitBytes=${LOG_BYTES}`;
-	for (const { namespace, pod, container } of containers.slice(0, MAX_LOGS)) {
-		const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
-		const answer = await ask(gathering, `log of ${namespace}/${pod}/${container}`, `${path}?container=${encodeURIComponent(container)}&${query}`);
-		if (answer === void 0) continue;
-		const log = {
-			namespace,
-			pod,
-			container,
-			text: typeof answer === "string" ? answer : JSON.stringify(answer)
-		};
-		if (fits(gathering, "logs", log)) gathering.logs.push(log);
+	if (containers.length > MAX_LOGS) bundle.omit("logs", `only of the first ${MAX_LOGS} containers`);
+	const logs = [];
+	for (const container of containers.slice(0, MAX_LOGS)) {
+		const log = await readLog(bundle, container, lines);
+		if (log !== void 0 && bundle.reserve("logs", sizeOf(log))) logs.push(log);
 	}
+	return logs;
+}
+async function readLog(bundle, source, lines) {
+	const { namespace, pod, container } = source;
+	const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
+	const what = `log of ${namespace}/${pod}/${container}`;
+	const pathFor = (count) => `${path}?container=${encodeURIComponent(container)}&tailLines=${count}`;
+	const { body, count } = await bundle.read(what, pathFor, lines);
+	if (body === void 0) return void 0;
+	const whole = typeof body === "string" ? body : JSON.stringify(body);
+	const redacted = Buffer.from(redactText(whole.slice(-2 * LOG_BYTES)));
+	if (redacted.length > LOG_BYTES || whole.length > 2 * LOG_BYTES) bundle.omit(what, "only the last 64 KiB");
+	else if (count < lines) bundle.omit(what, `only the last ${plural(count, "line")}`);
+	return {
+		...source,
+		text: redacted.subarray(-65536).toString()
+	};
 }
 function containersOf({ metadata, ...rest }) {
 	const { spec } = rest;
@@ -1506,26 +1638,6 @@ function containersOf({ metadata, ...rest }) {
 		pod,
 		container
 	}));
-}
-async function ask(gathering, what, path) {
-	const { guest, options, omitted, silent } = gathering;
-	if (silent || !options.hasTime()) {
-		omitted.push(`${what}: ${silent ? "the cluster does not answer" : "the time was over"}`);
-		return;
-	}
-	const { body, failure } = await guest(path);
-	if (failure !== void 0) omitted.push(`${what}: ${failure}`);
-	if (failure === "Unreachable") gathering.silent = (await guest("/version")).failure !== void 0;
-	return body;
-}
-function fits(gathering, what, item, maxBytes = gathering.options.maxBytes) {
-	const bytes = Buffer.byteLength(JSON.stringify(item));
-	if (gathering.bytes + bytes > maxBytes) {
-		gathering.omitted.push(`${what}: the bundle has reached ${maxBytes} bytes`);
-		return false;
-	}
-	gathering.bytes += bytes;
-	return true;
 }
 // src/diagnostics/summary.ts
 init_is_record();
@@ -1675,18 +1787,21 @@ function writeNew(path, content) {
 const lstatOf = (path) => lstatSync(path, { throwIfNoEntry: false });
 const alreadyThere = (path) => new UserError(`${path} already exists`, { fix: "choose another --output-dir, or overwrite it with --force" });
 // src/cli/failure-report.ts
+init_error_code();
 init_error_message();
 init_errors();
 init_transport();
-async function reportFailure(lease, dir, say, signal) {
+async function reportFailure(lease, dir, say, stop) {
 	const logLines = dir === void 0 ? void 0 : LIMITS.logLines;
 	const start = new Date();
+	const late = new AbortController();
+	const timer = setTimeout(() => late.abort(), LIMITS.totalMs);
+	const deadline = AbortSignal.any([late.signal, ...stop ? [stop] : []]);
 	try {
-		const hasTime = () => Date.now() - start.getTime() < LIMITS.totalMs;
-		const collected = await collect(guestOf(lease, signal), {
+		const collected = await collect(guestOf(lease, deadline), {
 			maxBytes: LIMITS.maxBytes,
 			logLines,
-			hasTime
+			deadline
 		});
 		const { omitted } = collected;
 		const summary = [...summarize(collected), ...omitted.slice(0, 2).map((what) => `not read: ${what}`)];
@@ -1702,7 +1817,9 @@ async function reportFailure(lease, dir, say, signal) {
 		}), true);
 		say(`the cluster's objects, Events and logs are in ${folder}`);
 	} catch (error) {
-		if (!signal?.aborted) say(`no report on ${lease.id} was made: ${withCause(error)}`);
+		say(`no report on ${lease.id} was made: ${withCause(error)}`);
+	} finally {
+		clearTimeout(timer);
 	}
 }
 async function reportKeeping(id, expiry, say) {
@@ -1716,19 +1833,23 @@ async function reportKeeping(id, expiry, say) {
 }
 const withCause = (error) => (error instanceof KobeError || error instanceof UserError) && error.why ? `${error.message} (${error.why})` : errorMessage(error);
 function guestOf(lease, signal) {
+	const limits = {
+		signal,
+		timeoutMs: LIMITS.requestMs,
+		maxResponseBytes: 4 << 20
+	};
 	const target = targetOf(accessOf(lease));
 	return async (path) => {
 		try {
 			const { status, body } = await exchange(target, {
 				method: "GET",
 				path,
-				signal,
-				timeoutMs: LIMITS.requestMs
+				...limits
 			});
 			return status === 200 ? { body } : { failure: `status ${status}` };
 		} catch (error) {
 			if (!(error instanceof KobeError)) throw error;
-			return { failure: "Unreachable" };
+			return { failure: codeOf(error.cause) === "EMSGSIZE" ? "TooLarge" : "Unreachable" };
 		}
 	};
 }
@@ -2155,16 +2276,66 @@ var init_api = __esmMin((() => {
 		"rotateCluster"
 	];
 }));
-// src/client/lease-cluster.ts
-init_omit_undefined();
+// src/client/end-lease.ts
 init_api();
 init_errors();
 init_retry();
+const RELEASE_OPTIONS = {
+	expectServer: true,
+	maxRetries: 5,
+	patienceMs: 6e4,
+	timeoutMs: ATTEMPT_TIMEOUT_MS
+};
+const keepLease = async (api, id, ttl) => (await api.call("keepLease", {
+	params: { id },
+	body: { ttl }
+}, RELEASE_OPTIONS)).expires_at;
+const FORK_PATIENCE_MS = 3e4;
+async function releaseAfterForks(api, id) {
+	const { clock = systemClock } = api;
+	const leftMs = countDown(FORK_PATIENCE_MS, clock);
+	for (;;) try {
+		return await releaseLease(api, id);
+	} catch (error) {
+		if (!(error instanceof KobeError) || error.reason !== "fork_pending" || leftMs() === 0) throw error;
+		await clock.pause(500, {});
+	}
+}
+async function releaseLease(api, id, signal, reason) {
+	const input = {
+		params: { id },
+		query: reason === void 0 ? {} : { reason }
+	};
+	return await api.call("releaseLease", input, {
+		...RELEASE_OPTIONS,
+		signal
+	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;
+}
+// src/client/lease-cluster.ts
+init_omit_undefined();
+init_errors();
+init_retry();
 async function requestLease(api, options) {
-	const lease = await createLease(api, options);
+	const lease = await createWithinQuota(api, options);
 	if (options.from === void 0 || lease.from !== void 0) return lease;
 	await releaseQuietly(api, lease.id);
 	throw new KobeError("config", "this server cannot fork a lease", { fix: "upgrade the server" });
+}
+const QUOTA_POLL_MS = 2e3;
+async function createWithinQuota(api, options) {
+	const { clock = systemClock } = api;
+	const leftMs = countDown(options.waitTimeoutMs, clock);
+	for (let { waitTimeoutMs } = options;; waitTimeoutMs = leftMs()) try {
+		return await createLease(api, {
+			...options,
+			waitTimeoutMs
+		});
+	} catch (error) {
+		if (!(error instanceof KobeError && error.reason === "quota_exhausted") || !options.waitForQuota || leftMs() === 0) throw error;
+		const pauseMs = Math.min(retryPauseMs(1, QUOTA_POLL_MS), leftMs() ?? Number.POSITIVE_INFINITY);
+		options.onRetry?.(error, pauseMs);
+		await clock.pause(pauseMs, { signal: options.signal });
+	}
 }
 async function createLease(api, options) {
 	const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options;
@@ -2218,37 +2389,6 @@ function adviceOnUnknownLease({ name, idleTimeout }) {
 }
 async function releaseQuietly(api, id) {
 	await releaseLease(api, id).catch(() => void 0);
-}
-const RELEASE_OPTIONS = {
-	expectServer: true,
-	maxRetries: 5,
-	patienceMs: 6e4,
-	timeoutMs: ATTEMPT_TIMEOUT_MS
-};
-const keepLease = async (api, id, ttl) => (await api.call("keepLease", {
-	params: { id },
-	body: { ttl }
-}, RELEASE_OPTIONS)).expires_at;
-const FORK_PATIENCE_MS = 3e4;
-async function releaseAfterForks(api, id) {
-	const { clock = systemClock } = api;
-	const leftMs = countDown(FORK_PATIENCE_MS, clock);
-	for (;;) try {
-		return await releaseLease(api, id);
-	} catch (error) {
-		if (!(error instanceof KobeError) || error.reason !== "fork_pending" || leftMs() === 0) throw error;
-		await clock.pause(500, {});
-	}
-}
-async function releaseLease(api, id, signal, reason) {
-	const input = {
-		params: { id },
-		query: reason === void 0 ? {} : { reason }
-	};
-	return await api.call("releaseLease", input, {
-		...RELEASE_OPTIONS,
-		signal
-	}).then(() => true).catch(ignoreError(isNotFound)) ?? false;
 }
 // src/client/process-gone.ts
 init_error_code();
@@ -2322,6 +2462,7 @@ init_save_file();
 init_config();
 const LOCAL = "this job";
 const REPORTED = "reported";
+const CANCELLED_REPORT_MS = 5e3;
 const HELD = "lease.json";
 const [TROUBLE, LOSS] = ["trouble.txt", "loss.txt"];
 const read = (folder, name) => contentOf(join(folder, name))?.toString() ?? "";
@@ -2364,7 +2505,8 @@ async function lease(runner, given, signal) {
 		metadata: runner.metadata,
 		idleTimeout,
 		waitTimeoutMs,
-		signal
+		signal,
+		...requestSwitches(runner)
 	});
 	const save = (held) => writePrivate(join(folder, HELD), JSON.stringify(held));
 	save({
@@ -2411,7 +2553,21 @@ async function lease(runner, given, signal) {
 		outputs
 	});
 	runner.report("info", `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`);
+	const warning = outdatedWarning(bound);
+	if (warning !== void 0) runner.report("warning", warning);
 }
+const isOn = (runner, name) => (runner.input(name)?.toLowerCase() ?? "false") !== "false";
+function requestSwitches(runner) {
+	const progress = logProgress(runner);
+	const onRetry = (error) => progress.show(`waiting - ${error.message}: ${error.why}`);
+	const waitForQuota = isOn(runner, "wait-for-quota");
+	return {
+		fresh: isOn(runner, "fresh"),
+		waitForQuota,
+		...waitForQuota && { onRetry }
+	};
+}
+const logProgress = (runner) => createLogProgress({ write: (line) => runner.report("info", line.trimEnd()) });
 function durationOf(name, text) {
 	const ms = parseDuration(text);
 	if (ms !== void 0) return ms;
@@ -2464,7 +2620,7 @@ function teamServer(runner, endpoint, env) {
 	});
 }
 function admitLocal(runner, tokenVariable) {
-	if ((runner.input("require-endpoint")?.toLowerCase() ?? "false") !== "false") throw new KobeError("config", "no endpoint is given, and require-endpoint is set", { fix: "set the endpoint, and check the name of the variable or secret that holds it" });
+	if (isOn(runner, "require-endpoint")) throw new KobeError("config", "no endpoint is given, and require-endpoint is set", { fix: "set the endpoint, and check the name of the variable or secret that holds it" });
 	const ignored = [
 		(runner.input("token") ?? tokenVariable) && "the token",
 		runner.input("ca") && "the CA",
@@ -2482,7 +2638,7 @@ async function onlyPool(api, signal) {
 	});
 }
 async function awaitCluster(runner, api, id, limits) {
-	const progress = createLogProgress({ write: (line) => runner.report("info", line.trimEnd()) });
+	const progress = logProgress(runner);
 	try {
 		return await waitForLease(api, id, {
 			...limits,
@@ -2492,7 +2648,7 @@ async function awaitCluster(runner, api, id, limits) {
 		if (!(error instanceof KobeError) || error.code !== "timeout") throw error;
 		throw new KobeError("timeout", error.message, {
 			why: error.why,
-			fix: "allow a longer wait, or enlarge the pool"
+			fix: adviceAfterTimeout(error)
 		});
 	}
 }
@@ -2527,7 +2683,7 @@ async function post(runner, folder) {
 async function finish(runner, folder, held) {
 	const api = connect(runner, held);
 	for (const line of read(folder, TROUBLE).split("\n").filter(Boolean)) runner.report("warning", line);
-	const loss = read(folder, LOSS).trim() || await findLoss(api, held);
+	const loss = read(folder, LOSS).trim() || await findLoss(runner, api, held);
 	const isKept = loss === void 0 && await afterFailure(runner, api, folder, held);
 	rmSync(join(folder, HELD));
 	if (isKept) return;
@@ -2543,24 +2699,29 @@ async function finish(runner, folder, held) {
 async function report(runner, folder, dir) {
 	const bound = heldIn(folder)?.bound;
 	if (bound === void 0) return;
-	await reportFailure(bound, dir, (line) => runner.report("info", line));
+	await reportFailure(bound, dir, (line) => runner.report("info", line), runner.input("job-status") === "cancelled" ? AbortSignal.timeout(CANCELLED_REPORT_MS) : void 0);
 	writePrivate(join(folder, REPORTED), "");
 }
 async function afterFailure(runner, api, folder, held) {
 	const { id, bound, keepFor, target } = held;
-	if (runner.input("job-status") !== "failure" || bound === void 0) return false;
+	const status = runner.input("job-status");
+	if (status !== "failure" && status !== "cancelled" || bound === void 0) return false;
 	if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir);
-	if (keepFor === void 0) return false;
+	if (keepFor === void 0 || status === "cancelled") return false;
 	const say = (line) => runner.report("warning", line);
 	if (target.source !== LOCAL) return await reportKeeping(id, keepLease(api, id, keepFor), say);
 	say(`${id} is not kept, because its Kobe ends with the job`);
 	return false;
 }
-async function findLoss(api, { bound, idleTimeoutMs }) {
+async function findLoss(runner, api, { bound, idleTimeoutMs }) {
 	if (bound === void 0) return void 0;
+	const onTrouble = (error) => {
+		if (error.reason === "ReplicaStopped") runner.report("warning", explain(error));
+	};
 	const alive = keepAlive(api, bound, {
 		idleTimeoutMs,
-		extend: false
+		extend: false,
+		onTrouble
 	});
 	try {
 		await alive.check();

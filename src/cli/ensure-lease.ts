@@ -8,7 +8,8 @@ import { usageError } from './user-error.ts'
 
 interface Wanted {
   readonly pool: string | undefined
-  readonly verified: boolean | undefined
+  readonly verified?: boolean | undefined
+  readonly fresh?: boolean | undefined
   /** The ID of the source. */
   readonly from: string | undefined
 }
@@ -21,7 +22,8 @@ export async function findByAlias(
 ): Promise<LeaseSummary | undefined> {
   const found = (await activeLeases(context, limits)).find((lease) => lease.alias === alias)
   if (found === undefined) return undefined
-  const mismatch = mismatchOf(found, wanted)
+  const detail = wanted.fresh ? await context.call('getLease', { params: { id: found.id } }, limits) : undefined
+  const mismatch = mismatchOf(found, wanted) ?? (detail?.outdated && `is not fresh: ${detail.outdated}`)
   if (mismatch === undefined) return found
   throw usageError(`${alias} ${mismatch}`, `\`kobe release ${found.id}\` first, or choose another --name`)
 }

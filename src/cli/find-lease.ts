@@ -113,5 +113,5 @@ export async function boundLease(context: CommandContext, id: string, purpose: s
       exitCode: EXIT.unavailable,
     })
   }
-  return { id, kubeconfig, member }
+  return { id, kubeconfig, member, specHash: lease.spec_hash }
 }

@@ -1,6 +1,8 @@
 /** Request options shared by `kobe lease` and `kobe with-lease`. */
 
 import { resolve } from 'node:path'
+import type { KobeApi } from '../client/api.ts'
+import type { KobeError } from '../client/errors.ts'
 import type { LeaseClusterOptions } from '../client/lease-cluster.ts'
 import {
   type CommandContext,
@@ -10,6 +12,7 @@ import {
   pairsOption,
   stringOption,
 } from './define-command.ts'
+import { warnIfOutdated } from './show-lease.ts'
 import { EXIT, UserError, usageError } from './user-error.ts'
 
 export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
@@ -26,6 +29,7 @@ export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   { flags: '--fresh', description: "accept only clusters built from the pool's current template" },
+  { flags: '--wait-for-quota', description: 'at your limit of leases, wait for one to end instead of failing' },
   {
     flags: '--verified',
     description: 'require proof that the cluster is fully destroyed afterwards (cleanup mode VerifiedDestroy)',
@@ -39,7 +43,7 @@ export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
 
 export type LeaseRequestOptions = Pick<
   LeaseClusterOptions,
-  'ttl' | 'name' | 'from' | 'fresh' | 'verified' | 'diagnostics' | 'metadata'
+  'ttl' | 'name' | 'from' | 'fresh' | 'waitForQuota' | 'verified' | 'diagnostics' | 'metadata'
 >
 
 /** Validates locally, so that a typo does not use up a cluster. */
@@ -52,6 +56,7 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
     name: aliasOption(input),
     from: stringOption(input, 'from'),
     fresh: input.options['fresh'] === true,
+    waitForQuota: input.options['waitForQuota'] === true,
     verified: input.options['verified'] === true,
     // Undefined leaves the decision to the pool.
     diagnostics: input.options['diagnostics'] === true ? true : undefined,
@@ -59,10 +64,14 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
   }
 }
 
-export type OpenFile = (lease: { readonly id: string; readonly kubeconfig: string }) => Promise<void>
+/** Loads the file of `--from-file` into a new lease, and says if the file is outdated. */
+export type OpenFile = (lease: { readonly id: string; readonly kubeconfig: string }, api: KobeApi) => Promise<void>
 
-/** Reads and checks the file of `--from-file`. The result loads it into a new lease. */
-export async function fileOption({ cwd, signal }: CommandContext, input: CommandInput): Promise<OpenFile | undefined> {
+/** Reads and checks the file of `--from-file`. */
+export async function fileOption(
+  { cwd, signal, output }: CommandContext,
+  input: CommandInput,
+): Promise<OpenFile | undefined> {
   const path = stringOption(input, 'fromFile')
   if (path === undefined) return undefined
   // With the last two, the command could hand out a cluster that it has not loaded.
@@ -71,8 +80,41 @@ export async function fileOption({ cwd, signal }: CommandContext, input: Command
   if (other !== undefined) throw usageError(`--from-file cannot be combined with --${other}`, 'remove one of them')
   const { openClusterFile, readClusterFile } = await import('../client/cluster-file.ts')
   const file = await readClusterFile(resolve(cwd, path))
-  return (lease) => openClusterFile(file, lease, signal)
+  const isFresh = input.options['fresh'] === true
+  return async (lease, api) => {
+    const { pool_spec_hash: current, profile } = await api.call('getLease', { params: { id: lease.id } }, { signal })
+    const doubt = whyNotCurrent(file.specHash, current, `the current template of pool ${profile}`)
+    if (isFresh && doubt !== undefined && file.specHash !== undefined)
+      throw new UserError(`${path} ${doubt}`, { fix: 'save it again from a fresh cluster, or leave out --fresh' })
+    if (doubt !== undefined) output.note(`kobe: warning: ${path} ${doubt}`)
+    await openClusterFile(file, lease, signal)
+  }
 }
+
+/** Loads the file, if there is one, and warns if the cluster's content is outdated. A file replaces all of that content. */
+export async function takeCluster(
+  context: CommandContext,
+  api: KobeApi,
+  lease: Parameters<OpenFile>[0] & Parameters<typeof warnIfOutdated>[1],
+  openFile: OpenFile | undefined,
+): Promise<void> {
+  if (openFile === undefined) warnIfOutdated(context, lease)
+  else await openFile(lease, api)
+}
+
+function whyNotCurrent(saved: string | undefined, current: string | undefined, template: string): string | undefined {
+  if (current === undefined || saved === current) return undefined
+  return saved === undefined
+    ? `was saved by an earlier release, so it may not be of ${template}`
+    : `is outdated: its cluster was not built from ${template}`
+}
+
+/** Reports the wait of `--wait-for-quota`. The client reports its other retries itself. */
+export const reportQuotaWait =
+  ({ output }: CommandContext) =>
+  ({ reason, message, why }: KobeError): void => {
+    if (reason === 'quota_exhausted') output.progress(`waiting for quota - ${message}: ${why}`)
+  }
 
 const LONGEST_ALIAS = 63
 

@@ -2,7 +2,7 @@
 
 import { shellQuoted } from '../base/shell-quoted.ts'
 import type { LeaseDetail } from '../client/api.ts'
-import { describeWait } from '../client/wait-for-lease.ts'
+import { describeWait, outdatedWarning } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
 import { piece } from './live/line.ts'
 import { describeTimeLeft } from './progress.ts'
@@ -41,6 +41,11 @@ export function printFields(
 ): void {
   const width = Math.max(12, ...rows.map(([name, value]) => (value ? name.length + 1 : 0)))
   for (const [name, value] of rows) if (value) output.line([piece(name.padEnd(width), 'faint'), piece(value)])
+}
+
+export function warnIfOutdated({ output }: CommandContext, lease: { id: string; outdated?: string | undefined }): void {
+  const warning = outdatedWarning(lease)
+  if (warning !== undefined) output.note(`kobe: warning: ${warning}`)
 }
 
 /** Reports what a lease is waiting for; `timeoutMs` is the command's own limit, counted from now. */

@@ -112,7 +112,7 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   invalid_request: { exitCode: EXIT.usage, fix: 'correct that value and run the command again' },
   quota_exhausted: {
     exitCode: EXIT.quota,
-    fix: 'release a lease you no longer need: `kobe list`, then `kobe release <id>`',
+    fix: 'release a lease you no longer need: `kobe list`, then `kobe release <id>`; or pass --wait-for-quota',
   },
   alias_in_use: {
     exitCode: EXIT.failure,

@@ -8,6 +8,7 @@ import { buffer } from 'node:stream/consumers'
 import { CONTENT_PATH, MAX_CONTENT_BYTES, OVER_THE_LIMIT } from '../base/cluster-file.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { isRecord } from '../base/is-record.ts'
+import { parseJson } from '../base/parse-json.ts'
 import { KobeError } from './errors.ts'
 import { accessOf } from './keep-alive.ts'
 import { targetOf } from './probe-cluster.ts'
@@ -21,6 +22,8 @@ const SAVE_AGAIN = 'make a new one with `kobe save`'
 export interface ClusterFile {
   readonly path: string
   readonly content: Buffer
+  /** Of the template that the saved cluster was built from. Files of earlier releases have none. */
+  readonly specHash: string | undefined
 }
 
 interface Lease {
@@ -46,18 +49,30 @@ export async function readClusterFile(path: string): Promise<ClusterFile> {
   if (content.length > MAX_CONTENT_BYTES) throw refusal(`it is ${OVER_THE_LIMIT}`)
   if (digest === undefined || content.length < Number(length)) throw refusal('it is cut off')
   if (head !== headOf(content)) throw refusal('it was changed after it was saved, for example in its line ends')
-  return { path, content }
+  const { specHash } = splitTrailer(content).trailer
+  return { path, content, specHash: typeof specHash === 'string' ? specHash : undefined }
+}
+
+/** The last line of a copy is a JSON object. A cluster ignores the fields in it that it does not know. */
+function splitTrailer(content: Buffer) {
+  const rows = content.subarray(0, content.lastIndexOf('\n') + 1)
+  const trailer = parseJson(content.toString('utf8', rows.length))
+  return { rows, trailer: isRecord(trailer) ? trailer : {} }
 }
 
 const headOf = (content: Buffer): string => `${MAGIC} ${VERSION} ${content.length} ${hash('sha256', content)}`
 
 /** Returns the bytes of the file. Throws `KobeError`. */
-export async function saveCluster(lease: Lease, signal: AbortSignal): Promise<Buffer> {
+export async function saveCluster(
+  lease: Lease & Partial<Pick<ClusterFile, 'specHash'>>,
+  signal: AbortSignal,
+): Promise<Buffer> {
   const parts: Buffer[] = []
   const request = { method: 'GET', path: CONTENT_PATH, signal }
   const answer = await exchangeStream(targetOf(accessOf(lease)), request, (text) => parts.push(Buffer.from(text)))
   requireSuccess(answer, `${lease.id} cannot be saved`, 'delete or correct what is in the way, and try again')
-  const content = Buffer.concat(parts)
+  const { rows, trailer } = splitTrailer(Buffer.concat(parts))
+  const content = Buffer.concat([rows, Buffer.from(JSON.stringify({ ...trailer, specHash: lease.specHash }))])
   return Buffer.concat([Buffer.from(`${headOf(content)}\n`), content])
 }
 

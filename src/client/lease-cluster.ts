@@ -5,13 +5,14 @@ import { parseDuration } from '../api/duration.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
-import { ignoreError, isNotFound, KobeError } from './errors.ts'
+import { keepLease, RELEASE_OPTIONS, releaseAfterForks, releaseLease } from './end-lease.ts'
+import { KobeError } from './errors.ts'
 import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-alive.ts'
-import { ATTEMPT_TIMEOUT_MS, countDown, isTransient, systemClock } from './retry.ts'
+import { ATTEMPT_TIMEOUT_MS, countDown, isTransient, retryPauseMs, systemClock } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { warnOfUnknownOptions } from './unknown-options.ts'
-import { type UsableLease, waitForLease } from './wait-for-lease.ts'
+import { adviceAfterTimeout, type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
 export interface LeaseClusterOptions {
@@ -37,6 +38,8 @@ export interface LeaseClusterOptions {
   readonly extend?: boolean | undefined
   /** Cancels the request after waiting this long. Default: the pool's queue timeout. */
   readonly waitTimeoutMs?: number | undefined
+  /** At your policy's limit of leases, wait for one to end, within `waitTimeoutMs`. Default false: the request is refused. */
+  readonly waitForQuota?: boolean | undefined
   /** Cancels the request. Has no effect once the cluster is bound. */
   readonly signal?: AbortSignal | undefined
   /** Base URL. Default: resolved the same way as by the `kobe` command. */
@@ -67,6 +70,7 @@ const OPTION_NAMES = Object.keys({
   idleTimeout: true,
   extend: true,
   waitTimeoutMs: true,
+  waitForQuota: true,
   signal: true,
   endpoint: true,
   token: true,
@@ -86,6 +90,8 @@ export interface LeasedCluster extends AsyncDisposable {
   readonly clusterName: string
   /** Where the cluster's Ingresses are served, if its pool gives it a name. */
   readonly url: string | undefined
+  /** Why the cluster was not known to be of the pool's current template when it was leased; otherwise undefined. */
+  readonly outdated: string | undefined
   /** The kubeconfig itself. It is a credential. */
   readonly kubeconfig: string
   /** Path of the kubeconfig file (mode 0600); removed by `release`. */
@@ -140,11 +146,30 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
 }
 
 export async function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
-  const lease = await createLease(api, options)
+  const lease = await createWithinQuota(api, options)
   if (options.from === undefined || lease.from !== undefined) return lease
   // An older server ignores the field, and would hand out an empty cluster.
   await releaseQuietly(api, lease.id)
   throw new KobeError('config', 'this server cannot fork a lease', { fix: 'upgrade the server' })
+}
+
+const QUOTA_POLL_MS = 2_000
+
+/** The server queues no request above the quota, so that one caller cannot fill the queue. */
+async function createWithinQuota(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+  const { clock = systemClock } = api
+  const leftMs = countDown(options.waitTimeoutMs, clock)
+  for (let { waitTimeoutMs } = options; ; waitTimeoutMs = leftMs()) {
+    try {
+      return await createLease(api, { ...options, waitTimeoutMs })
+    } catch (error) {
+      const isAtQuota = error instanceof KobeError && error.reason === 'quota_exhausted'
+      if (!isAtQuota || !options.waitForQuota || leftMs() === 0) throw error
+      const pauseMs = Math.min(retryPauseMs(1, QUOTA_POLL_MS), leftMs() ?? Number.POSITIVE_INFINITY)
+      options.onRetry?.(error, pauseMs)
+      await clock.pause(pauseMs, { signal: options.signal })
+    }
+  }
 }
 
 /** The idempotency key keeps a retry from creating a second lease. */
@@ -203,7 +228,7 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
     // The caller's time is up, so the release gets only a moment.
     const limits = { ...RELEASE_OPTIONS, patienceMs: 3_000, leftMs: 0 }
     const fix = await api.call('releaseLease', { params: { id } }, limits).then(
-      () => 'the request was cancelled; allow a longer wait, or enlarge the pool',
+      () => `the request was cancelled; ${adviceAfterTimeout(error)}`,
       () => `the request could not be cancelled: run \`kobe release ${id}\`, or leave it to its idle timeout`,
     )
     throw new KobeError('timeout', error.message, { why: error.why, fix, cause: error })
@@ -240,6 +265,7 @@ function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): Leas
     pool,
     clusterName,
     url: lease.url,
+    outdated: lease.outdated,
     kubeconfig,
     kubeconfigPath: file.path,
     get expiresAt() {
@@ -265,33 +291,4 @@ function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): Leas
       }
     },
   }
-}
-
-/** A job should not wait long for its release: the idle timeout ends the lease anyway. */
-const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
-
-export const keepLease = async (api: KobeApi, id: string, ttl: string): Promise<string> =>
-  (await api.call('keepLease', { params: { id }, body: { ttl } }, RELEASE_OPTIONS)).expires_at
-
-const FORK_PATIENCE_MS = 30_000
-
-/** For a holder that ends unattended. The wait is limited, because a queued fork may need the room of this very lease. */
-export async function releaseAfterForks(api: KobeApi, id: string): Promise<boolean> {
-  const { clock = systemClock } = api
-  const leftMs = countDown(FORK_PATIENCE_MS, clock)
-  for (;;) {
-    try {
-      return await releaseLease(api, id)
-    } catch (error) {
-      if (!(error instanceof KobeError) || error.reason !== 'fork_pending' || leftMs() === 0) throw error
-      await clock.pause(500, {})
-    }
-  }
-}
-
-/** Returns whether the lease existed. The holder of someone else's lease gets to read `reason`. Throws `KobeError`. */
-export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal, reason?: string): Promise<boolean> {
-  const input = { params: { id }, query: reason === undefined ? {} : { reason } }
-  const released = api.call('releaseLease', input, { ...RELEASE_OPTIONS, signal }).then(() => true)
-  return (await released.catch(ignoreError(isNotFound))) ?? false
 }

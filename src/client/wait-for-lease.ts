@@ -24,6 +24,7 @@ const STALL_CHECK_INTERVAL_MS = 10_000
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
   const { signal, timeoutMs, onWaiting } = options
   const failIfStalled = createStallCheck(api, signal)
+  let hasSeenFailure = false
   const usable = await poll<LeaseDetail>(api, {
     signal,
     timeoutMs,
@@ -39,6 +40,7 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
     async isDone(lease, leftMs) {
       if (lease.phase === 'Bound' && lease.kubeconfig !== undefined) return true
       if (ENDED_PHASES.has(lease.phase)) throw ended(lease)
+      hasSeenFailure ||= lease.reason === 'Backoff'
       await onWaiting?.(lease)
       await failIfStalled(lease, leftMs)
       return false
@@ -46,11 +48,31 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
     timedOut: (last) => ({
       message: `${id} was not ready in time`,
       why: last && describeWait(last),
+      // The pool's next attempt makes the lease look as if it only had to wait.
+      reason: hasSeenFailure && last?.reason === 'Warming' ? 'Backoff' : last?.reason,
       fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`,
     }),
   })
   return usable as UsableLease
 }
+
+const FIX_THE_POOL = 'fix the pool, since waiting longer will not help; `kobe explain pool` shows the details'
+const ADVICE_BY_REASON: Readonly<Record<string, string>> = {
+  Backoff: FIX_THE_POOL,
+  Paused: FIX_THE_POOL,
+  HostFull: 'make room on the host, or allow a longer wait',
+  Quarantined: 'release the quarantined members, which `kobe quarantine list` shows',
+  QuotaReached: 'release one of your leases, or allow a longer wait',
+  NotAllowed: 'ask an administrator to check your AccessPolicy',
+}
+
+/** What to do about a `timeout` of `waitForLease`, for a caller that cancels the request. */
+export const adviceAfterTimeout = ({ reason = '' }: KobeError): string =>
+  ADVICE_BY_REASON[reason] ?? 'allow a longer wait, or enlarge the pool'
+
+/** The warning for a job's log; undefined if the cluster is of the pool's current template. */
+export const outdatedWarning = ({ id, outdated }: { id: string; outdated?: string | undefined }): string | undefined =>
+  outdated && `the cluster of ${id} is outdated: ${outdated}`
 
 /** Reads the pool when the wait reason changes, and otherwise rarely, so that a long queue does not double the request rate. */
 function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
@@ -64,6 +86,8 @@ function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
     // The next poll of the lease reports a missing pool, revoked access or an unreachable server.
     const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch(ignoreError())
     if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled)
+    if (pool?.failing !== undefined && lease.reason === 'Backoff')
+      throw stalledPoolError(pool.name, { reason: 'CreateFailed', message: pool.failing })
   }
 }
 

@@ -1,9 +1,10 @@
 import type { KobeApi, LeaseDetail, LeaseSummary } from '../../client/api.ts'
+import { releaseLease } from '../../client/end-lease.ts'
 import { KobeError } from '../../client/errors.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
-import { releaseLease, requestLease } from '../../client/lease-cluster.ts'
+import { requestLease } from '../../client/lease-cluster.ts'
 import { countDown } from '../../client/retry.ts'
-import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
+import { adviceAfterTimeout, type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
 import { choosePool } from '../choose-pool.ts'
 import {
   type CommandContext,
@@ -22,7 +23,9 @@ import {
   type LeaseRequestOptions,
   type OpenFile,
   REQUEST_OPTIONS,
+  reportQuotaWait,
   requestOptions,
+  takeCluster,
 } from '../lease-options.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
 import { EXIT, usageError } from '../user-error.ts'
@@ -34,8 +37,8 @@ export const leaseCommand = defineCommand({
     '',
     'If the kubeconfig exists, the lease is added to it as the current context. `kobe release` takes back only that.',
     '',
-    'Ctrl-C cancels the request, and so does a stalled pool (exit code 8). After --wait-timeout the request stays queued,',
-    'except with --from-file.',
+    'Ctrl-C cancels the request, and so does a stalled pool or one whose members keep failing (exit code 8). After',
+    '--wait-timeout the request stays queued, except with --from-file.',
     '',
     'For --idle-timeout, every request through the kubeconfig counts as use, as does an open watch, exec, logs -f or port-forward.',
   ].join('\n'),
@@ -171,19 +174,23 @@ async function findOrRequestLease(
   const { from: source } = flags.request
   const from = source === undefined ? undefined : await findLease(context, source, 'active', limits)
   const existing: LeaseSummary | undefined = flags.ensure
-    ? await findByAlias(
-        context,
-        flags.request.name ?? '',
-        { pool: flags.pool, verified: flags.request.verified, from },
-        limits,
-      )
+    ? await findByAlias(context, flags.request.name ?? '', { ...flags.request, pool: flags.pool, from }, limits)
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
   const pool = flags.pool ?? (from === undefined ? await choosePool(context, limits) : undefined)
   const [idleTimeout, waitTimeoutMs] = [flags.idleTimeout, leftMs()]
   const { signal, output } = context
   const onTrouble = ({ message }: KobeError) => output.note(message)
-  const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, from, signal, onTrouble })
+  const lease = await requestLease(api, {
+    ...flags.request,
+    idleTimeout,
+    waitTimeoutMs,
+    pool,
+    from,
+    signal,
+    onTrouble,
+    onRetry: reportQuotaWait(context),
+  })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
     context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)
   return { lease, isNew: true }
@@ -202,7 +209,7 @@ async function waitOrCancel(
       timeoutMs,
       onWaiting: reportWaiting(context, timeoutMs),
     })
-    await openFile?.(usable)
+    await takeCluster(context, api, usable, openFile)
     return usable
   } catch (error) {
     const stalled = error instanceof KobeError && error.code === 'stalled'
@@ -216,7 +223,7 @@ async function waitOrCancel(
 /** The advice after a timeout is to go on waiting, which would lead to a cluster without the file. */
 function asCancelled(error: unknown): unknown {
   if (!(error instanceof KobeError) || error.code !== 'timeout') return error
-  return new KobeError('timeout', error.message, { why: error.why, fix: 'allow a longer wait, or enlarge the pool' })
+  return new KobeError('timeout', error.message, { why: error.why, fix: adviceAfterTimeout(error) })
 }
 
 async function cancelLease({ output }: CommandContext, api: KobeApi, id: string): Promise<void> {

@@ -1,5 +1,5 @@
 import type { LeaseSummary } from '../../client/api.ts'
-import { releaseLease } from '../../client/lease-cluster.ts'
+import { releaseLease } from '../../client/end-lease.ts'
 import { confirm } from '../choose.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'

@@ -1,4 +1,4 @@
-import { releaseLease } from '../../client/lease-cluster.ts'
+import { releaseLease } from '../../client/end-lease.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 import { findLeaseIfAny, noLeaseText } from '../find-lease.ts'
 import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../lease-files.ts'

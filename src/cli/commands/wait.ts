@@ -10,7 +10,7 @@ import {
 import { findLeaseToWaitFor } from '../find-lease.ts'
 import { writeLeaseFile } from '../lease-files.ts'
 import { printPools } from '../pool-table.ts'
-import { reportWaiting, showLease } from '../show-lease.ts'
+import { reportWaiting, showLease, warnIfOutdated } from '../show-lease.ts'
 import { EXIT, usageError } from '../user-error.ts'
 import { parsePoolGoal, waitForPool } from '../wait-for-pool.ts'
 
@@ -84,6 +84,7 @@ async function waitLease(
   const onWaiting = reportWaiting(context, timeoutMs)
   const lease = await waitForLease(api, id, { signal: context.signal, timeoutMs, onWaiting })
   context.output.progressDone()
+  warnIfOutdated(context, lease)
   const path = stringOption(input, 'kubeconfig')
   await showLease(context, lease, path === undefined ? undefined : await writeLeaseFile(context, lease, path))
   return EXIT.ok

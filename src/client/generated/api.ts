@@ -505,6 +505,18 @@ export interface Operations {
        */
       kubeconfig?: string
       /**
+       * While Bound: the spec hash of the template that the cluster was built from.
+       */
+      spec_hash?: string
+      /**
+       * While Bound: the spec hash of the pool's current template.
+       */
+      pool_spec_hash?: string
+      /**
+       * While Bound: why the cluster is not known to be of the pool's current template.
+       */
+      outdated?: string
+      /**
        * Absent when there are none.
        *
        * Items: One aspect of the state of the object.
@@ -1005,6 +1017,18 @@ export interface Operations {
        */
       queue_timeout_seconds?: number
       /**
+       * While Bound: the spec hash of the template that the cluster was built from.
+       */
+      spec_hash?: string
+      /**
+       * While Bound: the spec hash of the pool's current template.
+       */
+      pool_spec_hash?: string
+      /**
+       * While Bound: why the cluster is not known to be of the pool's current template.
+       */
+      outdated?: string
+      /**
        * Absent when there are none.
        *
        * Items: One aspect of the state of the object.
@@ -1386,6 +1410,10 @@ export interface Operations {
         message: string
       }
       /**
+       * The last error, if three or more members of the current template have failed in a row with an error.
+       */
+      failing?: string
+      /**
        * The pool's configuration.
        */
       policy: {
@@ -1504,6 +1532,10 @@ export interface Operations {
          */
         message: string
       }
+      /**
+       * The last error, if three or more members of the current template have failed in a row with an error.
+       */
+      failing?: string
       /**
        * The pool's configuration.
        */
@@ -8577,6 +8609,10 @@ export interface Operations {
           message: string
         }
         /**
+         * The last error, if three or more members of the current template have failed in a row with an error.
+         */
+        failing?: string
+        /**
          * The pool's configuration.
          */
         policy: {
@@ -8761,6 +8797,10 @@ export interface Operations {
          * When it ends unless it is extended (RFC 3339).
          */
         expiresAt?: string
+        /**
+         * Its holder has left the cluster for inspection after a failure.
+         */
+        kept?: boolean
         /**
          * Place in the queue, 1 being next.
          */

@@ -2,6 +2,7 @@
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { type Candidate, compareCandidates, isFree, toCandidate } from '../../core/lease/candidates.ts'
+import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 
 /** Index of free instances by pool. */
@@ -33,7 +34,7 @@ export class FreeMembers {
   }
 
   #sort(pool: ClusterPool, instances: readonly ClusterInstance[]): Candidate[] {
-    const template = `${pool.metadata.uid} ${pool.status?.currentSpecHash}`
+    const template = `${pool.metadata.uid} ${pool.status?.currentSpecHash} ${whyTemplateUnknown(pool)}`
     const free: Candidate[] = []
     for (const instance of instances) {
       let known = this.#candidates.get(instance)

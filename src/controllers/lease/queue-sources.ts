@@ -106,5 +106,14 @@ function queueInputs({ metadata, status }: ClusterPool): string {
     .map((type) => findCondition(conditions, type))
     .map((condition) => [condition?.status, condition?.reason])
   const notice = findCondition(conditions, ConditionType.Notice)?.message
-  return JSON.stringify([metadata.generation, phase, notice, creating > 0, currentSpecHash, nextAttemptAt, findings])
+  return JSON.stringify([
+    metadata.generation,
+    status?.observedGeneration,
+    phase,
+    notice,
+    creating > 0,
+    currentSpecHash,
+    nextAttemptAt,
+    findings,
+  ])
 }

@@ -10,6 +10,7 @@ import { instanceIndex } from '../../api/v1alpha1/labels.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { bucketOf } from '../pool/member.ts'
+import { whyOutdated } from './current-template.ts'
 
 export const isFree = (instance: ClusterInstance): boolean =>
   bucketOf(instance) === 'ready' && instance.metadata.deletionTimestamp === undefined
@@ -17,7 +18,7 @@ export const isFree = (instance: ClusterInstance): boolean =>
 export interface Candidate {
   readonly instance: ClusterInstance
   readonly uid: string
-  /** Made from the current template. */
+  /** Known to be made from the current template. */
   readonly current: boolean
   /** The API server's timestamp, whose fixed format sorts as text. */
   readonly createdAt: string
@@ -56,7 +57,7 @@ export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candi
   return {
     instance,
     uid: metadata.uid,
-    current: pool.status?.currentSpecHash === undefined || status?.specHash === pool.status.currentSpecHash,
+    current: whyOutdated(pool, status?.specHash) === undefined,
     createdAt: metadata.creationTimestamp ?? '',
     index: instanceIndex(pool.metadata.name, metadata.name) ?? 0,
   }

@@ -101,3 +101,10 @@ test.for(['Bound', 'Pending'] as const)('a cluster that was handed out is never 
   const lease = fork({ phase, boundAt: formatTimestamp(T0), binding: aBinding(reserved()) })
   expect(memberPlan({ lease: { state: 'found', lease } }).actions).toEqual([])
 })
+
+test('a fresh fork of an outdated cluster is refused', () => {
+  const lease = fork({ spec: { from: { name: 'source', uid: 'uid-source' }, allowStale: false } })
+  const pool = { ...aPool(), status: { currentSpecHash: 'another' } } as LeaseObserved['pool']
+  expect(JSON.stringify(leasePlan({ lease, pool, instances: [original] }))).toContain('built from an earlier template')
+  expect(JSON.stringify(leasePlan({ pool, instances: [original] }))).not.toContain('ForkFailed')
+})

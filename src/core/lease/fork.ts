@@ -1,6 +1,7 @@
 /** The extra step of a lease with `spec.from`: between the reservation and Bound, it waits until its member holds the copy. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { isOfEarlierTemplate } from './current-template.ts'
 import { whyBackendCannotFork, whyNoFork } from './fork-rules.ts'
 import { waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
@@ -19,8 +20,15 @@ export function refuseFork(observed: LeaseObserved, now: number): LeaseStep | un
   const { lease, pool, source, supportsFork } = observed
   if (lease.spec.from === undefined) return undefined
   const unsupported = pool !== undefined && !supportsFork ? whyBackendCannotFork(pool.spec.backend.type) : undefined
-  const why = whyNoFork(lease.spec, source) ?? unsupported
+  const why = whyNoFork(lease.spec, source) ?? unsupported ?? whyStale(observed)
   return why === undefined ? undefined : refuse(observed, why, now)
+}
+
+/** A fork has the content of its source, whichever member it is loaded into. */
+function whyStale({ lease, pool, source, instances }: LeaseObserved): string | undefined {
+  const member = instances.find(({ metadata }) => metadata.uid === source?.status?.binding?.instance.uid)
+  const isStale = !lease.spec.allowStale && pool && member && isOfEarlierTemplate(pool, member.status?.specHash)
+  return isStale ? 'its cluster was built from an earlier template, and the request is for a fresh one' : undefined
 }
 
 export const sourceCheckAt = ({ lease }: LeaseObserved, now: number): number | undefined =>

@@ -10,7 +10,7 @@ import { cannotCreate } from './notice.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 
 /** After this many consecutive creation failures, a pool without a usable member is Failing. */
-const FAILING_AFTER = 3
+export const FAILING_AFTER = 3
 
 export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
   const { by, members, options, queueDepth, observed } = facts

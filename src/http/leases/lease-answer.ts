@@ -1,6 +1,9 @@
 /** Builds the lease response, including the kubeconfig once it is bound. */
 import type { FastifyRequest } from 'fastify'
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { whyOutdated } from '../../core/lease/current-template.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import { renderLeaseKubeconfig } from './lease-kubeconfig.ts'
 import type { LeaseDetail } from './lease-schema.ts'
@@ -26,5 +29,21 @@ export async function leaseAnswer(
     ...deps.endpoint(request.protocol === 'https' ? request.host : undefined),
     token: await tokens.ensure(lease),
   })
-  return { ...detail, kubeconfig }
+  return { ...detail, ...templateView(services, lease, bound.instance), kubeconfig }
+}
+
+function templateView(
+  { deps: { caches, namespace }, store }: LeaseServices,
+  lease: ClusterLease,
+  member: ClusterInstance,
+): Pick<LeaseDetail, 'spec_hash' | 'pool_spec_hash' | 'outdated'> {
+  const pool = caches.pools.get(namespace, lease.spec.poolRef)
+  // A fork has the content of its source, whichever member it was loaded into.
+  const source = lease.spec.from && store.peek(lease.spec.from.name)?.status?.clusterName
+  const { status } = (source ? caches.instances.get(namespace, source) : undefined) ?? member
+  return omitUndefined({
+    spec_hash: status?.specHash,
+    pool_spec_hash: pool?.status?.currentSpecHash,
+    outdated: pool && whyOutdated(pool, status?.specHash),
+  })
 }

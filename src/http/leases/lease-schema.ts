@@ -134,6 +134,9 @@ export const LeaseDetail = object('One lease.', {
   kubeconfig: optional(
     text('While Bound: a complete kubeconfig. Holds a credential of this lease; it ends with the lease.'),
   ),
+  spec_hash: optional(text('While Bound: the spec hash of the template that the cluster was built from.')),
+  pool_spec_hash: optional(text("While Bound: the spec hash of the pool's current template.")),
+  outdated: optional(text("While Bound: why the cluster is not known to be of the pool's current template.")),
   conditions: optional(array('Absent when there are none.', ConditionView)),
   created_at: optional(text('When it was requested (RFC 3339).')),
   bound_at: optional(text('When it was bound (RFC 3339).')),

@@ -42,7 +42,10 @@ export const isKeptFor = (lease: ClusterLease, principal: Principal): boolean =>
 /** The caller's own lease, or a kept one that its rule lets it use. */
 export async function readableLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
   const lease = await find(store, id)
-  return lease !== undefined && isKeptFor(lease, principal) ? lease : requireOwn(lease, principal)
+  if (lease?.status?.keptAt === undefined || isOwn(lease, principal)) return requireOwn(lease, principal)
+  // Whoever may list the lease knows that it exists.
+  if (oversees(principal, lease)) requireVerb(principal, 'inspect')
+  return isKeptFor(lease, principal) ? lease : requireOwn(lease, principal)
 }
 
 /** The caller's own leases, and everybody's in the pools of its rule. */

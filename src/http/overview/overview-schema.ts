@@ -51,6 +51,7 @@ const LeaseItem = object('One lease.', {
   createdAt: optional(text('When it was requested (RFC 3339).')),
   boundAt: optional(text('When it was bound (RFC 3339).')),
   expiresAt: optional(text('When it ends unless it is extended (RFC 3339).')),
+  kept: optional(flag('Its holder has left the cluster for inspection after a failure.')),
   queuePosition: optional(count('Place in the queue, 1 being next.')),
   ready: optional(flag('While Bound: false when the cluster is down.')),
   message: optional(text('Why it waits, why its cluster is not ready, or why it has ended.')),

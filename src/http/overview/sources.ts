@@ -145,6 +145,7 @@ function leaseEntry({ caches, namespace, supportsFork }: HttpDeps, lease: Cluste
     createdAt: metadata.creationTimestamp,
     boundAt: status?.boundAt,
     expiresAt: status?.expiresAt,
+    kept: status?.keptAt !== undefined || undefined,
     queuePosition: status?.queuePosition || undefined,
     ready,
     message: ready ? undefined : message,

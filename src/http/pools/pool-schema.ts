@@ -39,6 +39,9 @@ export const PoolView = object('One pool.', {
   outdated: optional(count('Members made from an earlier template; absent when there are none.')),
   notice: optional(NoticeView),
   stalled: optional(StalledView),
+  failing: optional(
+    text('The last error, if three or more members of the current template have failed in a row with an error.'),
+  ),
   policy: PolicyView,
 })
 export type PoolView = Static<typeof PoolView>

@@ -2,7 +2,9 @@
 
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { FAILING_AFTER } from '../../core/pool/phase.ts'
 import { poolCeiling } from '../../core/pool/resolve-options.ts'
 import type { PoolView } from './pool-schema.ts'
 
@@ -19,10 +21,18 @@ export function poolView(pool: ClusterPool): PoolView {
     quarantined: status?.quarantined ?? 0,
     queueDepth: status?.queueDepth ?? 0,
     stalled: stalledView(pool),
+    failing: lastingFailure(pool),
     outdated: status?.drifted || undefined,
     notice: conditionView(pool, ConditionType.Notice),
     policy: { ...policyView(pool.spec), ceiling: poolCeiling(pool.spec) },
   })
+}
+
+/** A member that only timed out may have been slowed down by its host, which passes. */
+function lastingFailure({ status }: ClusterPool): string | undefined {
+  const isLasting =
+    (status?.consecutiveFailures ?? 0) >= FAILING_AFTER && status?.failures?.at(-1)?.reason === Reason.CreateFailed
+  return isLasting ? status.lastFailureReason : undefined
 }
 
 export const stalledView = (pool: ClusterPool): PoolView['stalled'] => conditionView(pool, ConditionType.Stalled)

@@ -7,7 +7,7 @@ const LOOKS: readonly (readonly [Look, RegExp])[] = [
   [['good', 'check'], /^(Healthy|Ready|Running|Succeeded)$/],
   [['held', 'person'], /^(Leased|Bound)$/],
   [['warn', 'outdated'], /^Outdated$/],
-  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped)$/],
+  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept)$/],
   [['warn', 'clock'], /^(Pending|Queued)$/],
   [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|Down|Not ready)$/],
   [['idle', 'cross'], /^(Released|Expired|Cancelled|Superseded|Recycling)$/],

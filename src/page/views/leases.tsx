@@ -13,7 +13,8 @@ import { downloadKubeconfig, ExtendDialog, ForkDialog, LeaseDialog, nameOf, Rele
 type Lease = Item<'leases'>
 
 const isActive = ({ phase }: Lease): boolean => phase === 'Pending' || phase === 'Bound'
-const stateOf = ({ phase, ready }: Lease): string => (ready === false ? 'Down' : phase)
+const stateOf = ({ phase, ready, kept }: Lease): string =>
+  ready === false ? 'Down' : kept && phase === 'Bound' ? 'Kept' : phase
 
 export function Leases() {
   const { pools, leases } = useOverview({ collections: 'pools,leases' })

@@ -172,7 +172,7 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
         person('colleague', { leases: ['inspect'] }),
         person('viewer', { leases: ['view'] }),
       ])
-      expect(await viewer(...open)).toMatchObject({ stderr: expect.stringContaining('Lease not found') })
+      expect(await viewer(...open)).toMatchObject({ stderr: expect.stringContaining('does not list `inspect`') })
       expect(await colleague(...open)).toMatchObject({ code: 0 })
       expect(await kubectl(join(server.kobe.dir, 'kept.yaml'), ['get', 'widgets'])).toContain('blue')
       await expect

@@ -34,6 +34,21 @@ function peak(world: OperatorWorld, pool: string, phase: string): () => number {
   return () => most
 }
 
+it('a fresh lease waits with the cause while the template cannot be read, and another lease does not', async () => {
+  await using world = await createOperatorWorld(host)
+  await world.makePool('a', { size: 2 })
+  await world.untilWarm('a', 2)
+  await world.patchPool('a', { bootstraps: [{ name: 'missing' }] })
+  const fresh = (await world.makeLease('a', { allowStale: false })).metadata.name
+  await world.untilBound((await world.makeLease('a')).metadata.name)
+  await world.until('it names the cause', () =>
+    /missing does not exist/.test(world.lease(fresh)?.status?.message ?? ''),
+  )
+  expect(world.lease(fresh)?.status?.phase).toBe('Pending')
+  await world.patchPool('a', { bootstraps: [] })
+  await world.untilBound(fresh)
+})
+
 describe('a changed template', () => {
   const cases = [
     { title: 'one at a time with one surge member, by default', size: 3, policy: {}, floor: 3, recycling: 1, total: 4 },

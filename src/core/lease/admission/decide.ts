@@ -98,10 +98,13 @@ function overQuota({ principal }: LeaseRequest, { leases, pending }: World): Lea
   const cap = principal.rule.maxConcurrentLeases
   const held = leases.filter(isActive).length + pending.length
   if (held < cap) return undefined
+  const kept = leases.filter((lease) => isActive(lease) && lease.status?.keptAt !== undefined)
+  const names = kept.slice(0, 5).map(({ metadata }) => metadata.name)
+  const ofThem = kept.length === 0 ? '' : `, ${kept.length} of them kept after a failure (${names.join(', ')})`
   return {
     reason: 'quota_exhausted',
     error: `Concurrent lease limit (${cap}) reached`,
-    detail: `You have ${held} active leases; release one first`,
+    detail: `You have ${held} active leases${ofThem}; release one first`,
   }
 }
 

@@ -48,7 +48,7 @@ const GET_SCHEMA = leaseRoute('getLease', {
     'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig. With `inspect` under `leases`, the caller also gets the kept leases of others.',
   querystring: WaitQuery,
   response: { 200: LeaseDetail },
-  errors: ['invalid_wait', 'invalid_request'],
+  errors: ['invalid_wait', 'invalid_request', 'leases_forbidden'],
 })
 const EXTEND_SCHEMA = leaseRoute('extendLease', {
   summary: 'Extend a lease',

@@ -3,6 +3,14 @@ import { FakeClock } from '../../../../test/support/fakes/fake-clock.ts'
 import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/harness/http-world.ts'
 import { ACCESS_POLICIES, CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 
+const UNREADABLE = {
+  type: 'Reconciling',
+  status: 'True',
+  reason: 'BootstrapUnreadable',
+  message: 'the chart is too large',
+  lastTransitionTime: '2026-01-01T00:00:00Z',
+} as const
+
 let world: HttpWorld
 let clock: FakeClock
 let id: string
@@ -113,6 +121,36 @@ test('`inspect` opens a cluster of its pools only after its holder has kept it, 
   const { body } = await as('colleague', 'GET', url)
   expect(body).toMatchObject({ ...kept.body, kubeconfig: expect.any(String) })
   expect(body.metadata).toBeUndefined()
-  for (const token of ['stranger', 'admin']) expect((await as(token, 'GET', url)).status).toBe(404)
+  for (const token of ['stranger', 'user']) expect((await as(token, 'GET', url)).status).toBe(404)
+  expect(await as('admin', 'GET', url)).toMatchObject({
+    status: 403,
+    body: { detail: expect.stringContaining('`inspect`') },
+  })
   expect((await as('colleague', 'DELETE', url)).status).toBe(404)
+})
+
+test.each([
+  [{}, undefined],
+  [
+    { currentSpecHash: 'f'.repeat(16), lastFailureReason: 'a typo' },
+    /earlier template of pool b, whose current one fails: a typo/,
+  ],
+  [{ conditions: [UNREADABLE] }, /current template of pool b is not known: the chart is too large/],
+])('with the pool status %j, the holder is told whether the cluster is outdated', async (status, told) => {
+  await world.pool('b', { status })
+  await world.synced()
+  const { body } = await world.call('POST', '/v1/leases', { pool: 'b' })
+  await world.bind(body.id)
+  await world.synced()
+  expect((await world.call('GET', `/v1/leases/${body.id}`)).body.outdated).toEqual(told && expect.stringMatching(told))
+})
+
+test('a refusal at the quota names the kept leases', async () => {
+  await world.call('POST', `/v1/leases/${id}/keep`, { ttl: '5m' })
+  await world.synced()
+  for (const _ of [2, 3]) await world.call('POST', '/v1/leases', { pool: 'a' })
+  expect(await world.call('POST', '/v1/leases', { pool: 'a' })).toMatchObject({
+    status: 429,
+    body: { detail: `You have 3 active leases, 1 of them kept after a failure (${id}); release one first` },
+  })
 })
