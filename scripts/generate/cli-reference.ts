@@ -18,7 +18,11 @@ interface Group {
 /** It also takes every command that no other group names. */
 const LEASES: Group = { title: 'Lease commands', file: 'lease.md', names: [] }
 const GROUPS: readonly Group[] = [
-  { title: 'Server commands', file: 'server.md', names: ['up', 'down', 'open', 'doctor', 'operator', 'sync'] },
+  {
+    title: 'Server commands',
+    file: 'server.md',
+    names: ['up', 'down', 'backup', 'open', 'doctor', 'operator', 'sync'],
+  },
   LEASES,
   { title: 'Pool commands', file: 'pool.md', names: ['status', 'pools', 'explain', 'plan', 'quarantine'] },
   { title: 'Cluster commands', file: 'cluster.md', names: ['cluster'] },

@@ -13,6 +13,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/down.ts')).downCommand,
   },
   {
+    name: 'backup',
+    summary: 'Write the state of `kobe up` to an archive',
+    load: async () => (await import('./commands/backup.ts')).backupCommand,
+  },
+  {
     name: 'open',
     summary: 'Print a link to the web page',
     load: async () => (await import('./commands/open.ts')).openCommand,

@@ -1,9 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { kubeconfigText } from '../../../test/support/fixtures/kubeconfig.ts'
 import { type CliBench, json, startCliBench } from '../../../test/support/harness/cli-bench.ts'
 import { renderLeaseKubeconfig } from '../../http/leases/lease-kubeconfig.ts'
-import { openStateDir } from '../../operator/start/state-dir.ts'
+import { openStateDir, stateDirAt } from '../../operator/start/state-dir.ts'
+import { UserError } from '../user-error.ts'
 
 const caOf = (name: string) => `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`
 const OWN = 'kind: Config\ncontexts:\n  - name: prod\n    context: {cluster: prod}\ncurrent-context: prod\n'
@@ -70,4 +72,50 @@ test.each([
 ])('after a crash with the settings %s, it reports "%s"', async (settings, report) => {
   writeFileSync(join(bench.dir, '.kobe', 'settings.json'), settings)
   expect(await bench.kobe('down')).toMatchObject({ code: 0, stdout: expect.stringContaining(report) })
+})
+
+const HELD = { id: 'lease-1', holder: 'bob', pool: 'ci', expiresAt: '2020-01-01T00:00:00Z', storage: 'sqlite' }
+const writeSettings = (settings: object) =>
+  writeFileSync(join(bench.dir, '.kobe', 'settings.json'), JSON.stringify(settings))
+
+test.each([
+  ['a script', undefined, [], true],
+  ['a terminal that answers no', 'n', [], false],
+  ['a terminal that answers yes', 'y', [], true],
+  ['a terminal, with --yes', 'n', ['--yes'], true],
+])('a purge from %s names the leases of others first', async (_from, answer, flags, isPurged) => {
+  writeSettings({ leases: [HELD] })
+  const io = answer === undefined ? {} : { ask: async () => answer }
+  const { code, stderr } = await bench.kobeWith(io, 'down', '--purge', ...flags)
+  expect(stderr).toContain('lease-1 of bob, pool ci')
+  expect([code, existsSync(join(bench.dir, '.kobe'))]).toEqual(isPurged ? [0, false] : [1, true])
+})
+
+test('a cluster in memory is named, and never discarded from a subfolder', async () => {
+  const status = { phase: 'Bound', clusterName: 'm' }
+  const lease = { metadata: { name: 'lease-1' }, spec: { poolRef: 'ci', requester: { identity: 'bob' } }, status }
+  const createdWith = { backend: { type: 'embedded', embedded: { storage: 'memory' } } }
+  const path = 'GET /apis/kobe.kunobi.ninja/v1alpha1/namespaces/kobe-system'
+  bench.answers[`${path}/clusterleases`] = json(200, { items: [lease] })
+  bench.answers[`${path}/clusterinstances`] = json(200, {
+    items: [{ metadata: { name: 'm' }, status: { createdWith } }],
+  })
+  const dir = stateDirAt(join(bench.dir, '.kobe'))
+  writeFileSync(dir.hostKubeconfig, kubeconfigText(bench.server.url))
+  writeFileSync(dir.lockFile, '')
+  mkdirSync(join(bench.dir, 'sub'))
+  const below = await bench.kobeWith({ cwd: join(bench.dir, 'sub') }, 'down', '--yes')
+  expect(below).toMatchObject({ code: 2, stderr: expect.stringMatching(/lease-1 of bob.*parent folder/s) })
+  expect(await bench.kobe('down')).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('but not the clusters of 1 lease'),
+  })
+})
+
+test('on a terminal, a start asks about expired leases before it changes anything', async () => {
+  writeSettings({ leases: [HELD] })
+  const ask = () => Promise.reject(new UserError('the question was asked'))
+  expect((await bench.kobeWith({ ask }, 'up', '--detach')).stderr).toMatch(
+    /1 lease expired.*lease-1 of bob.*was asked/s,
+  )
 })

@@ -14,6 +14,9 @@ export const downCommand = defineCommand({
     'state unless you pass --purge, which never applies to a parent folder. When the state is deleted, also that of',
     '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs. Nothing is deleted on the host',
     'of `kobe up --host-kubeconfig`: delete the leases and pools there first, while Kobe runs.',
+    '',
+    'It first names the leases whose clusters it would destroy: those in memory, and with --purge all. On a terminal it then asks.',
+    'It stops the Kobe of a parent folder only if no leased cluster is lost.',
   ].join('\n'),
   examples: [
     ['kobe down', 'stop and keep the state'],
@@ -22,6 +25,7 @@ export const downCommand = defineCommand({
   options: [
     { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
     { flags: '--purge', description: 'also delete the state, including its clusters, leases and keys' },
+    { flags: '-y, --yes', description: 'do not ask before leased clusters are destroyed' },
   ],
   async run(context, input) {
     requireServerRuntime('down')
@@ -30,7 +34,8 @@ export const downCommand = defineCommand({
     const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
     const caFile = join(stateDir, 'tls', 'ca.crt')
     const ca = readIfPossible(caFile)
-    await runDown({ stateDir, purge }, context.output)
+    const isOfParent = given === undefined && stateDir !== resolve(context.cwd, context.env.stateDir)
+    await runDown({ stateDir, purge, isOfParent, yes: input.options['yes'] === true }, context)
     // A Kobe that runs in memory deletes its own state when it stops.
     if (ca !== undefined && !existsSync(caFile)) await cleanUpAfterKobe(context, ca)
   },

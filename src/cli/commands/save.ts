@@ -40,7 +40,7 @@ export const saveCommand = defineCommand({
   },
 })
 
-function requireFree(path: string, force: boolean): void {
+export function requireFree(path: string, force: boolean): void {
   const found = writing(path, () => statSync(path, { throwIfNoEntry: false }))
   if (found === undefined) return
   if (!found.isFile()) throw new UserError(`${path} is not a regular file`, { fix: 'name a file' })

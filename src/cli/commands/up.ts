@@ -1,13 +1,26 @@
 import { resolve } from 'node:path'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ConfigError, parseLogLevel, parsePort } from '../../config.ts'
-import { type CommandContext, type CommandInput, defineCommand, flagOf, stringOption } from '../define-command.ts'
+import { confirm } from '../choose.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  flagOf,
+  stringOption,
+} from '../define-command.ts'
 import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../listener-options.ts'
+import type { UpOptions } from '../up/up-options.ts'
 
 export const upCommand = defineCommand({
   offline: true,
   details: [
     "Needs no existing cluster: the host API and the pool members are Kobe's embedded API servers. State is stored",
     'in ./.kobe and survives restarts. Ctrl-C stops everything.',
+    '',
+    'A start names the leases that expired while Kobe was stopped, and on a terminal asks before it destroys their clusters.',
+    'It also names the options of the last start that it lacks, such as --metrics-auth.',
     '',
     'With --detach, the command returns when Kobe is ready and leaves it running until `kobe down`. If Kobe is already running',
     'in the state directory, the command waits until that one is ready, and changes nothing.',
@@ -30,6 +43,10 @@ export const upCommand = defineCommand({
     },
     { flags: '--host-port <port>', description: 'port of the host API (default: a free one, reused on restart)' },
     { flags: '--host-kubeconfig <path>', description: 'use this API server as the host instead of an embedded one' },
+    {
+      flags: '--keep-expired <duration>',
+      description: 'keep the leases that expired while Kobe was stopped, for this long',
+    },
     { flags: '--no-pool', description: 'do not create the default pool ci-small' },
     {
       flags: '--simulate-nodes <count>',
@@ -41,8 +58,9 @@ export const upCommand = defineCommand({
     },
     { flags: '--log-level <level>', description: 'debug, info, warn or error (default: KOBE_LOG_LEVEL, else info)' },
   ],
-  async run(context, input) {
+  async run(context, given) {
     requireServerRuntime('up')
+    const input = await askAboutExpired(context, given)
     const options = upOptions(context, input)
     if (input.options['detach'] === true) {
       const { runDetached } = await import('../up/detach.ts')
@@ -53,6 +71,22 @@ export const upCommand = defineCommand({
     return undefined
   },
 })
+
+/** The question comes before the start, because a Kobe in the background has no terminal. */
+async function askAboutExpired(context: CommandContext, input: CommandInput): Promise<CommandInput> {
+  if (context.ask === undefined || input.options['keepExpired'] !== undefined) return input
+  const [{ describeLeases, expiredAmong }, { settingsIfReadable }, { stateDirAt }] = await Promise.all([
+    import('../up/held-leases.ts'),
+    import('../up/settings.ts'),
+    import('../../operator/start/state-dir.ts'),
+  ])
+  const dir = stateDirAt(resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir))
+  const expired = expiredAmong(settingsIfReadable(dir.settingsFile).leases ?? [], Date.now())
+  if (expired.length === 0) return input
+  context.output.note(describeLeases(expired, (count) => `${count} expired while Kobe was stopped`))
+  if (await confirm(context, 'Destroy their clusters now? Otherwise they are kept for an hour.')) return input
+  return { ...input, options: { ...input.options, keepExpired: '1h' } }
+}
 
 /** Returns the given flags again, without those that concern only this process. */
 function foregroundFlags({ options: { detach, output, quiet, ...options } }: CommandInput): string[] {
@@ -71,6 +105,7 @@ export function upOptions(context: CommandContext, input: CommandInput) {
   const hostKubeconfig = stringOption(input, 'hostKubeconfig')
   const simulateNodes = stringOption(input, 'simulateNodes')
   const demo = stringOption(input, 'demo')
+  const keepExpiredMs = durationOption(input, 'keepExpired')
   return {
     stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
     memory: input.options['memory'] === true,
@@ -78,7 +113,10 @@ export function upOptions(context: CommandContext, input: CommandInput) {
     firstPool: input.options['pool'] !== false,
     namespace: context.env.namespace,
     logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
-    ...(context.env.syncImage === undefined ? {} : { syncImage: context.env.syncImage }),
+    ...omitUndefined<Pick<UpOptions, 'syncImage' | 'keepExpiredMs'>>({
+      syncImage: context.env.syncImage,
+      keepExpiredMs,
+    }),
     ...(hostKubeconfig === undefined ? {} : { hostKubeconfig: resolve(context.cwd, hostKubeconfig) }),
     ...(simulateNodes === undefined ? {} : { simulateNodes: parseNodeCount(simulateNodes) }),
     ...(demo === undefined ? {} : { demo: parseDemo(demo, simulateNodes) }),

@@ -2,15 +2,19 @@
 
 import { existsSync } from 'node:fs'
 import { isAlive, type ProcessIdentity, signalProcess } from '../../backends/embedded/processes/process-identity.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { plural } from '../../base/plural.ts'
+import { shellQuoted } from '../../base/shell-quoted.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { refuseForeignEntries, removeStateDir, type StateDir, stateDirAt } from '../../operator/start/state-dir.ts'
 import { isKobeState } from '../../operator/start/state-owner.ts'
-import type { Output } from '../output.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { confirm } from '../choose.ts'
+import type { CommandContext } from '../define-command.ts'
+import { EXIT, UserError, usageError } from '../user-error.ts'
+import { describeLeases, isInMemory, listHeldLeases, withHost } from './held-leases.ts'
 import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
-import { readSettings } from './settings.ts'
+import { type HeldLease, settingsIfReadable } from './settings.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 const LEFT_ON_HOST =
@@ -22,9 +26,14 @@ const LEFT_ON_HOST =
 interface DownOptions {
   readonly stateDir: string
   readonly purge: boolean
+  readonly yes: boolean
+  /** The state directory was found in a parent folder, and not named. */
+  readonly isOfParent: boolean
 }
 
-export async function runDown({ stateDir, purge }: DownOptions, output: Output): Promise<void> {
+export async function runDown(options: DownOptions, context: CommandContext): Promise<void> {
+  const { stateDir, purge } = options
+  const { output } = context
   const dir = stateDirAt(stateDir)
   if (purge) refuseForeignEntries(dir)
   if (!isKobeState(dir.path)) {
@@ -34,6 +43,8 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   // Read before the stop, because a Kobe that runs in memory deletes its own state.
   const hasNoHost = !existsSync(dir.host) && [dir.hostKubeconfig, dir.members].some(existsSync)
   const running = await runningProcess(dir.lockFile)
+  const lost = await leasesAtStake(dir, context, { purge, hasNoHost, isRunning: running !== undefined })
+  if (lost.length > 0) await approveLoss(lost, options, context)
   if (running !== undefined) {
     output.progress(`stopping process ${running.pid}`)
     await stop(running, dir)
@@ -41,8 +52,38 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
-  output.line(describe(running !== undefined, left, dir))
+  output.line(describe(running !== undefined, left, dir, lost.length))
   if (hasNoHost && !isKobeState(dir.path)) output.note(LEFT_ON_HOST)
+}
+
+async function leasesAtStake(
+  dir: StateDir,
+  { env, output }: CommandContext,
+  { purge, hasNoHost, isRunning }: Readonly<Record<'purge' | 'hasNoHost' | 'isRunning', boolean>>,
+): Promise<HeldLease[]> {
+  const { namespace = env.namespace, leases: recorded, storage } = settingsIfReadable(dir.settingsFile)
+  const ask = () =>
+    withHost(dir, (client) => listHeldLeases(client, namespace)).catch((error: unknown) => {
+      // A host that does not answer must not keep Kobe from stopping.
+      if (isRunning) output.note(`warning: the leases that this may end are not known: ${errorMessage(error)}`)
+      return undefined
+    })
+  // After a crash there is no record, and the host may still run.
+  const leases = (isRunning || recorded === undefined ? await ask() : recorded) ?? []
+  if (!purge && storage !== 'memory') return leases.filter(isInMemory)
+  return leases.filter((lease) => !hasNoHost || lease.storage !== 'elsewhere')
+}
+
+async function approveLoss(lost: readonly HeldLease[], options: DownOptions, context: CommandContext): Promise<void> {
+  const cause = options.purge ? 'Deleting the state destroys' : 'Stopping Kobe discards what is in memory, and so'
+  context.output.note(describeLeases(lost, (count) => `${cause} the clusters of ${count}`))
+  if (options.isOfParent)
+    throw usageError(
+      `this Kobe runs in a parent folder, so it was not stopped: ${options.stateDir}`,
+      `to stop it, run \`kobe down --state-dir ${shellQuoted(options.stateDir)}\``,
+    )
+  if (options.yes || context.ask === undefined) return
+  if (!(await confirm(context, 'Destroy them?'))) throw new UserError('nothing was stopped or deleted')
 }
 
 async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {
@@ -61,23 +102,15 @@ async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {
 
 const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
 
-function describe(stopped: boolean, left: number, dir: StateDir): string {
+function describe(stopped: boolean, left: number, dir: StateDir, lost: number): string {
   const what = stopped
     ? 'Stopped'
     : left > 0
       ? `Stopped ${plural(left, 'process', 'processes')} left by an earlier run`
       : 'Nothing was running'
   if (!isKobeState(dir.path)) return `${what}; the state is removed.`
-  if (ranInMemory(dir))
+  if (settingsIfReadable(dir.settingsFile).storage === 'memory')
     return `${what}; embedded clusters that were in memory are gone. --purge removes the rest of the state.`
-  return `${what}; the state is kept.`
-}
-
-function ranInMemory(dir: StateDir): boolean {
-  try {
-    return readSettings(dir.settingsFile).storage === 'memory'
-  } catch {
-    // The stop has succeeded, and the next start reports the damaged file.
-    return false
-  }
+  const exception = lost > 0 ? `, but not the clusters of ${plural(lost, 'lease')}, which were in memory` : ''
+  return `${what}; the state is kept${exception}.`
 }

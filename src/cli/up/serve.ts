@@ -9,14 +9,14 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { systemClock } from '../../kube/clock.ts'
 import type { RunningOperator } from '../../operator/operator.ts'
 import type { OpenBackends } from '../../operator/start/backends.ts'
-import type { StateDir } from '../../operator/start/state-dir.ts'
 import { endOf } from '../../operator/tls/authority/authority.ts'
 import { refreshTls } from '../../operator/tls/tls-refresh.ts'
+import { describeLeases, isInMemory, listHeldLeases, withHost } from './held-leases.ts'
 import type { Storage } from './host.ts'
 import { printScreen, shellSetup } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
-import { type UpSettings, writeSettings } from './settings.ts'
-import { EMBEDDED_VERSION, type UpContext } from './up-options.ts'
+import { readSettings, type UpSettings, writeSettings } from './settings.ts'
+import { EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
 export interface RunningServices {
@@ -44,7 +44,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     await ensureFirstPool(client, { namespace: options.namespace, storage: served.storage, version: EMBEDDED_VERSION })
   }
   writeClientFile(tls.initial.ca)
-  rememberChoices(dir, served)
+  rememberChoices(up, served)
   const stopped = new AbortController()
   const refreshing = refreshTls(tls, operator, {
     ...up.tlsContext,
@@ -60,6 +60,21 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     await refreshing
   }
   rmSync(dir.clientFile, { force: true })
+  // A stop must also work when the host is gone or the disk is full.
+  await recordLeases(up).catch((err: unknown) => up.log.warn({ err }, 'the bound leases cannot be recorded'))
+}
+
+async function recordLeases({ dir, options, context }: UpContext): Promise<void> {
+  const leases = (await withHost(dir, (client) => listHeldLeases(client, options.namespace))) ?? []
+  const lost = leases.filter(isInMemory)
+  if (lost.length > 0)
+    context.output.note(
+      describeLeases(lost, (count) => `This stop destroys the clusters of ${count}, which are in memory`),
+    )
+  writeSettings(dir.settingsFile, {
+    ...readSettings(dir.settingsFile),
+    leases: leases.filter((lease) => !isInMemory(lease)),
+  })
 }
 
 async function announceAndWait(
@@ -102,10 +117,12 @@ function isNewHost({ settings, storage, host }: RunningServices): boolean {
   return settings.seeded !== true || (storage === 'memory' && !host.adopted)
 }
 
-function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServices): void {
+function rememberChoices({ dir, options }: UpContext, { host, storage, operator }: RunningServices): void {
   writeSettings(dir.settingsFile, {
     storage,
     seeded: true,
+    namespace: options.namespace,
+    flags: servingFlags(options),
     hostPort: Number(new URL(host.url).port),
     httpsPort: Number(new URL(operator.httpsUrl).port),
     httpPort: Number(new URL(operator.httpUrl).port),

@@ -3,6 +3,15 @@ import { existsSync, readFileSync } from 'node:fs'
 import { writePrivate } from '../../client/save-file.ts'
 import { ConfigError } from '../../config.ts'
 
+export interface HeldLease {
+  readonly id: string
+  readonly holder: string
+  readonly pool: string
+  readonly expiresAt: string
+  /** Where its cluster is stored. `elsewhere`: not in the state directory. */
+  readonly storage: 'sqlite' | 'memory' | 'elsewhere'
+}
+
 export interface UpSettings {
   hostPort?: number
   httpsPort?: number
@@ -10,6 +19,11 @@ export interface UpSettings {
   storage?: 'sqlite' | 'memory'
   /** The default pool was created once, and is not recreated if the user deletes it. */
   seeded?: boolean
+  namespace?: string
+  /** The flags of the last start that change what Kobe serves. They are not applied again. */
+  flags?: readonly string[]
+  /** The leases that were bound at the last stop or backup, for commands that run while the host API does not. */
+  leases?: readonly HeldLease[]
 }
 
 export function readSettings(path: string): UpSettings {
@@ -18,6 +32,15 @@ export function readSettings(path: string): UpSettings {
     return JSON.parse(readFileSync(path, 'utf8'))
   } catch {
     throw new ConfigError(`${path} is not valid JSON; fix it, or remove it to let Kobe choose new ports`)
+  }
+}
+
+/** For a command that must also work in a damaged state directory. The next start reports the damage. */
+export function settingsIfReadable(path: string): UpSettings {
+  try {
+    return readSettings(path)
+  } catch {
+    return {}
   }
 }
 

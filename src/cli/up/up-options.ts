@@ -6,7 +6,7 @@ import type { StateDir } from '../../operator/start/state-dir.ts'
 import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'
 import type { ListenerOptions } from '../../operator/tls/listener-tls.ts'
 import type { TlsSource } from '../../operator/tls/tls-refresh.ts'
-import type { CommandContext } from '../define-command.ts'
+import { type CommandContext, flagOf } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
 
 export interface UpOptions extends ListenerOptions {
@@ -18,6 +18,8 @@ export interface UpOptions extends ListenerOptions {
   /** Kubeconfig of an external host API server. */
   readonly hostKubeconfig?: string
   readonly firstPool: boolean
+  /** How long to keep the leases that have expired since the last stop. Default: they end at once. */
+  readonly keepExpiredMs?: number
   /** The number of simulated nodes on the host API. If unset, the simulation is off. */
   readonly simulateNodes?: number
   /** `nodes`: a managed cluster with simulated nodes. */
@@ -28,6 +30,33 @@ export interface UpOptions extends ListenerOptions {
 }
 
 export type Demo = 'nodes'
+
+/** The flags that change what Kobe serves, and to whom. Ports and storage are remembered instead. */
+export function servingFlags({
+  listen,
+  publicUrl,
+  tlsCert,
+  tlsKey,
+  tlsCa,
+  metricsAuth,
+  simulateNodes,
+  demo,
+}: UpOptions): string[] {
+  const given = {
+    listen: listen === '127.0.0.1' ? undefined : listen,
+    publicUrl,
+    tlsCert,
+    tlsKey,
+    tlsCa,
+    metricsAuth,
+    simulateNodes,
+    demo,
+  }
+  return Object.entries(given).flatMap(([name, value]) => {
+    if (value === undefined) return []
+    return value === true ? flagOf(name) : `${flagOf(name)}=${value}`
+  })
+}
 
 export const DEFAULT_HTTPS_PORT = 7443
 export const DEFAULT_HTTP_PORT = 7080

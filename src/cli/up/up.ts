@@ -22,14 +22,15 @@ import { KOBE_VERSION } from '../../version.ts'
 import type { CommandContext } from '../define-command.ts'
 import { listenError } from '../operator/listen-error.ts'
 import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
+import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { requireEmbeddedHost, requireSameGivenHost } from './same-host.ts'
 import { ensureNamespace } from './seed.ts'
 import { seedAndServe } from './serve.ts'
-import { readSettings } from './settings.ts'
+import { readSettings, type UpSettings } from './settings.ts'
 import { startSimulation } from './simulate.ts'
-import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, type UpContext, type UpOptions } from './up-options.ts'
+import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, servingFlags, type UpContext, type UpOptions } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
 export async function runUp(options: UpOptions, context: CommandContext): Promise<void> {
@@ -73,6 +74,7 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
 
   const settings = readSettings(dir.settingsFile)
   await requireEmbeddedHost(given, settings)
+  noteDroppedFlags(given, settings)
 
   const { log, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
   const tlsContext = createTlsContext(clock, (message) => {
@@ -110,6 +112,8 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
   onStop(backends.stopLocalMembers)
   writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
+  const expired = await settleExpiredLeases(client, options, clock.now())
+  if (expired !== undefined) output.note(expired)
 
   const ports = {
     httpsPort: options.httpsPort || settings.httpsPort || (options.httpsPort ?? DEFAULT_HTTPS_PORT),
@@ -150,6 +154,19 @@ async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>,
     { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal },
     { host, settings, storage, client, operator, backends, loginLinks },
   )
+}
+
+function noteDroppedFlags(
+  { options, context }: Pick<UpContext, 'options' | 'context'>,
+  { flags = [] }: UpSettings,
+): void {
+  const nameOf = (flag: string) => flag.split('=')[0]
+  const given = servingFlags(options).map(nameOf)
+  const dropped = flags.filter((flag) => !given.includes(nameOf(flag)))
+  if (dropped.length > 0)
+    context.output.note(
+      `warning: the last start had ${dropped.join(' ')}, and this one does not. To keep that, stop Kobe and pass it again.`,
+    )
 }
 
 /** The first release had a serving certificate and no CA. */

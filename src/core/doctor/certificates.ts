@@ -1,5 +1,6 @@
 /** Judges the expiry of the certificates that an installation depends on. */
-import { formatTimestamp } from '../../api/timestamp.ts'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { DAY_MS } from '../../base/day.ts'
 import { plural } from '../../base/plural.ts'
 import { CERTIFICATES, type CertificateName } from '../certificates/certificate-names.ts'
@@ -17,4 +18,22 @@ export function judgeCertificates(ends: { readonly [name in CertificateName]?: n
     if (endsAt - now > NOTICE_MS) return [ok(`${what} is valid until ${date}`)]
     return [warning(`${what} ends in ${plural(Math.ceil((endsAt - now) / DAY_MS), 'day')}, on ${date}`, fix)]
   })
+}
+
+const MOST_NAMED = 20
+
+/** A kubeconfig trusts the CAs that existed when it was fetched. `caSince` is when the CA that signs was created, in epoch milliseconds. */
+export function judgeLeaseTrust(leases: readonly ClusterLease[], caSince: number | undefined): Verdict[] {
+  if (caSince === undefined) return []
+  const names = leases
+    .filter(({ status }) => status?.phase === 'Bound' && (parseTimestamp(status.boundAt) ?? caSince) < caSince)
+    .map(({ metadata }) => metadata.name)
+  if (names.length === 0) return []
+  const listed = `${names.slice(0, MOST_NAMED).join(', ')}${names.length > MOST_NAMED ? ' and more' : ''}`
+  return [
+    warning(
+      `the CA is newer than ${plural(names.length, 'bound lease')}, whose kubeconfigs fail unless they were fetched again: ${listed}`,
+      'have each holder run `kobe wait lease <id> --kubeconfig <path>`, or restore the earlier CA; this warning ends with those leases',
+    ),
+  ]
 }

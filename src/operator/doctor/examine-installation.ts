@@ -4,13 +4,14 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { createClusterInsight } from '../../controllers/cluster/insight.ts'
 import { observeCluster, observeObstacles } from '../../controllers/cluster/observe-cluster.ts'
 import type { ControllerDeps } from '../../controllers/deps.ts'
-import { judgeCertificates } from '../../core/doctor/certificates.ts'
+import { judgeCertificates, judgeLeaseTrust } from '../../core/doctor/certificates.ts'
 import { judgeObstacles } from '../../core/doctor/clusters.ts'
 import { type Finding, unchecked, type Verdict } from '../../core/doctor/finding.ts'
 import { judgeSnapshotStorage } from '../../core/doctor/pools.ts'
 import { clusterNeeds } from '../../core/doctor/rights.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { signingSince } from '../tls/authority/authority.ts'
 import type { CertificateEnds } from '../tls/certificate-ends.ts'
 import { attempt, reviewRights } from './examination.ts'
 import { examineHost } from './examine-host.ts'
@@ -23,11 +24,13 @@ interface Replica {
   readonly isOfChart: boolean
   /** Undefined until the replica has started. */
   readonly certificates: CertificateEnds | undefined
+  /** The CAs that kubeconfigs get, in PEM. */
+  readonly ca: string | undefined
 }
 
 export function examineInstallation(deps: ControllerDeps, replica: Replica): Promise<Finding[]> {
   const { client, clock } = deps
-  const { namespace, isOfChart, certificates } = replica
+  const { namespace, isOfChart, certificates, ca } = replica
   return examineHost({
     client,
     clock,
@@ -37,7 +40,10 @@ export function examineInstallation(deps: ControllerDeps, replica: Replica): Pro
     certificates: () =>
       certificates === undefined
         ? [unchecked('the operator is still starting', 'run the command again')]
-        : judgeCertificates(certificates, clock.now()),
+        : [
+            ...judgeCertificates(certificates, clock.now()),
+            ...judgeLeaseTrust(deps.caches.leases.list(), signingSince(ca)),
+          ],
     snapshots: (pool) => askStorage(deps, pool),
     issuer: askForKeys,
     reach: async (cluster) => (await Promise.all(examineThrough(deps, cluster))).flat(),

@@ -7,31 +7,49 @@ import { createTestKobe } from '../../support/harness/kobe.ts'
 import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { eventually, kubectl, ROOT } from '../../support/run.ts'
+import { eventually, kubectl, ROOT, until } from '../../support/run.ts'
 import { type AdminTarget, callApi, commandsUnder, guideEnvironment } from '../install/support.ts'
 
 const step = (heading: string) => commandsUnder('back-up-and-restore.md', heading)
 
-test.runIf(needs('kubectl'))('a restored state directory serves the kubeconfig of a bound lease', async () => {
-  const kobe = createTestKobe()
-  onTestFinished(() => kobe.dispose())
-  const inLease = (line: string) => kubectl(join(kobe.dir, 'lease.yaml'), line.split(' '))
-  await kobe.up()
-  await kobe.cliOk('lease', 'ci-small', '--name', 'mine', '--kubeconfig', 'lease.yaml')
-  await inLease('create configmap before')
+test.runIf(needs('kubectl'))(
+  'a restored state directory serves the kubeconfig of a lease that has expired since',
+  async () => {
+    const kobe = createTestKobe()
+    onTestFinished(() => kobe.dispose())
+    const inLease = (line: string) => kubectl(join(kobe.dir, 'lease.yaml'), line.split(' '))
+    await kobe.up(['--metrics-auth'])
+    const { id } = await kobe.json<{ id: string }>('lease', 'ci-small', '--name', 'mine', '--kubeconfig', 'lease.yaml')
+    await inLease('create configmap before')
+    const expiresAt = new Date(Date.now() + 20_000).toISOString()
+    const patch = ['--subresource=status', '--type=merge', `--patch=${JSON.stringify({ status: { expiresAt } })}`]
+    await kubectl(kobe.hostKubeconfig, ['-n', NAMESPACE, 'patch', 'clusterlease', id, ...patch])
 
-  await shellOk(kobe, step('Back up the state directory'))
-  expect(statSync(join(kobe.dir, 'kobe-state.tar.gz')).mode & 0o077).toBe(0)
-  await inLease('create configmap after')
-  await kobe.cliOk('down')
-  rmSync(kobe.stateDir, { recursive: true })
+    await shellOk(kobe, `mkdir sub; cd sub; ${step('Back up the state directory')}`)
+    const archive = join(kobe.dir, 'kobe-state.tar.gz')
+    const { mode, ino } = statSync(archive)
+    expect(mode & 0o077).toBe(0)
+    await inLease('create configmap after')
+    expect(await kobe.cli('backup', archive, '--force', '--state-dir=sub')).toMatchObject({ code: 4 })
+    expect(statSync(archive).ino).toBe(ino)
+    await kobe.cliOk('down')
+    rmSync(kobe.stateDir, { recursive: true })
+    await until('the lease has expired', () => Date.now() > Date.parse(expiresAt))
 
-  await shellOk(kobe, step('Restore the state directory'))
-  const names = await eventually('the cluster answers', 60_000, () => inLease('get configmaps -o=name'))
-  expect(names.trim().split('\n')).toEqual(['configmap/before', 'configmap/kube-root-ca.crt'])
-  await inLease('create configmap after')
-  await kobe.cliOk('release', 'mine')
-})
+    const started = await shellOk(kobe, step('Restore the state directory'))
+    expect(started).toMatch(new RegExp(`the last start had --metrics-auth.*keeps 1 lease.*${id} of local-admin`, 's'))
+    const names = await eventually('the cluster answers', 60_000, () => inLease('get configmaps -o=name'))
+    expect(names.trim().split('\n')).toEqual(['configmap/before', 'configmap/kube-root-ca.crt'])
+    await inLease('create configmap after')
+    await kobe.cliOk('extend', 'mine', '--ttl=1h')
+
+    await kobe.cliOk('down')
+    rmSync(join(kobe.stateDir, 'tls'), { recursive: true })
+    await kobe.cliOk('up', '--detach')
+    expect(await kobe.cli('doctor')).toMatchObject({ code: 14, stdout: expect.stringContaining(id) })
+    expect((await kobe.cli('down', '--purge')).stderr).toContain(`${id} of local-admin`)
+  },
+)
 
 async function startHost(): Promise<RealPair> {
   const host = await startRealPair()

@@ -51,6 +51,14 @@ export const endOf = (pem: string): number => new X509Certificate(pem).validToDa
 export const certificatesIn = (text: string): string[] =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => `${block}\n`)
 
+/** When the first CA of a bundle was created, if Kobe made it and put that time into its name. */
+export function signingSince(bundle = ''): number | undefined {
+  const [first] = certificatesIn(bundle)
+  return first === undefined
+    ? undefined
+    : parseTimestamp(/^CN=kobe (\S+)$/.exec(new X509Certificate(first).subject)?.[1])
+}
+
 /** Pairs keys with certificates by their public key, so a write that was interrupted between two files is harmless. */
 export function parseAuthority(entries: Entries, place: string): Authority {
   try {

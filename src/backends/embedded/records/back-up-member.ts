@@ -1,0 +1,52 @@
+/** Copies the folder of a member or a host that may be running. Its process holds an exclusive lock, so SQLite's own backup cannot be used. */
+import { existsSync } from 'node:fs'
+import { cp, mkdir, open, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { codeOf } from '../../../base/error-code.ts'
+import { openMemberFolder } from './member-folder.ts'
+import { memberFile } from './member-record.ts'
+
+const ATTEMPTS = 20
+const WAL = `${memberFile.data}-wal`
+/** It has a salt that changes whenever SQLite begins to overwrite the log. */
+const WAL_HEADER_BYTES = 32
+
+/** The copy is that of a stopped member. Nothing is copied of a member that is being created or destroyed. */
+export async function backUpMember(from: string, to: string): Promise<void> {
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
+    await rm(to, { recursive: true, force: true })
+    const record = await openMemberFolder(from).readRecord()
+    if (record === undefined || record.desired === 'Destroyed') return
+    await mkdir(to, { mode: 0o700 })
+    if (!(await copyFiles(from, to))) continue
+    const { launch: _process, ...stopped } = record
+    return await openMemberFolder(to).writeRecord({ ...stopped, desired: 'Stopped' })
+  }
+  throw new Error(`${from} is written too fast to be copied; stop Kobe first`)
+}
+
+/**
+ * Returns whether the copy is consistent. IMPORTANT: the database comes before its log. Every page that a checkpoint changes meanwhile is
+ * then in the copy of the log, unless the log was restarted.
+ */
+async function copyFiles(from: string, to: string): Promise<boolean> {
+  try {
+    const before = await generationOf(from)
+    for (const name of [memberFile.pki, memberFile.copy, memberFile.data, WAL])
+      if (existsSync(join(from, name))) await cp(join(from, name), join(to, name), { recursive: true })
+    return before === (await generationOf(from)) && existsSync(join(from, memberFile.record))
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return false
+    throw error
+  }
+}
+
+async function generationOf(folder: string): Promise<string> {
+  const [data, wal] = [join(folder, memberFile.data), join(folder, WAL)]
+  if (!existsSync(data)) return ''
+  const { ino, mtimeMs } = await stat(data)
+  if (!existsSync(wal)) return `${ino} ${mtimeMs}`
+  const file = await open(wal)
+  const { buffer } = await file.read(Buffer.alloc(WAL_HEADER_BYTES), 0, WAL_HEADER_BYTES, 0).finally(() => file.close())
+  return `${ino} ${mtimeMs} ${buffer.toString('hex')}`
+}

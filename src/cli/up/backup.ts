@@ -1,0 +1,138 @@
+/**
+ * `kobe backup`: copies the state directory into a private folder beside the archive, packs that, and renames the result. The copy looks
+ * like the state of a Kobe that has stopped, so a restore adopts none of the processes of the original.
+ */
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { cp, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
+import { backUpMember } from '../../backends/embedded/records/back-up-member.ts'
+import { codeOf } from '../../base/error-code.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { linkTarget } from '../../client/save-file.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { markStateDir, type StateDir, stateDirAt } from '../../operator/start/state-dir.ts'
+import { IGNORE_ALL, isKobeState } from '../../operator/start/state-owner.ts'
+import type { CommandContext } from '../define-command.ts'
+import { EXIT, UserError } from '../user-error.ts'
+import { describeLeases, listHeldLeases, withHost } from './held-leases.ts'
+import { runningProcess } from './run-lock.ts'
+import { readSettings, type UpSettings, writeSettings } from './settings.ts'
+
+const ATTEMPTS = 5
+
+/** Returns the size of the archive. */
+export async function writeBackup(stateDir: string, path: string, context: CommandContext): Promise<number> {
+  const dir = stateDirAt(stateDir)
+  const settings = requireState(dir)
+  const target = linkTarget(path)
+  const work = await mkdtemp(join(dirname(target), '.kobe-backup-')).catch(notWritten(path))
+  try {
+    const copy = stateDirAt(join(work, 'state', basename(dir.path)))
+    const leases = await copyState(dir, copy, settings, context)
+    writeSettings(copy.settingsFile, { ...settings, leases })
+    const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
+    await rename(join(work, 'archive'), target)
+    const missing = leases.filter(({ storage }) => storage !== 'sqlite')
+    if (missing.length > 0)
+      context.output.note(
+        describeLeases(
+          missing,
+          (count) => `warning: the backup lacks the clusters of ${count}, which are not on this disk`,
+        ),
+      )
+    if (!existsSync(dir.host))
+      context.output.note('warning: pools and leases are on the host of --host-kubeconfig, and not in the backup')
+    return bytes
+  } catch (error) {
+    context.signal.throwIfAborted()
+    return notWritten(path)(error)
+  } finally {
+    await rm(work, { recursive: true, force: true })
+  }
+}
+
+const notWritten =
+  (path: string) =>
+  (cause: unknown): never => {
+    const isFull = ['ENOSPC', 'EDQUOT'].includes(codeOf(cause))
+    const fix = isFull ? 'free twice the size of the state directory there' : 'remove the cause and try again'
+    throw new UserError(`no backup was written, and ${path} is unchanged`, { why: errorMessage(cause), fix, cause })
+  }
+
+function requireState(dir: StateDir): UpSettings {
+  if (!isKobeState(dir.path) || !existsSync(dir.settingsFile))
+    throw new UserError(`${dir.path} holds no state of \`kobe up\``, {
+      fix: 'run this in the folder of `kobe up`, or pass --state-dir',
+      exitCode: EXIT.notFound,
+    })
+  const settings = readSettings(dir.settingsFile)
+  if (settings.storage !== 'memory') return settings
+  throw new UserError('`kobe up --memory` keeps no state to back up', { fix: 'save single clusters with `kobe save`' })
+}
+
+/** Returns the leases that the copy has. */
+async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { env, signal }: CommandContext) {
+  const { namespace = env.namespace } = settings
+  const isRunning = async () => (await runningProcess(dir.lockFile)) !== undefined
+  const observe = async () =>
+    (await isRunning()) ? await withHost(dir, (client) => observeHost(client, namespace)) : undefined
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
+    await rm(copy.path, { recursive: true, force: true })
+    await copyFixedEntries(dir, copy)
+    const before = await observe()
+    await backUpMember(dir.host, copy.host)
+    const members = await copyMembers(dir, copy, signal)
+    const after = await observe()
+    if ((before === undefined) !== (after === undefined)) continue
+    // The host's copy may call a member free whose own copy already has a tenant's data. Without its files, it is replaced.
+    const changed = members.filter((name) => before?.phases.get(name) !== after?.phases.get(name))
+    for (const name of changed) await rm(join(copy.members, name), { recursive: true, force: true })
+    return before?.leases ?? settings.leases ?? []
+  }
+  throw new Error('Kobe kept starting and stopping meanwhile')
+}
+
+async function observeHost(client: KubeClient, namespace: string) {
+  const { items } = await client.list(CLUSTER_INSTANCES, { namespace })
+  const phases = new Map(items.map(({ metadata, status }) => [metadata.name, `${metadata.uid} ${status?.phase}`]))
+  return { phases, leases: await listHeldLeases(client, namespace) }
+}
+
+/** Logs, caches and the files that name running processes stay behind. */
+async function copyFixedEntries(dir: StateDir, copy: StateDir): Promise<void> {
+  await mkdir(copy.members, { recursive: true, mode: 0o700 })
+  markStateDir(copy)
+  await writeFile(join(copy.path, '.gitignore'), IGNORE_ALL)
+  for (const entry of [dir.tls, dir.hostKubeconfig, join(dir.path, 'diagnostics')].filter(existsSync))
+    await cp(entry, join(copy.path, basename(entry)), {
+      recursive: true,
+      dereference: true,
+      filter: (from) => !/(\/lock|\.tmp)$/.test(from),
+    })
+}
+
+/** Returns the names of the members. The files beside their folders are snapshots, which never change. */
+async function copyMembers(dir: StateDir, copy: StateDir, signal: AbortSignal): Promise<string[]> {
+  const entries = existsSync(dir.members) ? await readdir(dir.members, { withFileTypes: true }) : []
+  for (const entry of entries) {
+    signal.throwIfAborted()
+    const [from, to] = [join(dir.members, entry.name), join(copy.members, entry.name)]
+    if (entry.isDirectory()) await backUpMember(from, to)
+    else if (entry.name.endsWith('.snapshot') && existsSync(from)) await cp(from, to)
+  }
+  return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)
+}
+
+async function pack(folder: string, archive: string, signal: AbortSignal): Promise<number> {
+  const file = await open(archive, 'wx', 0o600)
+  try {
+    await promisify(execFile)('tar', ['-czf', archive, '-C', dirname(folder), `./${basename(folder)}`], { signal })
+    await file.sync()
+    return (await file.stat()).size
+  } finally {
+    await file.close()
+  }
+}

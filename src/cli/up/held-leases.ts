@@ -1,0 +1,80 @@
+/** The bound leases of a `kobe up`, so that whatever is about to end them can name them first. */
+import { existsSync } from 'node:fs'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { plural } from '../../base/plural.ts'
+import { processEnv } from '../../config.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
+import type { StateDir } from '../../operator/start/state-dir.ts'
+import type { HeldLease } from './settings.ts'
+
+const HOST_TIMEOUT_MS = 5_000
+
+/** Runs `use` with the host of this state directory. Returns undefined if there is none. @throws KubeError, KubeconfigError */
+export async function withHost<T>(dir: StateDir, use: (client: KubeClient) => Promise<T>): Promise<T | undefined> {
+  if (!existsSync(dir.hostKubeconfig)) return undefined
+  const client = createKubeClient({
+    kubeconfigPath: dir.hostKubeconfig,
+    env: processEnv(),
+    requestTimeoutMs: HOST_TIMEOUT_MS,
+  })
+  try {
+    return await use(client)
+  } finally {
+    client.close()
+  }
+}
+
+export async function listHeldLeases(client: KubeClient, namespace: string): Promise<HeldLease[]> {
+  // A new host has no CRDs yet.
+  const leases = await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace }))
+  const bound = leases?.items.filter(({ status }) => status?.phase === 'Bound') ?? []
+  const members = bound.length === 0 ? [] : (await client.list(CLUSTER_INSTANCES, { namespace })).items
+  return bound.map(({ metadata, spec, status }) => {
+    const backend = members.find((member) => member.metadata.name === status?.clusterName)?.status?.createdWith?.backend
+    return {
+      id: metadata.name,
+      holder: spec.requester.identity,
+      pool: spec.poolRef,
+      expiresAt: status?.expiresAt ?? '',
+      storage: backend?.type === 'embedded' ? (backend.embedded?.storage ?? 'sqlite') : 'elsewhere',
+    }
+  })
+}
+
+export const isInMemory = ({ storage }: HeldLease): boolean => storage === 'memory'
+
+/** Those with a cluster that is still there. */
+export const expiredAmong = (leases: readonly HeldLease[], now: number): HeldLease[] =>
+  leases.filter((lease) => !isInMemory(lease) && (parseTimestamp(lease.expiresAt) ?? now) < now)
+
+/** The lines of a note. `sentence` gets the count, such as "2 leases". */
+export const describeLeases = (leases: readonly HeldLease[], sentence: (count: string) => string): string[] => [
+  `${sentence(plural(leases.length, 'lease'))}:`,
+  ...leases.map(({ id, holder, pool, expiresAt }) => `  ${id} of ${holder}, pool ${pool}, until ${expiresAt}`),
+]
+
+/** Call it before the operator starts, which ends such leases at once. Returns the lines of a note, if there are any. */
+export async function settleExpiredLeases(
+  client: KubeClient,
+  { namespace, keepExpiredMs }: { readonly namespace: string; readonly keepExpiredMs?: number },
+  now: number,
+): Promise<string[] | undefined> {
+  const expired = expiredAmong(await listHeldLeases(client, namespace), now)
+  if (expired.length === 0) return undefined
+  if (keepExpiredMs === undefined) {
+    const lines = describeLeases(
+      expired,
+      (count) => `Kobe destroys the clusters of ${count} that expired while it was stopped`,
+    )
+    return [...lines, 'To keep such clusters for a while, start with --keep-expired 1h.']
+  }
+  const expiresAt = formatTimestamp(now + keepExpiredMs)
+  const patch = { type: 'merge', body: { status: { expiresAt } } } as const
+  for (const { id: name } of expired)
+    await client.patch(CLUSTER_LEASES, { namespace, name }, patch, { subresource: 'status' })
+  const kept = expired.map((lease) => ({ ...lease, expiresAt }))
+  return describeLeases(kept, (count) => `Kobe keeps ${count} that had expired, for \`kobe extend\` or \`kobe save\``)
+}
