@@ -1010,11 +1010,14 @@ spec:
                             description: Values, as in a values file. Holders of leases can read them.
                             x-kubernetes-preserve-unknown-fields: true
                           wait:
-                            description: "Waits until the release's workloads are ready, as `helm --wait` does. Default: false."
+                            description: "A member is Ready only when all pods of the release's workloads are. Default: false."
                             type: boolean
                         x-kubernetes-validations:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
                             message: give either repository, name and version, or path
+                      holdUpgrade:
+                        description: "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
+                        type: boolean
                       manifest:
                         description: Kubernetes manifests as YAML text; wins over `url`.
                         type: string
@@ -1437,6 +1440,44 @@ spec:
                   format: int64
                   minimum: 0
                   type: integer
+                workloads:
+                  description: The last check of the workloads, before any lease. Only while a template is unproven.
+                  type: object
+                  properties:
+                    notStarted:
+                      description: The workloads that have not started.
+                      x-kubernetes-list-type: atomic
+                      type: array
+                      items:
+                        description: One workload without a ready pod.
+                        type: object
+                        properties:
+                          workload:
+                            description: Its kind, namespace and name, such as `Deployment shop/web`.
+                            minLength: 1
+                            type: string
+                          addon:
+                            description: The addon that installed it.
+                            minLength: 1
+                            type: string
+                          pod:
+                            description: A pod that is not ready.
+                            minLength: 1
+                            type: string
+                          reason:
+                            description: Why, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.
+                            minLength: 1
+                            type: string
+                          message:
+                            description: Human-readable cause.
+                            type: string
+                        required:
+                          - workload
+                    error:
+                      description: Why the workloads could not be read.
+                      type: string
+                  required:
+                    - notStarted
                 golden:
                   description: "Set on a golden member, which is never leased: it is set up, saved and shut down."
                   type: object

@@ -1021,11 +1021,14 @@ spec:
                             description: Values, as in a values file. Holders of leases can read them.
                             x-kubernetes-preserve-unknown-fields: true
                           wait:
-                            description: "Waits until the release's workloads are ready, as `helm --wait` does. Default: false."
+                            description: "A member is Ready only when all pods of the release's workloads are. Default: false."
                             type: boolean
                         x-kubernetes-validations:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
                             message: give either repository, name and version, or path
+                      holdUpgrade:
+                        description: "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
+                        type: boolean
                       manifest:
                         description: Kubernetes manifests as YAML text; wins over `url`.
                         type: string
@@ -1325,6 +1328,12 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       type: integer
+                    fallback:
+                      type: string
+                      enum:
+                        - None
+                        - LastWorking
+                      description: "`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`."
                   default: {}
                 maxConcurrentCreates:
                   description: "Maximum concurrent member creations. Default: set by the backend."
@@ -1527,6 +1536,83 @@ spec:
                     - operator
                     - bootstraps
                     - workload
+                workingSpecHash:
+                  description: Spec hash of the last template with a Ready member whose addons started. Only in a pool with addons or `upgradePolicy.fallback`.
+                  pattern: ^[0-9a-f]{16}$
+                  type: string
+                excusedWorkloads:
+                  description: Workloads that hold no upgrade, because they did not start in earlier members either.
+                  x-kubernetes-list-type: atomic
+                  type: array
+                  items:
+                    description: A workload.
+                    minLength: 1
+                    type: string
+                fallback:
+                  description: Set while the pool is refilled from the last template that worked.
+                  type: object
+                  properties:
+                    specHash:
+                      description: Spec hash of the members that are made from it.
+                      pattern: ^[0-9a-f]{16}$
+                      type: string
+                    consecutiveFailures:
+                      description: Creation failures of such members since one last became Ready.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    failures:
+                      description: Those failures, oldest first.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 64
+                      type: array
+                      items:
+                        description: One member that could not be created.
+                        type: object
+                        properties:
+                          uid:
+                            description: "UID of the ClusterInstance: each is counted once."
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the ClusterInstance.
+                            minLength: 1
+                            type: string
+                          reason:
+                            description: Stable reason code.
+                            minLength: 1
+                            type: string
+                          message:
+                            description: Human-readable message.
+                            maxLength: 4096
+                            type: string
+                          at:
+                            description: When it failed.
+                            format: date-time
+                            type: string
+                          specHash:
+                            description: Its spec hash; a changed template is retried immediately.
+                            pattern: ^[0-9a-f]{16}$
+                            type: string
+                        required:
+                          - uid
+                          - name
+                          - reason
+                          - at
+                    nextAttemptAt:
+                      description: No such member is created before this time.
+                      format: date-time
+                      type: string
+                    lastFailureReason:
+                      description: The most recent failure.
+                      type: string
+                  required:
+                    - specHash
+                    - consecutiveFailures
+                    - failures
                 highestIndex:
                   description: Highest number ever given to a member; numbers are never used again.
                   format: int64

@@ -52,8 +52,13 @@ export function createOperatorMetrics(registry: Registry) {
     verifiedCleanups: counter('kobe_verified_cleanups_total', 'Teardown receipts, by outcome.', ['profile', 'outcome']),
     consecutiveFailures: gauge('kobe_pool_consecutive_failures', 'Creation failures in a row.', ['profile']),
     upgradeDrifted: gauge('kobe_upgrade_drifted', 'Outdated members.', ['profile']),
+    addonNotStarted: gauge(
+      'kobe_pool_addon_not_started',
+      '1 while a workload of an addon does not start in new members. At 0, only `profile` has a value.',
+      ['profile', 'addon', 'workload', 'pod', 'reason'],
+    ),
   }
-  const gauges = [pool.poolSize, pool.queueDepth, pool.consecutiveFailures, pool.upgradeDrifted]
+  const gauges = [pool.poolSize, pool.queueDepth, pool.consecutiveFailures, pool.upgradeDrifted, pool.addonNotStarted]
   return {
     ...pool,
     ...processMetrics({ counter, gauge, histogram }),

@@ -78,6 +78,8 @@ function execute(world: World, instance: ClusterInstance, action: InstanceAction
     case 'CheckGates':
       remember(world, uid, { gates: { passed: true, at: now } })
       return
+    case 'CheckWorkloads':
+      throw new Error('no simulated pool has addons')
     case 'ProbeMember': {
       const before = world.evidence.get(uid)?.probe?.failuresInARow ?? instance.status?.healthFailures ?? 0
       remember(world, uid, { probe: foldProbe(before, clusters.probe(uid, now), now) })

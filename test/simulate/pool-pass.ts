@@ -70,6 +70,9 @@ function execute(world: World, pool: ClusterPool, action: PoolAction): void {
     case 'RecycleInstance':
       recycle(world, action)
       return
+    case 'StoreWorkingTemplate':
+    case 'DeleteWorkingTemplate':
+      throw new Error('no simulated pool has a fallback')
     default:
       assertNever(action)
   }

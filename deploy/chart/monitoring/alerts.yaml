@@ -67,6 +67,18 @@ groups:
           summary: A pool cannot create members.
           description: '{{ $value }} members of pool {{ $labels.profile }} have failed in a row. Run `kobe explain pool {{ $labels.profile }}`.'
           runbook_url: docs/reference/alerts.md#kobepoolcreationfailing
+      # The pod changes with each member, so it is not a label of the alert, whose `for` would start again.
+      - alert: KobeAddonNotStarted
+        expr: max by (job, namespace, profile) (max_over_time(kobe_pool_addon_not_started[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: An addon does not start in the new members of a pool.
+          description: >-
+            {{ range printf "kobe_pool_addon_not_started{namespace='%s',profile='%s'} > 0" $labels.namespace $labels.profile | query -}}
+            {{ .Labels.workload }} of addon {{ .Labels.addon }} does not start{{ with .Labels.pod }}: pod {{ . }}{{ end }}: {{ .Labels.reason }}.
+            {{ end }}Run `kobe explain pool {{ $labels.profile }}`.
+          runbook_url: docs/reference/alerts.md#kobeaddonnotstarted
       # A busy pool can be empty at every scrape, because it replaces each member after a short lease.
       - alert: KobePoolEmpty
         expr: |

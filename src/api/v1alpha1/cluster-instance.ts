@@ -152,6 +152,22 @@ const ForkSchema = object('Set once the member has been loaded for a lease with 
   failure: optional(text('Why it could not be loaded.', { maxLength: 4096 })),
 })
 
+const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
+  workload: name('Its kind, namespace and name, such as `Deployment shop/web`.'),
+  addon: optional(name('The addon that installed it.')),
+  pod: optional(name('A pod that is not ready.')),
+  reason: optional(name('Why, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.')),
+  message: optional(text('Human-readable cause.')),
+})
+
+const WorkloadsSchema = object(
+  'The last check of the workloads, before any lease. Only while a template is unproven.',
+  {
+    notStarted: list('The workloads that have not started.', UnstartedWorkloadSchema),
+    error: optional(text('Why the workloads could not be read.')),
+  },
+)
+
 const InstanceStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(INSTANCE_PHASES, 'Lifecycle phase of the cluster.'), 'Creating'),
@@ -167,6 +183,7 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   stateSince: optional(timestamp('When the phase last changed.')),
   readySince: optional(timestamp('When it first became Ready.')),
   readyAfterMillis: optional(longCount('Milliseconds from creation to Ready. Only in a pool with snapshots.')),
+  workloads: optional(WorkloadsSchema),
   golden: optional(GoldenSchema),
   restore: optional(RestoreSchema),
   fork: optional(ForkSchema),
@@ -194,6 +211,8 @@ export const ClusterInstanceSchema = kindSchema(
 )
 
 export type InstanceStatus = Static<typeof InstanceStatusSchema>
+export type Workloads = Static<typeof WorkloadsSchema>
+export type UnstartedWorkload = Static<typeof UnstartedWorkloadSchema>
 export type CreatedWith = Static<typeof CreatedWithSchema>
 export type ManifestEntry = Static<typeof ManifestEntrySchema>
 

@@ -156,7 +156,7 @@ const ChartSchema = withRules(
     ),
     path: optional(name('Under `kobe up`: the folder or archive of a chart, relative to where Kobe was started.')),
     values: optional(anyObject('Values, as in a values file. Holders of leases can read them.')),
-    wait: optional(flag("Waits until the release's workloads are ready, as `helm --wait` does. Default: false.")),
+    wait: optional(flag("A member is Ready only when all pods of the release's workloads are. Default: false.")),
   }),
   [
     {
@@ -175,6 +175,11 @@ const AddonSchema = object('Manifests or a chart, installed into each member bef
     }),
   ),
   chart: optional(ChartSchema),
+  holdUpgrade: optional(
+    flag(
+      "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true.",
+    ),
+  ),
   manifest: optional(text('Kubernetes manifests as YAML text; wins over `url`.')),
   url: optional(
     text('https URL of the manifests. Private, loopback and link-local addresses are refused.', { maxLength: 2048 }),

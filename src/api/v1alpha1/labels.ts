@@ -65,6 +65,8 @@ export const Annotation = {
   quarantineRetry: `${GROUP}/quarantine-retry`,
   /** Pools: each new value asks for a new snapshot. */
   refreshSnapshot: 'kunobi.ninja/refresh-snapshot',
+  /** Workloads in members: the addon whose manifest they come from. */
+  addon: `${GROUP}/addon`,
   /** The namespace `kube-system` of a member that Velero has restored: UID of the golden member. */
   restoredFrom: `${GROUP}/restored-from`,
   /** StatefulSets of members: when the host was last asked to create a pod that it had refused. */
@@ -155,6 +157,9 @@ export function instanceIndex(pool: string, name: string): number | undefined {
 
 /** Secret with the admin kubeconfig of an instance. */
 export const kubeconfigSecretName = (instance: string): string => `${instance}-kubeconfig`
+
+/** The Secret with the last template of a pool that worked. */
+export const workingTemplateSecretName = (pool: string): string => `pool-${pool}-working-template`
 
 /** Secret with the token that `/connect/<lease>` asks for. */
 export const connectTokenSecretName = (lease: string): string => `${lease}-connect-token`

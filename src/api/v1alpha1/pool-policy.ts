@@ -107,6 +107,12 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
       'Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`.',
     ),
   ),
+  fallback: optional(
+    choice(
+      ['None', 'LastWorking'],
+      '`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`.',
+    ),
+  ),
 })
 
 /** Unsupported options are rejected rather than ignored, so that nobody relies on them. */

@@ -48,6 +48,14 @@ const CreationFailureSchema = object('One member that could not be created.', {
   specHash: optional(text('Its spec hash; a changed template is retried immediately.', SPEC_HASH)),
 })
 
+const FallbackStatusSchema = object('Set while the pool is refilled from the last template that worked.', {
+  specHash: text('Spec hash of the members that are made from it.', SPEC_HASH),
+  consecutiveFailures: count('Creation failures of such members since one last became Ready.'),
+  failures: keyedList('Those failures, oldest first.', CreationFailureSchema, ['uid'], { maxItems: 64 }),
+  nextAttemptAt: optional(timestamp('No such member is created before this time.')),
+  lastFailureReason: optional(text('The most recent failure.')),
+})
+
 const SnapshotStatusSchema = object('The snapshot that members are restored from, and what it saves.', {
   message: text('Human-readable status.'),
   savedAt: optional(timestamp('When the snapshot in `goldenBackup` was saved.')),
@@ -76,6 +84,16 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   drifted: defaulted(count('Outdated members, which were built from an older template, including leased ones.'), 0),
   currentSpecHash: optional(text('Spec hash of the current template.', SPEC_HASH)),
   specHashSources: optional(SpecHashSourcesSchema),
+  workingSpecHash: optional(
+    text(
+      'Spec hash of the last template with a Ready member whose addons started. Only in a pool with addons or `upgradePolicy.fallback`.',
+      SPEC_HASH,
+    ),
+  ),
+  excusedWorkloads: optional(
+    list('Workloads that hold no upgrade, because they did not start in earlier members either.', name('A workload.')),
+  ),
+  fallback: optional(FallbackStatusSchema),
   highestIndex: defaulted(longCount('Highest number ever given to a member; numbers are never used again.'), 0),
   effectiveSurge: optional(count('Surge that fits under the pool limit right now.')),
   upgrade: optional(UpgradeStatusSchema),

@@ -51,6 +51,16 @@ export const Reason = {
   RecyclingLimited: 'RecyclingLimited',
   /** The upgrade is paused: `maxRecycling` is 0. */
   UpgradePaused: 'UpgradePaused',
+  /** No outdated member is replaced until a member of the new template is Ready and its addons have started. */
+  UpgradeHeld: 'UpgradeHeld',
+  /** The workloads of a new member's addons are starting. */
+  AddonsStarting: 'AddonsStarting',
+  /** A workload of an addon does not start; the message names the pod and the cause. */
+  AddonNotStarted: 'AddonNotStarted',
+  /** A member is created from the last template that worked. */
+  FallingBack: 'FallingBack',
+  /** The last template that worked cannot be stored, or members cannot be made from it any more. */
+  FallbackFailed: 'FallbackFailed',
   /** Members are being replaced because the template changed. */
   Upgrading: 'Upgrading',
   /** No member is outdated any more. */

@@ -1,14 +1,17 @@
-/** Runs the addons, readiness gates and bootstraps of one member, according to its pool's current spec. */
-import type { GateEvidence } from '../../core/instance/observed.ts'
+/** Runs the addons, readiness gates and bootstraps of one member, and checks its workloads. */
+import type { GateEvidence, WorkloadsEvidence } from '../../core/instance/observed.ts'
 import { requiredGates } from '../../core/instance/required-gates.ts'
 import { installsOf } from '../../core/instance/snapshot.ts'
+import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { ServedMember } from './member-target.ts'
 import type { InstancePass } from './observe.ts'
 
 export async function checkGates(pass: InstancePass, { target, backend }: ServedMember): Promise<GateEvidence> {
   const { deps, observed, setup } = pass
   const kubeconfig = await backend.kubeconfig(target)
-  if (isOutdatedGolden(pass)) return { passed: false, message: "its pool's template has changed", at: deps.clock.now() }
+  const outdated = whyOutdated(pass)
+  if (outdated !== undefined) return { passed: false, message: outdated, at: deps.clock.now() }
+  const { instance, pool, template } = observed
   const { addons, bootstraps } = installsOf(observed)
   return setup.check({
     uid: target.uid,
@@ -16,22 +19,41 @@ export async function checkGates(pass: InstancePass, { target, backend }: Served
     namespace: target.namespace,
     kubeconfig,
     addons,
+    template: `${instance.spec.poolRef?.uid ?? target.uid}/${instance.status?.specHash}`,
+    timeoutMs: pool.state === 'found' ? resolvePoolOptions(pool.pool.spec, 1).creatingTimeoutMs : undefined,
     readinessGates: requiredGates(observed),
     bootstraps: bootstraps.map(({ name, params, everyMember }) => ({
       name,
       params,
       everyMember,
-      config: deps.caches.bootstraps.get(target.namespace, name),
+      config: template
+        ? template.bootstrapConfigs.find(({ metadata }) => metadata.name === name)
+        : deps.caches.bootstraps.get(target.namespace, name),
     })),
     capabilities: backend.capabilities(target.backend),
-    lossOf: observed.instance.status?.golden && backend.snapshots?.lossOf,
+    lossOf: instance.status?.golden && backend.snapshots?.lossOf,
     onWarning: (message) => pass.warnings(observed, message),
   })
 }
 
-/** If the template changed and changed back, objects of the other template would otherwise reach every member through the snapshot. */
-function isOutdatedGolden({ deps, observed: { instance, pool } }: InstancePass): boolean {
-  if (instance.status?.golden === undefined || pool.state !== 'found') return false
+/**
+ * A member is prepared only from the template that it is stamped with. Otherwise it would hold objects of another template, or lack its
+ * own, when that template is restored or falls back; and so would every member that is restored from its snapshot.
+ */
+function whyOutdated({ deps, observed: { instance, pool, template } }: InstancePass): string | undefined {
+  if (pool.state !== 'found' || template !== undefined) return undefined
   const current = deps.specInputs.hashOf(pool.pool, deps)
-  return current.state !== 'known' || current.hash !== instance.status.specHash
+  if (current.state !== 'known') return current.message
+  return current.hash === instance.status?.specHash ? undefined : "its pool's template has changed"
+}
+
+export async function checkWorkloads(
+  { deps, setup }: InstancePass,
+  { target, backend }: ServedMember,
+): Promise<WorkloadsEvidence> {
+  // Nothing can start in a member that only has an API.
+  if (!backend.capabilities(target.backend).gates.has('DeploymentReady'))
+    return { result: { notStarted: [] }, at: deps.clock.now() }
+  const result = await setup.workloads(target.uid, () => backend.kubeconfig(target))
+  return { result, at: deps.clock.now() }
 }

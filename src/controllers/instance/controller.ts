@@ -1,6 +1,7 @@
 /** The instance controller: its event sources, its reconcile function and its in-memory state. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { planInstance } from '../../core/instance/plan-instance.ts'
@@ -29,7 +30,7 @@ export function createInstanceController(deps: ControllerDeps): Controller {
     setup: createMemberSetup({
       clock: deps.clock,
       log: deps.log,
-      charts: deps.charts && createChartInstaller(deps.client, deps.charts),
+      charts: deps.charts && createChartInstaller(deps.client, deps.charts, deps.clock),
       runJob: (run) => runHostJob(deps.client, run),
     }),
     warnings: createSetupWarnings(deps),
@@ -89,8 +90,7 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
         controller.enqueue(objectKey(naming))
     }),
     caches.pools.on(({ object, old }) => {
-      // The pool's status changes constantly and does not affect its members.
-      if (old !== undefined && old.metadata.generation === object.metadata.generation) return
+      if (old !== undefined && memberInputs(old) === memberInputs(object)) return
       for (const instance of caches.instances.byIndex(BY_POOL, object.metadata.name)) {
         controller.enqueue(objectKey(instance))
       }
@@ -104,6 +104,10 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
     ...[...backends.values()].map((backend) => backend.subscribe((name) => memberChanged(parts, controller, name))),
   ]
 }
+
+/** The rest of a pool's status changes constantly and does not affect its members. */
+const memberInputs = ({ metadata, status }: ClusterPool): string =>
+  [metadata.generation, status?.currentSpecHash, status?.workingSpecHash, status?.excusedWorkloads].join()
 
 /** Whether a member made of host objects was just leased. Its backend must be called again to protect those objects. */
 const needsProtection = ({ status }: ClusterInstance, old: ClusterInstance | undefined): boolean =>

@@ -25,7 +25,7 @@ import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { getIfPresent, ignoreNotFound } from '../../kube/get-if-present.ts'
 import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import { auditReceipt, countReceipt } from '../lease/lease-audit.ts'
-import { checkGates } from './check-gates.ts'
+import { checkGates, checkWorkloads } from './check-gates.ts'
 import { type CopyAction, copyMember, destroyWithSnapshot } from './copy-member.ts'
 import { deleteOperatorObjects, inspectMember } from './inspect-member.ts'
 import type { InstanceMemory } from './instance-memory.ts'
@@ -75,6 +75,8 @@ async function act(pass: InstancePass, action: InstanceAction): Promise<void> {
       return publish(pass)
     case 'CheckGates':
       return gates(pass)
+    case 'CheckWorkloads':
+      return workloads(pass)
     case 'SaveSnapshot':
     case 'RestoreSnapshot':
     case 'ForkMember':
@@ -167,6 +169,13 @@ async function gates(pass: InstancePass): Promise<void> {
   if ('missing' in member) return
   const checked = await checkGates(pass, member)
   note(pass, { gates: { ...checked, since: pass.memory.evidence.gates?.since ?? checked.at } })
+}
+
+async function workloads(pass: InstancePass): Promise<void> {
+  const member = withBackend(pass)
+  if ('missing' in member) return
+  const checked = await checkWorkloads(pass, member)
+  note(pass, { workloads: { ...checked, since: pass.memory.evidence.workloads?.since ?? checked.at } })
 }
 
 async function copy(pass: InstancePass, action: CopyAction): Promise<void> {

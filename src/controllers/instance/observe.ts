@@ -7,15 +7,17 @@ import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { kubeconfigSecretName } from '../../api/v1alpha1/labels.ts'
-import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 import { CLUSTER_LEASES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/instance/holder.ts'
 import { leaseHolds } from '../../core/instance/lease-holds.ts'
 import type { ForkSource, InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
+import type { Template } from '../../core/pool/observed.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
+import { readWorkingTemplate } from '../pool/working-template.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import { madeWith } from './member-target.ts'
 import type { MemberSetup } from './setup/member-setup.ts'
@@ -45,6 +47,7 @@ export async function observeInstance(
     instance,
     lease,
     pool,
+    template: fallbackOf(deps, instance, pool),
     source: sourceOf(deps, lease),
     defaultGates: defaultGatesOf(deps, instance),
     crdProblem: deps.crdGuard.problem(),
@@ -52,6 +55,14 @@ export async function observeInstance(
     watchingSince: memory.watchingSince,
     evidence: { ...memory.evidence, kubeconfigPublished },
   }
+}
+
+function fallbackOf(deps: ControllerDeps, { status }: ClusterInstance, pool: PoolOfInstance): Template | undefined {
+  if (pool.state !== 'found' || status?.phase !== InstancePhase.Creating) return undefined
+  const stored = readWorkingTemplate(deps, pool.pool)
+  if (stored?.state !== 'usable' || stored.hash !== status.specHash) return undefined
+  const current = deps.specInputs.hashOf(pool.pool, deps)
+  return current.state === 'known' && current.hash === stored.hash ? undefined : stored
 }
 
 function sourceOf({ caches }: ControllerDeps, held: LeaseOfInstance): ForkSource | undefined {

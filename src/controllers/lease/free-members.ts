@@ -34,7 +34,9 @@ export class FreeMembers {
   }
 
   #sort(pool: ClusterPool, instances: readonly ClusterInstance[]): Candidate[] {
-    const template = `${pool.metadata.uid} ${pool.status?.currentSpecHash} ${whyTemplateUnknown(pool)}`
+    const { metadata, status } = pool
+    const hashes = `${status?.currentSpecHash} ${status?.workingSpecHash}`
+    const template = `${metadata.uid} ${metadata.generation} ${hashes} ${whyTemplateUnknown(pool)}`
     const free: Candidate[] = []
     for (const instance of instances) {
       let known = this.#candidates.get(instance)

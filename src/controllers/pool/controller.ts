@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { brokenInvariants, CHECKED_INVARIANTS } from '../../core/pool/invariants.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
@@ -17,7 +18,7 @@ import { createNotePublisher } from '../note-publisher.ts'
 import { CHART_POLL_MS } from './chart-digest.ts'
 import { executePool } from './execute.ts'
 import { observePool } from './observe.ts'
-import { observePoolMetrics } from './pool-metrics.ts'
+import { createFailingAddonGauge, observePoolMetrics } from './pool-metrics.ts'
 
 /** During a burst of changes, the pause between two reconciles of a pool is this multiple of the last one's duration. */
 const BURST_FACTOR = 50
@@ -27,6 +28,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
   const expectations = createExpectations({ caches: { ClusterInstance: deps.caches.instances }, clock: deps.clock })
   const notes = createNotePublisher(deps.recorder, deps.log)
   for (const invariant of CHECKED_INVARIANTS) deps.metrics.invariantViolations.inc({ invariant }, 0)
+  const failingAddons = createFailingAddonGauge(deps.metrics)
   const nextPass = new Map<string, number>()
   const controller = createController(deps, {
     name: 'pool',
@@ -39,6 +41,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
       expectations.forget(key)
       nextPass.delete(key)
       notes.forget(key)
+      failingAddons.forget(splitKey(key).name)
       deps.specInputs.forget(key)
       deps.createRefusals.delete(key)
       await deps.metrics.forgetPool(splitKey(key).name)
@@ -59,6 +62,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     const now = deps.clock.now()
     const plan = planPool(observed, now)
     observePoolMetrics(deps.metrics, observed.pool, plan.status)
+    failingAddons.observe(observed, now)
     checkInvariants(deps, observed, plan.status)
     const members = new Map<string, KubeObject>(observed.instances.map((item) => [item.metadata.uid, item]))
     notes.publish(observed.pool, plan.notes, (about) => members.get(about.uid ?? ''))
@@ -83,7 +87,7 @@ function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserve
   }
 }
 
-/** A pool is reconciled when it, one of its members, one of its leases or one of its bootstraps changes. */
+/** A pool is reconciled when it, one of its members, one of its leases, one of its bootstraps or its stored template changes. */
 function sources(
   { caches, crdGuard }: ControllerDeps,
   controller: Controller,
@@ -102,6 +106,9 @@ function sources(
       spec.poolRef === undefined ? [] : [keyOf(metadata.namespace, spec.poolRef.name)],
     ),
     enqueueOnChange(caches.leases, inBurst, ({ metadata, spec }) => [keyOf(metadata.namespace, spec.poolRef)]),
+    enqueueOnChange(caches.secrets, controller, ({ metadata: { namespace, ownerReferences = [] } }) =>
+      ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ name }) => keyOf(namespace, name)),
+    ),
     enqueueOnChange(caches.bootstraps, controller, ({ metadata }) =>
       caches.pools
         .list()

@@ -21,6 +21,7 @@ import { createdWith } from './created-with.ts'
 import type { PoolPass } from './observe.ts'
 import { countRecycle } from './pool-metrics.ts'
 import { stillPlanned } from './recheck.ts'
+import { deleteWorkingTemplate, storeWorkingTemplate } from './working-template.ts'
 
 /** @throws KubeError; `Conflict` means a concurrent write, and the reconcile is retried soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
@@ -54,6 +55,10 @@ async function carryOut(pass: PoolPass, action: PoolAction, pool: ClusterPool): 
       return stampInstance(pass, action)
     case 'RecycleInstance':
       return recycleInstance(pass, action)
+    case 'StoreWorkingTemplate':
+      return storeWorkingTemplate(pass.deps, pool, action.specHash)
+    case 'DeleteWorkingTemplate':
+      return deleteWorkingTemplate(pass.deps, pool)
     default:
       return assertNever(action)
   }
@@ -97,7 +102,7 @@ async function createObject(pass: PoolPass, name: string): Promise<ClusterInstan
 async function repeatLostCreates(pass: PoolPass): Promise<void> {
   const { expectations, observed } = pass
   const { pool, specHash } = observed
-  if (pool.metadata.deletionTimestamp !== undefined || specHash.state !== 'known') return
+  if (pool.metadata.deletionTimestamp !== undefined || (specHash.state !== 'known' && !pool.status?.fallback)) return
   for (const { name, uid, change } of expectations.pending(objectKey(pool))) {
     if (change === 'created' && uid === undefined) await createObject(pass, name)
   }
@@ -112,12 +117,15 @@ async function stampInstance(pass: PoolPass, action: Stamp): Promise<void> {
 
 async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create | Stamp): Promise<void> {
   const { deps, observed, now } = pass
+  const { pool, specHash, lastWorking } = observed
+  const stored = lastWorking?.state === 'usable' && lastWorking.hash === action.specHash ? lastWorking : undefined
+  const current = specHash.state === 'known' && specHash.hash === action.specHash ? specHash : undefined
   const facts: InstanceStamp = omitUndefined({
     origin: action.origin,
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
-    specHashSources: observed.specHash.state === 'known' ? observed.specHash.sources : undefined,
-    createdWith: createdWith(observed.pool, deps.operator),
+    specHashSources: (current ?? stored)?.sources,
+    createdWith: createdWith(pool.metadata.uid, current || !stored ? pool.spec : stored.spec, deps.operator),
   })
   await writeInstance(pass, instance, createdStatus(instance, facts, now))
 }

@@ -5,6 +5,7 @@ import type { PoolCapabilities, PoolObserved } from '../../core/pool/observed.ts
 import type { Expectations } from '../../kube/cache/expectations.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
+import { readWorkingTemplate } from './working-template.ts'
 
 /** The context shared by all steps of one pool reconcile. */
 export interface PoolPass {
@@ -35,6 +36,7 @@ export function observePool(
     instances: membersOf(deps, pool),
     leases: deps.caches.leases.byIndex(BY_POOL, ref.name),
     specHash: deps.specInputs.hashOf(pool, deps),
+    lastWorking: readWorkingTemplate(deps, pool),
     bootstrapJobs: jobsOf(deps, pool),
     unsupportedSettings: backend?.unsupported?.({ ...pool.spec, name: instanceName(ref.name, HIGH_MEMBER_NUMBER) }),
     capabilities:

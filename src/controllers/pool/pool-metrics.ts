@@ -6,6 +6,9 @@ import { initSeries } from '../../base/init-series.ts'
 import { RECEIPT_STATES } from '../../core/cleanup/receipt.ts'
 import { RECYCLE_REASONS } from '../../core/instance/recycle-reason.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
+import { failingWorkload } from '../../core/pool/addon-notice.ts'
+import { gatherFacts } from '../../core/pool/facts.ts'
+import type { PoolObserved } from '../../core/pool/observed.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
@@ -40,6 +43,29 @@ export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, 
   metrics.queueDepth.set({ profile }, status.queueDepth)
   metrics.consecutiveFailures.set({ profile }, status.consecutiveFailures)
   metrics.upgradeDrifted.set({ profile }, status.drifted ?? 0)
+}
+
+/** A pool has one series, so the previous one is removed when the pod or the reason changes. */
+export function createFailingAddonGauge({ addonNotStarted }: OperatorMetrics) {
+  const shown = new Map<string, Record<'profile' | 'addon' | 'workload' | 'pod' | 'reason', string>>()
+  const forget = (profile: string): void => {
+    const labels = shown.get(profile)
+    if (labels !== undefined) addonNotStarted.remove(labels)
+    shown.delete(profile)
+  }
+  return {
+    forget,
+    observe(observed: PoolObserved, now: number): void {
+      const profile = observed.pool.metadata.name
+      forget(profile)
+      const mayFail = observed.instances.some(({ status }) => status?.workloads?.notStarted.length)
+      const failing = mayFail ? failingWorkload(gatherFacts(observed, now))?.workload : undefined
+      const { addon = '', workload = '', pod = '', reason = failing ? 'NotReady' : '' } = failing ?? {}
+      const labels = { profile, addon, workload, pod, reason }
+      shown.set(profile, labels)
+      addonNotStarted.set(labels, failing ? 1 : 0)
+    },
+  }
 }
 
 /** A golden member is not counted as a member. */

@@ -10,7 +10,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Backend } from '../../backends/backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { SpecHashState } from '../../core/pool/observed.ts'
+import type { SpecHashState, Template } from '../../core/pool/observed.ts'
 import {
   explainDrift,
   type InputChange,
@@ -25,7 +25,7 @@ import { objectKey } from '../../kube/object-key.ts'
 import { createChartDigests } from './chart-digest.ts'
 
 interface HashSources {
-  readonly caches: { readonly bootstraps: Informer<BootstrapConfig> }
+  readonly caches: { readonly bootstraps: Pick<Informer<BootstrapConfig>, 'get'> }
   readonly operator: { readonly syncImage?: string }
   readonly backends: ReadonlyMap<string, Backend>
 }
@@ -36,6 +36,8 @@ type CompareInputs = (pool: ClusterPool, hash: string, inputs: SpecHashInputs) =
 export interface SpecInputs {
   /** The hash of the pool's current template. */
   hashOf(pool: ClusterPool, sources: HashSources): SpecHashState
+  /** The hash that the pool would have with this template. */
+  hashOfTemplate(pool: ClusterPool, template: Template, sources: HashSources): SpecHashState
   /** The pool is gone. */
   forget(key: string): void
 }
@@ -57,10 +59,21 @@ export function createSpecInputs(readsLocalCharts = false): SpecInputs {
   }
   return {
     hashOf: (pool, sources) => currentHash(sources, pool, compare, digestOf),
+    hashOfTemplate(pool, { spec, bootstrapConfigs }, { operator, backends }) {
+      const get = (_namespace: string | undefined, name: string) =>
+        bootstrapConfigs.find(({ metadata }) => metadata.name === name)
+      const sources = { operator, backends, caches: { bootstraps: { get } } }
+      return currentHash(sources, withTemplate(pool, spec), () => undefined, digestOf)
+    },
     forget: (key) => {
       known.delete(key)
     },
   }
+}
+
+function withTemplate(pool: ClusterPool, template: Template['spec']): ClusterPool {
+  const { resources: _resources, ...rest } = pool.spec
+  return { ...pool, spec: { ...rest, ...template } }
 }
 
 function refuseLocalChart(): never {

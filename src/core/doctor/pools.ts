@@ -6,6 +6,7 @@ import { error, ok, unchecked, type Verdict, warning } from './finding.ts'
 
 /** A sound pool has these notices too. */
 const ROUTINE: ReadonlySet<string> = new Set([
+  Reason.AddonsStarting,
   Reason.AllLeased,
   Reason.AtCeiling,
   Reason.Bootstrapping,

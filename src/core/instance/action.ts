@@ -20,6 +20,8 @@ export type InstanceAction =
   | { readonly kind: 'PublishKubeconfig' }
   /** Installs addons, checks readiness gates and runs bootstraps as far as possible now; the result becomes `evidence.gates`. */
   | { readonly kind: 'CheckGates' }
+  /** Looks which workloads of the member have started; the result becomes `evidence.workloads`. */
+  | { readonly kind: 'CheckWorkloads' }
   /** `Snapshots.save` and `Snapshots.restore`; the result becomes `evidence.copy`. */
   | { readonly kind: 'SaveSnapshot' }
   | { readonly kind: 'RestoreSnapshot' }

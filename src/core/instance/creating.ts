@@ -14,6 +14,7 @@ import type { GateEvidence, InstanceObserved, MemberEvidence } from './observed.
 import { requiredGates } from './required-gates.ts'
 import { installsOf, planRestore, planSave, readyAfter } from './snapshot.ts'
 import { arrival, ENSURE_POLL_MS, note, poll, pollSoon, type Step, toFailed } from './step.ts'
+import { awaitWorkloads, latestWorkloads } from './workloads.ts'
 
 const GATE_POLL_MS = 2_000
 
@@ -77,13 +78,21 @@ function hasGates(observed: InstanceObserved): boolean {
   const { addons, bootstraps } = installsOf(observed)
   const { golden } = statusOf(observed.instance)
   const installs = addons.length + bootstraps.length
-  // The check also makes sure that a golden member was set up from its own template, even if the pool's is empty now.
-  return golden !== undefined || requiredGates(observed).length + installs > 0
+  // The check also makes sure that the member was set up from its own template, even if the pool's is empty now.
+  return golden !== undefined || mayBeOutdated(observed) || requiredGates(observed).length + installs > 0
+}
+
+function mayBeOutdated({ instance, pool, template }: InstanceObserved): boolean {
+  if (pool.state !== 'found' || template !== undefined) return false
+  const { metadata, status } = pool.pool
+  if (status?.currentSpecHash === undefined) return false
+  const isChanged = (status.observedGeneration ?? metadata.generation) !== metadata.generation
+  return isChanged || status.currentSpecHash !== instance.status?.specHash
 }
 
 function throughGates(observed: InstanceObserved, now: number): Step {
   const { gates } = observed.evidence
-  if (gates?.passed === true) return ready(observed, now)
+  if (gates?.passed === true) return awaitWorkloads(observed, now) ?? ready(observed, now)
   if (gates?.failed === true) {
     return toFailed(observed, { reason: Reason.BootstrapFailed, message: gates.message ?? 'a bootstrap failed' }, now)
   }
@@ -114,8 +123,10 @@ function ready(observed: InstanceObserved, now: number): Step {
   const { activeBootstrap: _done, ...before } = statusOf(instance)
   const at = formatTimestamp(now)
   const cause: Cause = { reason: Reason.Ready, message: 'ready' }
+  const workloads = latestWorkloads(observed)
   const status = {
     ...before,
+    ...(workloads && { workloads }),
     phase: InstancePhase.Ready,
     provisioned: true,
     bootstrapped: true,

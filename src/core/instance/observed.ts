@@ -5,13 +5,14 @@
  * changed, the controller drops `evidence.member`.
  */
 
-import type { ClusterInstance, ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterInstance, ManifestEntry, Workloads } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Inspection } from '../cleanup/inspection.ts'
 import type { QuarantineRequests } from '../cleanup/quarantine.ts'
+import type { Template } from '../pool/observed.ts'
 import type { BackendSet } from './unmanaged.ts'
 
 /** One look at something that is waited for. Times are epoch milliseconds. */
@@ -57,6 +58,11 @@ export interface GateEvidence extends Look {
   readonly secrets?: readonly string[]
 }
 
+export interface WorkloadsEvidence extends Look {
+  /** Absent until the workloads have been watched for long enough to tell. */
+  readonly result?: Workloads | undefined
+}
+
 /** What `Backend.destroy` returned since the member went to Recycling. Never reused for another UID. */
 export interface DestroyEvidence {
   readonly gone: boolean
@@ -87,6 +93,7 @@ export interface Evidence {
   readonly member?: MemberEvidence
   readonly probe?: ProbeEvidence
   readonly gates?: GateEvidence
+  readonly workloads?: WorkloadsEvidence
   readonly destroy?: DestroyEvidence
   readonly copy?: CopyEvidence
   readonly fork?: CopyEvidence
@@ -122,6 +129,8 @@ export interface InstanceObserved {
   readonly backends?: BackendSet
   readonly instance: ClusterInstance
   readonly pool: PoolOfInstance
+  /** For a Creating member that has the last template that worked, and not its pool's current one. */
+  readonly template?: Template | undefined
   readonly lease: LeaseOfInstance
   /** For a member that is reserved for a fork: the lease to copy from, and its member. */
   readonly source?: ForkSource | undefined

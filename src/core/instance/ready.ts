@@ -8,7 +8,8 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { settle, statusOf } from './instance-status.ts'
 import type { InstanceObserved, ProbeEvidence } from './observed.ts'
 import { DEFAULT_PROBE_POLICY, nextProbeAt, type ProbePolicy } from './probe-schedule.ts'
-import { currentSpec, keepRunning, note, type Step, toRecycling } from './step.ts'
+import { currentSpec, keepRunning, note, poll, type Step, toRecycling } from './step.ts'
+import { watchWorkloads } from './workloads.ts'
 
 export function planReady(observed: InstanceObserved, now: number): Step {
   const { evidence } = observed
@@ -24,11 +25,17 @@ export function planReady(observed: InstanceObserved, now: number): Step {
   }
   const due = probeDueAt(observed, policy)
   const kept = keepRunning(observed, now)
+  const steps = [kept, poll({ kind: 'ProbeMember' }, due, policy.intervalMs, now), watchWorkloads(observed, now)]
   return {
-    actions: [...(kept.actions ?? []), ...(now >= due ? [{ kind: 'ProbeMember' } as const] : [])],
-    ...(probe === undefined ? {} : afterProbe(observed, probe, policy, now)),
-    wakeAt: [now >= due ? now + policy.intervalMs : due, ...(kept.wakeAt ?? [])],
+    actions: steps.flatMap(({ actions = [] }) => actions),
+    ...withWorkloads(observed, probe === undefined ? {} : afterProbe(observed, probe, policy, now)),
+    wakeAt: steps.flatMap(({ wakeAt = [] }) => wakeAt),
   }
+}
+
+function withWorkloads({ instance, evidence }: InstanceObserved, step: Step): Step {
+  const workloads = evidence.workloads?.result
+  return workloads === undefined ? step : { ...step, status: { ...(step.status ?? statusOf(instance)), workloads } }
 }
 
 /** Returns the probe policy from the pool's current spec, else from the instance's spec, else the defaults. */

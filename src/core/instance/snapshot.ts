@@ -9,16 +9,14 @@ import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { type Cause, settle, statusOf } from './instance-status.ts'
 import type { InstanceObserved } from './observed.ts'
-import { currentSpec, note, pollCopy, type Step, toFailed, toRecycling } from './step.ts'
+import { note, pollCopy, type Step, type TemplateSources, templateSpec, toFailed, toRecycling } from './step.ts'
 
 /**
  * What has to be installed in a member. A snapshot holds everything but the bootstraps for every member. The golden member runs
  * such a bootstrap only if a later one may depend on it.
  */
-export function installsOf(
-  observed: Pick<InstanceObserved, 'instance' | 'pool'>,
-): Pick<PoolSpec, 'addons' | 'bootstraps'> {
-  const { addons, bootstraps } = currentSpec(observed)
+export function installsOf(observed: TemplateSources): Pick<PoolSpec, 'addons' | 'bootstraps'> {
+  const { addons, bootstraps } = templateSpec(observed)
   const { golden, restore } = statusOf(observed.instance)
   if (restore !== undefined) return { addons: [], bootstraps: bootstraps.filter(({ everyMember }) => everyMember) }
   if (golden === undefined) return { addons, bootstraps }

@@ -91,6 +91,11 @@ export const poll = (action: InstanceAction, due: number, intervalMs: number, no
 export const currentSpec = ({ instance, pool }: Pick<InstanceObserved, 'instance' | 'pool'>) =>
   pool.state === 'found' ? pool.pool.spec : instance.spec
 
+export type TemplateSources = Pick<InstanceObserved, 'instance' | 'pool' | 'template'>
+
+/** What the member is prepared from. */
+export const templateSpec = (observed: TemplateSources) => observed.template?.spec ?? currentSpec(observed)
+
 const DESTROYED: Cause = { reason: Reason.Destroyed, message: 'the cluster is destroyed' }
 
 /** The last step of a teardown: deletes the ClusterInstance, then removes its finalizer. */

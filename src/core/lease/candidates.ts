@@ -1,6 +1,6 @@
 /**
  * Which lease gets which free member. "Free" is a positive fact on the instance: phase Ready, no lease, no binding, not being
- * deleted. Members on the current template are handed out first, then the oldest. The whole queue is matched in order, so a
+ * deleted. Members on the current template are handed out first, unless its addons have yet to start; then the oldest. The whole queue is matched in order, so a
  * head that cannot use what is free does not block those behind it, and two leases never go for the same member.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -9,6 +9,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceIndex } from '../../api/v1alpha1/labels.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
+import { awaitsAddons } from '../pool/addon-workloads.ts'
 import { bucketOf } from '../pool/member.ts'
 import { whyOutdated } from './current-template.ts'
 
@@ -20,6 +21,8 @@ export interface Candidate {
   readonly uid: string
   /** Known to be made from the current template. */
   readonly current: boolean
+  /** How much its template is preferred; higher is better. */
+  readonly preference: number
   /** The API server's timestamp, whose fixed format sorts as text. */
   readonly createdAt: string
   readonly index: number
@@ -44,9 +47,7 @@ export const chosenBy = (pending: readonly ClusterLease[]): ReadonlySet<string> 
 
 /** Best first. No two members of a pool are equal. */
 export const compareCandidates = (left: Candidate, right: Candidate): number =>
-  Number(right.current) - Number(left.current) ||
-  compareText(left.createdAt, right.createdAt) ||
-  left.index - right.index
+  right.preference - left.preference || compareText(left.createdAt, right.createdAt) || left.index - right.index
 
 const compareText = (left: string, right: string): number => (left === right ? 0 : left < right ? -1 : 1)
 
@@ -58,9 +59,16 @@ export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candi
     instance,
     uid: metadata.uid,
     current: whyOutdated(pool, status?.specHash) === undefined,
+    preference: preferenceOf(pool, status?.specHash),
     createdAt: metadata.creationTimestamp ?? '',
     index: instanceIndex(pool.metadata.name, metadata.name) ?? 0,
   }
+}
+
+function preferenceOf(pool: ClusterPool, specHash: string | undefined): number {
+  const { currentSpecHash, workingSpecHash } = pool.status ?? {}
+  if (specHash === currentSpecHash) return awaitsAddons(pool) ? 0 : 3
+  return specHash === workingSpecHash ? 2 : 1
 }
 
 /** Whether the instance has every field that a binding records. One that does not is skipped, so it never blocks the others. */

@@ -23,6 +23,7 @@ interface WaitContext {
 const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   notAllowed,
   quotaReached,
+  fallingBack,
   provisioning,
   stalled,
   backoff,
@@ -64,6 +65,20 @@ function quotaReached({ observed }: WaitContext): LeaseCause | undefined {
   return {
     reason: Reason.QuotaReached,
     message: `the requester has reached its limit of ${quota.cap} ${quota.cap === 1 ? 'lease' : 'leases'}`,
+  }
+}
+
+/** What keeps the new template from working does not delay a lease that accepts the last one that worked. */
+function fallingBack(context: WaitContext): LeaseCause | undefined {
+  const { pool, observed } = context
+  const fallback = pool.status?.fallback
+  if (fallback === undefined || fallback.consecutiveFailures > 0 || !acceptsStale(observed.lease)) return undefined
+  const isComing = inBucket(context, 'creating').some((one) => one.specHash === fallback.specHash && !one.unschedulable)
+  if (!isComing && placesOf(context.members, context.options.ceiling) >= context.options.ceiling)
+    return atCeiling(context)
+  return {
+    reason: Reason.Warming,
+    message: withPoolNotice('members of the last template that worked are being created', pool),
   }
 }
 

@@ -30,9 +30,13 @@ export type PoolAction =
       readonly index: number
       /** Part of its stamp. */
       readonly origin?: Origin
+      /** That of the current template, or of `observed.lastWorking`. */
       readonly specHash: string
       readonly specHashVersion: number
     }
+  /** Stores the current template as the last one that worked, if it still has this hash. */
+  | { readonly kind: 'StoreWorkingTemplate'; readonly specHash: string }
+  | { readonly kind: 'DeleteWorkingTemplate' }
   /** Writes phase Recycling, fenced: a member that changed since it was observed (was just leased) is left alone. */
   | {
       readonly kind: 'RecycleInstance'

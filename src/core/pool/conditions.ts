@@ -98,7 +98,8 @@ function upgradingFinding({ facts, upgrade }: ConditionContext): Finding {
     return no(Reason.UpgradeComplete, `no free member is outdated${rest}`)
   }
   const progress = `${plural(upgrade.remaining, 'outdated member')} left, ${leased} of them leased; maxRecycling ${options.maxRecycling}, maxSurge ${options.maxSurge}, floor ${options.floor}`
-  return yes(options.maxRecycling === 0 ? Reason.UpgradePaused : Reason.Upgrading, progress)
+  if (options.maxRecycling === 0) return yes(Reason.UpgradePaused, progress)
+  return yes(facts.proof.isPending ? Reason.UpgradeHeld : Reason.Upgrading, progress)
 }
 
 function capacityFinding({ facts, target }: ConditionContext): Finding {

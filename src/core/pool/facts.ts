@@ -11,8 +11,10 @@ import { phaseOf } from '../lease/lease-state.ts'
 import type { Note } from '../plan.ts'
 import type { PoolAction, PoolRecycleReason } from './action.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
+import { type Fallback, fallbackTemplate, gatherFallback, markFallback } from './fallback.ts'
 import { type Bucket, isGolden, type Member, toMember } from './member.ts'
 import type { PoolObserved } from './observed.ts'
+import { type Proof, proofOf } from './proof.ts'
 import { type PoolOptions, resolvePoolOptions } from './resolve-options.ts'
 import { gatherSnapshots, type SnapshotFacts } from './snapshots/gather.ts'
 import { type Unsupported, unsupportedParts } from './unsupported.ts'
@@ -34,7 +36,11 @@ export interface PoolFacts {
   readonly named: ReadonlySet<string>
   /** Leases that wait and have neither chosen nor reserved a member yet. */
   readonly queueDepth: number
+  /** Those of the current template. */
   readonly failures: FailureAccount
+  readonly proof: Proof
+  /** Set while the pool is refilled from the last template that worked. */
+  readonly fallback: Fallback | undefined
   /** The features that the pool requests and its backend does not support. */
   readonly unsupported: readonly Unsupported[]
 }
@@ -43,9 +49,13 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const { pool, instances, leases, specHash, capabilities } = observed
   const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
   const held = new Set(leases.flatMap((lease) => heldBy(lease) ?? []))
-  const members = instances
+  const stored = instances
     .filter((instance) => !isGolden(instance))
     .map((instance) => asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held))
+  const proof = proofOf(observed, stored, now)
+  const template = fallbackTemplate(observed, proof)
+  const members = template ? markFallback(stored, observed, template) : stored
+  const current = template ? members.filter(({ fallback }) => !fallback) : members
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
   const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
@@ -60,7 +70,9 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     claimed: new Set(by.ready.map((member) => member.uid).filter((uid) => chosen.has(uid))),
     named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
     queueDepth: waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid)).length,
-    failures: accountFailures({ status: pool.status, members, options, specHash, now }),
+    failures: accountFailures({ status: pool.status, members: current, options, specHash, now }),
+    proof,
+    fallback: template && gatherFallback(observed, template, { members, options, now }),
     unsupported: unsupportedParts(observed),
   }
 }

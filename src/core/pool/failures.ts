@@ -5,7 +5,7 @@
  * failure, or when the template changes. A failed restore is counted against its snapshot instead, so a fresh member follows without a pause.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
-import type { ClusterPool, CreationFailure } from '../../api/v1alpha1/cluster-pool.ts'
+import type { CreationFailure, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -26,8 +26,19 @@ export interface FailureAccount {
   readonly lastReason?: string
 }
 
+type FailureStatus = Pick<PoolStatus, 'consecutiveFailures' | 'failures' | 'nextAttemptAt' | 'lastFailureReason'>
+
+export function failureStatus({ consecutive, records, nextAttemptAt, lastReason }: FailureAccount): FailureStatus {
+  return omitUndefined({
+    consecutiveFailures: consecutive,
+    failures: [...records],
+    nextAttemptAt: nextAttemptAt === undefined ? undefined : formatTimestamp(nextAttemptAt),
+    lastFailureReason: consecutive === 0 ? undefined : lastReason,
+  })
+}
+
 interface FailureInput {
-  readonly status: ClusterPool['status']
+  readonly status: (FailureStatus & Pick<PoolStatus, 'currentSpecHash'>) | undefined
   readonly members: readonly Member[]
   readonly options: PoolOptions
   readonly specHash: SpecHashState

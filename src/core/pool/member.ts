@@ -23,6 +23,8 @@ export interface Member {
   readonly bucket: Bucket
   /** The member was created from an outdated template. False while the current hash is unknown. */
   readonly drifted: boolean
+  /** The member has the template that the pool is refilled from while the current one is not proven. */
+  readonly fallback?: boolean
   /** The member is not stamped yet, or was stamped by another algorithm. Its stamp is never used to detect drift. */
   readonly needsStamp: boolean
   readonly specHash?: string
@@ -47,6 +49,7 @@ export interface Member {
   /** The snapshot that the member is, or was, restored from. */
   readonly restore?: InstanceStatus['restore']
   readonly readyAfterMillis?: number
+  readonly workloads?: InstanceStatus['workloads']
 }
 
 /** A golden member is in no bucket of its pool, and never counts towards the target. */
@@ -97,6 +100,7 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     idleSince: parseTimestamp(status?.idleSince) ?? since,
     restore: status?.restore,
     readyAfterMillis: status?.readyAfterMillis,
+    workloads: status?.workloads,
     ...detailsOf(instance),
   })
 }

@@ -11,13 +11,15 @@ import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
+import { addonNotStarted, addonsStarting } from './addon-notice.ts'
 import type { Draft, PoolFacts } from './facts.ts'
+import { fallbackState } from './fallback.ts'
 import type { Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 import { isStaying } from './snapshots/gather.ts'
 import { snapshotNotice, snapshotsIgnored } from './snapshots/report.ts'
-import { targetOf } from './target.ts'
+import { missingCurrent } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
 import { unsupportedMessage } from './unsupported.ts'
 
@@ -29,8 +31,11 @@ const CAUSES: readonly CauseFinder[] = [
   cannotCreate,
   backendProblem,
   creationFailures,
+  addonNotStarted,
+  failingFallback,
   blockedMember,
   impossibleUpgrade,
+  addonsStarting,
   pendingSetup,
   pausedUpgrade,
   overCeiling,
@@ -42,9 +47,22 @@ const CAUSES: readonly CauseFinder[] = [
 export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
   for (const find of CAUSES) {
     const cause = find(facts, draft)
-    if (cause !== undefined) return cause
+    if (cause !== undefined) return OF_THE_TEMPLATE.has(find) ? withFallbackState(cause, facts) : cause
   }
   return undefined
+}
+
+const OF_THE_TEMPLATE = new Set<CauseFinder>([cannotCreate, backendProblem, creationFailures, addonNotStarted])
+
+function withFallbackState(cause: Note, facts: PoolFacts): Note {
+  const state = fallbackState(facts)
+  return state === undefined ? cause : { ...cause, message: `${cause.message}; ${state.text}` }
+}
+
+function failingFallback(facts: PoolFacts): Note | undefined {
+  const { fails, text = '' } = fallbackState(facts) ?? {}
+  // Under `kobe up`, every edit of a local chart makes the stored template unusable. That matters only if the new one fails.
+  return fails && facts.fallback ? warning(Reason.FallbackFailed, text) : undefined
 }
 
 /** The causes that only a change to the pool, its BootstrapConfigs or its CRDs removes. */
@@ -107,12 +125,9 @@ export function cannotCreate(facts: PoolFacts, draft: Draft): Note | undefined {
   return warning(Reason.CreateRefused, `the API server refuses to create ClusterInstances: ${createRefusal}`)
 }
 
-function needsMembers(facts: PoolFacts, draft: Draft): boolean {
-  const { have, total } = targetOf(facts, draft)
-  return have < total
-}
+const needsMembers = (facts: PoolFacts, draft: Draft): boolean => missingCurrent(facts, draft) > 0
 
-const SETUP_REASONS: ReadonlySet<string> = new Set([Reason.GateNotReady, Reason.Bootstrapping])
+const SETUP_REASONS: ReadonlySet<string> = new Set([Reason.GateNotReady, Reason.Bootstrapping, Reason.AddonsStarting])
 const isInSetup = ({ notice }: Member): boolean => SETUP_REASONS.has(notice?.reason ?? '')
 
 function backendProblem({ by }: PoolFacts): Note | undefined {

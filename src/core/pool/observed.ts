@@ -1,8 +1,9 @@
 /** The input of `planPool`. The pool controller gathers it before each pass; nothing is read while planning. */
 
+import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { InputChange } from './spec-hash.ts'
 
@@ -18,6 +19,19 @@ export type SpecHashState =
       readonly changes?: readonly InputChange[]
     }
   | { readonly state: 'unreadable'; readonly reason: string; readonly message: string }
+
+/** Everything that a member is made from. */
+export interface Template {
+  readonly spec: Pick<PoolSpec, 'backend' | 'cluster' | 'resources' | 'addons' | 'bootstraps' | 'readinessGates'>
+  readonly bootstrapConfigs: readonly BootstrapConfig[]
+}
+
+/** A stored template, with the hash that this operator gives it. */
+export interface UsableTemplate extends Template, Omit<Extract<SpecHashState, { state: 'known' }>, 'state'> {
+  readonly state: 'usable'
+}
+
+export type StoredTemplate = UsableTemplate | { readonly state: 'unusable'; readonly message: string }
 
 /** What the backend of the pool can do; a part of the capabilities every backend declares. */
 export interface PoolCapabilities {
@@ -47,6 +61,8 @@ export interface PoolObserved {
   /** The pool's leases in every phase. The Pending ones are the queue, and the others show which members are taken. */
   readonly leases: readonly ClusterLease[]
   readonly specHash: SpecHashState
+  /** The last template that worked, if one is stored. */
+  readonly lastWorking?: StoredTemplate | undefined
   /** Names of the pool's BootstrapConfigs that have a job. If absent, each is assumed to have one. */
   readonly bootstrapJobs?: ReadonlySet<string>
   /** What the backend itself finds wrong with the template. */

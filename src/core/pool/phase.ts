@@ -26,6 +26,8 @@ export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): P
 function isFailing(facts: PoolFacts, draft: Draft, upgrading: boolean): boolean {
   const { by, failures, observed } = facts
   if (observed.crdProblem !== undefined) return true
+  // A pool that is Failing refuses leases, and this one can serve them.
+  if (facts.fallback !== undefined && facts.fallback.failures.consecutive < FAILING_AFTER) return false
   if (cannotCreate(facts, draft) !== undefined) return by.ready.length === 0 || !isWhole(facts, upgrading)
   return failures.consecutive >= FAILING_AFTER && by.ready.length + by.leased.length === 0
 }

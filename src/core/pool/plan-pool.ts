@@ -2,7 +2,7 @@
  * `planPool`: what one pass over a ClusterPool does, decided from what is observed. Rules in this order, each seeing what those
  * before it decided:
  * 0 own writes unseen · 1 unhealthy · 2 backoff · 3 drifted Creating · golden members · 4 drifted Ready · 5 stuck Creating ·
- * 6 scale up · 7 scale down. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
+ * 6 scale up · fallback · 7 scale down · store the template. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
  * that is being deleted has a plan of its own.
  */
 
@@ -23,9 +23,13 @@ import {
   type PoolRule,
   type RuleOutcome,
 } from './facts.ts'
+import type { FailureAccount } from './failures.ts'
+import { storeTemplateRule } from './fallback.ts'
 import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
+import { startingUntil } from './proof.ts'
+import { fallbackRule } from './rules/fallback-rule.ts'
 import { expectationsNote, ownWritesUnseen } from './rules/rule-0-expectations.ts'
 import { unhealthyRule } from './rules/rule-1-unhealthy.ts'
 import { backoffNote, inBackoff } from './rules/rule-2-backoff.ts'
@@ -48,7 +52,9 @@ const RULES: readonly PoolRule[] = [
   driftedReadyRule,
   stuckCreatingRule,
   scaleUpRule,
+  fallbackRule,
   scaleDownRule,
+  storeTemplateRule,
 ]
 
 /** `now` is epoch milliseconds. */
@@ -56,7 +62,7 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
   const facts = gatherFacts(observed, now)
   const draft = draftOf(facts)
   const notice = poolNotice(facts, draft)
-  const requeueAfterMs = requeueAt(now, [...draft.wakeAt, bootstrapDeadline(facts)])
+  const requeueAfterMs = requeueAt(now, [...draft.wakeAt, bootstrapDeadline(facts), ...startDeadlines(facts)])
   return omitUndefined({
     actions: draft.actions,
     notes: notesOf(facts, draft, notice),
@@ -64,6 +70,9 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
     requeueAfterMs,
   })
 }
+
+const startDeadlines = ({ members }: PoolFacts): number[] =>
+  members.filter(({ workloads }) => workloads?.notStarted.length).map(startingUntil)
 
 /** Ignored settings are reported even while a more urgent cause takes their place in the notice. */
 function notesOf(facts: PoolFacts, { notes }: Draft, notice: Note | undefined): readonly Note[] {
@@ -89,22 +98,25 @@ function draftOf(facts: PoolFacts): Draft {
 
 /** Runs before the rules: notes on what blocks them, new failures, and missing stamps. */
 function gates(facts: PoolFacts): RuleOutcome {
-  const notes: Note[] = facts.failures.fresh.map((failure) => ({
-    reason: Reason.CreateFailed,
-    message: `${failure.name} failed to become Ready (${failure.reason}): ${failure.message ?? 'no details'}; failure ${facts.failures.consecutive} in a row`,
-    level: 'Warning',
-    about: { kind: 'ClusterInstance', name: failure.name, uid: failure.uid },
-  }))
-  notes.push(
+  const notes = [
+    ...failureNotes(facts.failures),
+    ...(facts.fallback ? failureNotes(facts.fallback.failures) : []),
     ...specChangedNotes(facts.observed),
-
     ...ineffectiveSettingNotes(facts),
     ...stuckRecycling(facts),
-  )
+  ]
   if (ownWritesUnseen(facts)) notes.push(expectationsNote)
   if (inBackoff(facts)) notes.push(backoffNote(facts))
   return { notes, actions: stamps(facts), wakeAt: [facts.failures.nextAttemptAt, ...demandEnds(facts)] }
 }
+
+const failureNotes = ({ fresh, consecutive }: FailureAccount): Note[] =>
+  fresh.map((failure) => ({
+    reason: Reason.CreateFailed,
+    message: `${failure.name} failed to become Ready (${failure.reason}): ${failure.message ?? 'no details'}; failure ${consecutive} in a row`,
+    level: 'Warning',
+    about: { kind: 'ClusterInstance', name: failure.name, uid: failure.uid },
+  }))
 
 /** Warns about settings that are accepted for compatibility but cannot have the intended effect. */
 function ineffectiveSettingNotes(facts: PoolFacts): Note[] {

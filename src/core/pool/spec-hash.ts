@@ -2,7 +2,7 @@
  * The spec hash: 16 hex digits over everything that shapes a member. Four sources:
  * 1 what the user wrote that shapes a member; 2 operator configuration (vkobe pools only); 3 the content of each BootstrapConfig;
  * 4 the workload the backend would make now. Not in it: size, scaling, ttl, upgradePolicy, healthCheck, readinessGates,
- * snapshot, labels. Order of keys and spelled-out defaults make no difference.
+ * snapshot, an addon's holdUpgrade, labels. Order of keys and spelled-out defaults make no difference.
  */
 
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
@@ -49,7 +49,7 @@ export function specHashInputs({ pool, operator, bootstraps, charts, fingerprint
     spec: {
       backend: backendInput(spec.backend),
       cluster: { ...spec.cluster, agents: spec.cluster.agents ?? 0 },
-      addons: spec.addons.map((addon) =>
+      addons: spec.addons.map(({ holdUpgrade: _policy, ...addon }) =>
         charts?.has(addon.name) ? { ...addon, content: charts.get(addon.name) } : addon,
       ),
       bootstraps: spec.bootstraps.map((ref) => ({ ...ref, everyMember: ref.everyMember || undefined })),

@@ -7,8 +7,7 @@ import { restoredOrigin } from './rules/rule-6-scale-up.ts'
 import { goldenOrigin } from './snapshots/golden-rule.ts'
 
 export function stamps(facts: PoolFacts): PoolAction[] {
-  const { specHash, pool } = facts.observed
-  if (specHash.state !== 'known') return []
+  const { pool } = facts.observed
   const unstamped = facts.members.filter(
     (member) =>
       member.needsStamp &&
@@ -16,8 +15,10 @@ export function stamps(facts: PoolFacts): PoolAction[] {
   )
   // A pool writes its status before it creates a member. If both have none, they came from a backup, and the member is not new.
   const origins = unstamped.length > 0 && pool.status?.currentSpecHash ? lostOrigins(facts, unstamped) : undefined
-  return unstamped.map(({ name, uid, resourceVersion }) => {
-    const origin = origins?.get(uid)
+  return unstamped.flatMap(({ name, uid, resourceVersion, fallback }): PoolAction | [] => {
+    const specHash = (fallback && facts.fallback?.template) || facts.observed.specHash
+    if (specHash.state === 'unreadable') return []
+    const origin = fallback ? undefined : origins?.get(uid)
     return {
       kind: 'StampInstance',
       name,

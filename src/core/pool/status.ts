@@ -1,11 +1,11 @@
 /** Computes the whole status of a pool in each pass, so that fields which no longer apply are cleared. */
 
-import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { poolConditions } from './conditions.ts'
 import { type Draft, highestIndex, type PoolFacts } from './facts.ts'
+import { failureStatus } from './failures.ts'
 import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
 import { snapshotStatus } from './snapshots/report.ts'
@@ -37,12 +37,23 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
     effectiveSurge: upgrade === undefined ? undefined : effectiveSurge(facts, target),
     upgrade,
     ...indexes(facts, draft),
-    ...failureStatus(facts),
+    ...failureStatus(facts.failures),
+    ...proofStatus(facts),
     snapshot: snapshotStatus(facts, draft),
     goldenBackup: facts.snapshots.usable?.name,
     goldenTemplateDb: before?.goldenTemplateDb,
     goldenGeneration: before?.goldenGeneration,
     conditions: poolConditions(omitUndefined({ facts, draft, notice, phase, target, upgrade })),
+  })
+}
+
+type ProofStatus = Pick<PoolStatus, 'workingSpecHash' | 'excusedWorkloads' | 'fallback'>
+
+function proofStatus({ proof: { workingSpecHash, excused }, fallback }: PoolFacts): ProofStatus {
+  return omitUndefined({
+    workingSpecHash,
+    excusedWorkloads: excused.length === 0 ? undefined : [...excused],
+    fallback: fallback && { specHash: fallback.template.hash, ...failureStatus(fallback.failures) },
   })
 }
 
@@ -65,16 +76,4 @@ function indexes(facts: PoolFacts, draft: Draft): Indexes {
     maxAttemptedIndex: highest,
     lastReadyMaxIndex: Math.max(before?.lastReadyMaxIndex ?? 0, ...usable),
   }
-}
-
-type FailureStatus = Pick<PoolStatus, 'consecutiveFailures' | 'failures' | 'nextAttemptAt' | 'lastFailureReason'>
-
-function failureStatus({ failures }: PoolFacts): FailureStatus {
-  const { consecutive, records, nextAttemptAt, lastReason } = failures
-  return omitUndefined({
-    consecutiveFailures: consecutive,
-    failures: [...records],
-    nextAttemptAt: nextAttemptAt === undefined ? undefined : formatTimestamp(nextAttemptAt),
-    lastFailureReason: consecutive === 0 ? undefined : lastReason,
-  })
 }

@@ -9,16 +9,16 @@ export interface Target {
   /** Scaling pools with few Ready members: those leased so recently that demand has outrun creation. */
   readonly demand: number
   readonly total: number
-  /** Ready and clean Creating members that count towards it. */
+  /** Ready and clean Creating members that count towards it. Under a fallback, its Creating members count instead of the trial. */
   readonly have: number
 }
 
 export function targetOf(facts: PoolFacts, draft: Draft): Target {
-  const { options, queueDepth, by, claimed } = facts
+  const { options, queueDepth, by, claimed, fallback } = facts
   const ready = remaining(by.ready, draft).filter((member) => !claimed.has(member.uid))
-  const creating = remaining(by.creating, draft).filter((member) => !member.drifted)
+  const creating = remaining(by.creating, draft).filter((member) => (fallback ? member.fallback : !member.drifted))
   const drifted = ready.filter((member) => member.drifted).length
-  const surge = options.maxRecycling === 0 ? 0 : Math.min(options.maxSurge, drifted)
+  const surge = options.maxRecycling === 0 || fallback ? 0 : Math.min(options.maxSurge, drifted)
   const demand = outrunDemand(facts, ready.length)
   const { warm } = options
   return {
@@ -29,6 +29,17 @@ export function targetOf(facts: PoolFacts, draft: Draft): Target {
     total: warm + surge + queueDepth + demand,
     have: ready.length + creating.length,
   }
+}
+
+/** Whether a member of the current template is Ready or on its way. */
+export const hasTrial = ({ by }: PoolFacts, draft: Draft): boolean =>
+  remaining([...by.ready, ...by.creating], draft).some(({ drifted, fallback }) => !drifted && !fallback)
+
+/** How many members of the current template the pool lacks. Under a fallback it has one, unless it needs no member at all. */
+export function missingCurrent(facts: PoolFacts, draft: Draft): number {
+  const { total, have } = targetOf(facts, draft)
+  if (facts.fallback === undefined) return Math.max(0, total - have)
+  return total > 0 && !hasTrial(facts, draft) ? 1 : 0
 }
 
 function outrunDemand({ options, by, now }: PoolFacts, ready: number): number {

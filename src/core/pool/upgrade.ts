@@ -34,7 +34,7 @@ export const driftedCount = ({ by }: PoolFacts): number =>
 function isOver(facts: PoolFacts, draft: Draft): boolean {
   const { by, options } = facts
   // The scale-down rule did not run, so there may still be a surplus.
-  if (ownWritesUnseen(facts) || inBackoff(facts)) return false
+  if (ownWritesUnseen(facts) || inBackoff(facts) || facts.fallback) return false
   const back = by.ready.length + by.leased.length >= Math.min(options.warm, options.ceiling)
   return (
     back && !by.recycling.some(isDriftRecycle) && draft.actions.every((action) => action.kind !== 'RecycleInstance')

@@ -17,7 +17,7 @@ export function poolPlan(observed: PoolObserved, now: number): PoolPlan {
   return omitUndefined({
     name: observed.pool.metadata.name,
     at: formatTimestamp(now),
-    actions: plan.actions.map(actionView),
+    actions: plan.actions.flatMap((action) => actionView(action) ?? []),
     notes: plan.notes.map(noteView),
     nextLookSeconds: nextLookSeconds(plan.requeueAfterMs),
     upgrade: upgradeView(observed, plan),
@@ -30,7 +30,8 @@ export const poolNotes = (observed: PoolObserved, now: number): NoteView[] =>
 
 type ActionView = PoolPlan['actions'][number]
 
-function actionView(action: PoolAction): ActionView {
+/** Returns undefined for bookkeeping that changes neither the pool nor a member. */
+function actionView(action: PoolAction): ActionView | undefined {
   const { kind } = action
   switch (kind) {
     case 'AddFinalizer':
@@ -43,6 +44,9 @@ function actionView(action: PoolAction): ActionView {
       return { kind, member: action.name, reason: action.reason, message: action.message }
     case 'StampInstance':
       return { kind, member: action.name, message: `record spec hash ${action.specHash} on the member` }
+    case 'StoreWorkingTemplate':
+    case 'DeleteWorkingTemplate':
+      return undefined
     default:
       return assertNever(action)
   }

@@ -53,6 +53,20 @@ describe.runIf(needs('promtool')).each(Object.entries(SCENARIOS))('%s', (alert, 
   })
 })
 
+test.runIf(needs('promtool'))('the alert about an addon names the pod and the reason', async () => {
+  const alertname = 'KobeAddonNotStarted'
+  const description =
+    'Deployment shop/web of addon shop does not start: pod web-2: ImagePullBackOff. Run `kobe explain pool ci`.'
+  const expected = {
+    exp_labels: { job: 'kobe', namespace: NAMESPACE, profile: 'ci', severity: 'warning' },
+    exp_annotations: { ...RULES.find(({ alert }) => alert === alertname)!.annotations, description },
+  }
+  const alert_rule_test = [{ eval_time: `${MINUTES}m`, alertname, exp_alerts: [expected] }]
+  const tests = [{ interval: '1m', input_series: inputSeries(SCENARIOS[alertname]!.fires[0]!), alert_rule_test }]
+  const file = save({ rule_files: [RULE_FILE], evaluation_interval: '1m', tests })
+  expect(await promtool('test', 'rules', file)).toContain('SUCCESS')
+})
+
 describe.runIf(needs('kubectl', 'promtool'))('the installation', () => {
   async function render(...args: string[]) {
     const base = '--set=image.repository=kobe,crds.enabled=false'

@@ -22,6 +22,8 @@ const ended = (phase: string) =>
   `kobe_node_operations_ended_total{cluster="prod",managed_cluster="prod",type="Rollout",phase="${phase}"}`
 const passes = (result: string) => `kobe_reconciliations_total{controller="pool",result="${result}"}`
 const requests = (route: string, status: number) => `kobe_http_requests_total{route="${route}",status="${status}"}`
+const stuckPod = (pod: string) =>
+  `kobe_pool_addon_not_started{profile="ci",addon="shop",workload="Deployment shop/web",pod="${pod}",reason="ImagePullBackOff"}`
 const READY = pool('ready')
 const QUEUE = 'kobe_queue_depth{profile="ci"}'
 const FAILURES = 'kobe_pool_consecutive_failures{profile="ci"}'
@@ -112,6 +114,15 @@ export const SCENARIOS: Readonly<Record<string, Readonly<Record<'fires' | 'silen
       { when: 'an idle pool at zero has old failures', series: { ...SCALED_TO_ZERO, [FAILURES]: 4 } },
       { when: 'one member fails in a rolling upgrade', series: { [FAILURES]: 1, [OUTDATED]: 2, [READY]: 2 } },
     ],
+  },
+  KobeAddonNotStarted: {
+    fires: [
+      {
+        when: 'the pod of one member after another cannot pull its image',
+        series: { [stuckPod('web-1')]: during(52, 56, 1), [stuckPod('web-2')]: during(56, 61, 1) },
+      },
+    ],
+    silent: [{ when: 'a pod fails for a minute while it starts', series: { [stuckPod('web-1')]: during(9, 10, 1) } }],
   },
   KobePoolEmpty: {
     fires: [{ when: 'a warm pool has no member', series: { [READY]: 0 } }],

@@ -5,6 +5,7 @@ import { LEASE_DEFECTS } from './lease-defects.ts'
 import type { PlantedDefect } from './planted-defect.ts'
 import { SNAPSHOT_DEFECTS } from './snapshot-defects.ts'
 import { STATUS_DEFECTS } from './status-defects.ts'
+import { TEMPLATE_DEFECTS } from './template-defects.ts'
 
 const RULES = 'src/core/pool/rules'
 
@@ -53,8 +54,8 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'a drifted Creating member waits for its timeout',
     breaks: 'R3',
     file: `${RULES}/rule-3-drifted-creating.ts`,
-    find: 'filter((member) => member.drifted)',
-    replace: 'filter((member) => member.drifted && member.failed)',
+    find: '!member.fallback',
+    replace: 'member.failed',
     worlds: ['small-roll-back', 'small-bad'],
   },
   {
@@ -77,8 +78,8 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'the youngest drifted member goes first',
     breaks: 'R4',
     file: `${RULES}/rule-4-drifted-ready.ts`,
-    find: '.sort(oldestFirst)',
-    replace: '.sort((left, right) => oldestFirst(right, left))',
+    find: 'oldestFirst(left, right)',
+    replace: 'oldestFirst(right, left)',
     worlds: ['small-roll'],
   },
   {
@@ -173,7 +174,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'a paused upgrade goes on to surge',
     breaks: 'R6',
     file: 'src/core/pool/target.ts',
-    find: 'options.maxRecycling === 0 ? 0 : Math.min',
+    find: 'options.maxRecycling === 0 || fallback ? 0 : Math.min',
     replace: 'Math.min',
     worlds: ['pause-and-resume'],
   },
@@ -181,8 +182,8 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'one create too many',
     breaks: 'R6',
     file: `${RULES}/rule-6-scale-up.ts`,
-    find: 'const missing = target.total - target.have',
-    replace: 'const missing = target.total - target.have + 1',
+    find: 'const missing = missingCurrent(facts, draft)',
+    replace: 'const missing = missingCurrent(facts, draft) + 1',
     worlds: ['small-fail'],
   },
   {
@@ -246,7 +247,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a failure is not recorded',
     breaks: 'Failures',
-    file: 'src/core/pool/status.ts',
+    file: 'src/core/pool/failures.ts',
     find: 'failures: [...records],',
     replace: 'failures: records.slice(records.length),',
     worlds: ['small-fail'],
@@ -372,7 +373,7 @@ const MEMBER_DEFECTS: readonly PlantedDefect[] = [
     name: 'nobody wakes a member for its next probe',
     breaks: 'Wake',
     file: 'src/core/instance/ready.ts',
-    find: 'wakeAt: [now >= due ? now + policy.intervalMs : due, ...(kept.wakeAt ?? [])]',
+    find: 'wakeAt: steps.flatMap(({ wakeAt = [] }) => wakeAt)',
     replace: 'wakeAt: []',
     worlds: ['small-sick'],
   },
@@ -441,4 +442,5 @@ export const DEFECTS: readonly PlantedDefect[] = [
   ...STATUS_DEFECTS,
   ...CLEANUP_DEFECTS,
   ...SNAPSHOT_DEFECTS,
+  ...TEMPLATE_DEFECTS,
 ]

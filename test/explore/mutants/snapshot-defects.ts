@@ -14,7 +14,7 @@ export const SNAPSHOT_DEFECTS: readonly PlantedDefect[] = [
     name: 'a golden member is set up from a template that came and went',
     breaks: 'Snapshot',
     file: 'src/controllers/instance/check-gates.ts',
-    find: 'if (isOutdatedGolden(pass))',
+    find: 'if (outdated !== undefined)',
     replace: 'if (false)',
     worlds: ['snapshot-back'],
   },

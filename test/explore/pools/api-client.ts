@@ -1,10 +1,16 @@
 /** The Kubernetes client of the controllers, served from the world of a session. */
 
+import type { Secret } from '../../../src/api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
-import { connectTokenSecretName, kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
+import {
+  connectTokenSecretName,
+  kubeconfigSecretName,
+  workingTemplateSecretName,
+} from '../../../src/api/v1alpha1/labels.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { ObjectRef, Patch } from '../../../src/kube/client/client.ts'
+import { POOL_NAME } from '../../support/fixtures/builders.ts'
 import { merge, REFUSALS } from '../leases/api-server.ts'
 import { encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus } from './encode-status.ts'
 import { pruned } from './pruning.ts'
@@ -13,6 +19,8 @@ import { type Fence, inDeletion, type KindName, named, objectsOf, type Thing } f
 import { createInstance, update } from './writes.ts'
 
 const ENCODERS = { pool: encodePoolStatus, instances: encodeInstanceStatus, leases: encodeLeaseStatus }
+
+export const TEMPLATE = workingTemplateSecretName(POOL_NAME)
 
 function kindOf({ kind }: ResourceType): KindName {
   if (kind === 'ClusterPool') return 'pool'
@@ -36,6 +44,7 @@ export class ApiClient {
   }
 
   create(type: ResourceType, object: KubeObject): Promise<unknown> {
+    if (object.metadata.name === TEMPLATE) return this.#storeTemplate(object)
     if (type.kind === 'Secret') return this.#createSecret(object)
     const session = this.#session
     const { name } = object.metadata
@@ -47,7 +56,8 @@ export class ApiClient {
     })
   }
 
-  patch(type: ResourceType, { name }: ObjectRef, { body }: Patch): Promise<Thing> {
+  patch(type: ResourceType, { name }: ObjectRef, { body }: Patch): Promise<unknown> {
+    if (name === TEMPLATE) return this.#storeTemplate(body as Secret)
     const { metadata, status } = body as Thing
     const kind = kindOf(type)
     const { now, pruning } = this.#session.world
@@ -72,6 +82,14 @@ export class ApiClient {
       const owner = this.#secretOwner(name)
       const stays = (uid: string) => uid !== owner
       session.world = { ...session.world, tokens: tokens.filter(stays), kubeconfigs: kubeconfigs.filter(stays) }
+    })
+  }
+
+  #storeTemplate(template: Secret): Promise<unknown> {
+    const session = this.#session
+    return session.send({ label: 'store the template', key: () => 'W', name: TEMPLATE }, () => {
+      session.world = { ...session.world, template }
+      return template
     })
   }
 

@@ -20,7 +20,7 @@ const STATES: Readonly<Record<ClusterState, MemberEvidence['state']>> = {
   sick: 'Running',
 }
 
-const WITH_PROOF = { ...CAPABILITIES, supportsVerifiedDestroy: true }
+const WITH_PROOF = { ...CAPABILITIES, gates: new Set(['DeploymentReady']), supportsVerifiedDestroy: true }
 
 /** Returns the initial state of a new cluster of this version. */
 function firstState(version: string): ClusterState {

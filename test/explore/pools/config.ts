@@ -5,7 +5,7 @@ import type { PrunedField } from './pruning.ts'
 import type { Budget, CleanupFault, KindName } from './world.ts'
 
 /** Changes of the spec by a person. */
-export type Edit = 'v1' | 'v2' | 'bad' | 'hang' | 'full' | 'pause' | 'resume' | 'grow' | 'shrink'
+export type Edit = 'v1' | 'v2' | 'bad' | 'hang' | 'full' | 'stuck' | 'pause' | 'resume' | 'grow' | 'shrink'
 
 export interface WorldConfig {
   readonly name: string

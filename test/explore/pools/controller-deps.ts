@@ -6,11 +6,12 @@ import { connectTokenSecretName, kubeconfigSecretName } from '../../../src/api/v
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
 import type { LastProbe } from '../../../src/core/lease/queue-view.ts'
+import type { Template } from '../../../src/core/pool/observed.ts'
 import { SPEC_HASH_VERSION } from '../../../src/core/pool/spec-hash.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { INDEXES } from '../leases/cache.ts'
 import { UNORDERED } from '../unordered.ts'
-import { ApiClient } from './api-client.ts'
+import { ApiClient, TEMPLATE } from './api-client.ts'
 import { WorldBackend } from './clusters.ts'
 import { crdProblemOf } from './pruning.ts'
 import type { Session } from './session.ts'
@@ -78,18 +79,18 @@ class Cache {
   }
 }
 
+const hashState = (template: Pick<Template, 'spec'>) => ({
+  state: 'known',
+  hash: hashOf(template),
+  version: SPEC_HASH_VERSION,
+  sources: { spec: hashOf(template) },
+})
+
 const FIXED = {
   activity: { heardAt: nothing, interrupted: nothing, resumed: nothing },
   createRefusals: new Map(),
   departures: UNORDERED,
-  specInputs: {
-    hashOf: (pool: ClusterPool) => ({
-      state: 'known',
-      hash: hashOf(pool),
-      version: SPEC_HASH_VERSION,
-      sources: { spec: hashOf(pool) },
-    }),
-  },
+  specInputs: { hashOf: hashState, hashOfTemplate: (_pool: ClusterPool, template: Template) => hashState(template) },
   log: silentLog,
   metrics: {
     instanceRecycles: { inc: nothing },
@@ -129,8 +130,9 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
   return deps as unknown as ControllerDeps
 }
 
-/** The kubeconfig of a member or the token of a lease. */
+/** The stored template, the kubeconfig of a member or the token of a lease. */
 function secretOf({ world }: Session, name: string) {
+  if (name === TEMPLATE) return world.template
   const member = world.instances.find(({ metadata }) => kubeconfigSecretName(metadata.name) === name)
   const owner = member ?? world.leases.find(({ metadata }) => connectTokenSecretName(metadata.name) === name)
   const uid = owner?.metadata.uid ?? ''

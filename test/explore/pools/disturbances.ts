@@ -67,12 +67,21 @@ function* releases(world: World): Generator<Step<World>> {
   }
 }
 
+const toVersion =
+  (version: string) =>
+  (spec: PoolSpec): PoolSpec => ({
+    ...spec,
+    cluster: { ...spec.cluster, version },
+    addons: spec.addons.map((addon) => ({ ...addon, manifest: version })),
+  })
+
 const EDITS: Readonly<Record<Edit, (spec: PoolSpec) => PoolSpec>> = {
-  v1: (spec) => ({ ...spec, cluster: { ...spec.cluster, version: 'v1' } }),
-  v2: (spec) => ({ ...spec, cluster: { ...spec.cluster, version: 'v2' } }),
-  bad: (spec) => ({ ...spec, cluster: { ...spec.cluster, version: 'bad' } }),
-  hang: (spec) => ({ ...spec, cluster: { ...spec.cluster, version: 'hang' } }),
-  full: (spec) => ({ ...spec, cluster: { ...spec.cluster, version: 'full' } }),
+  v1: toVersion('v1'),
+  v2: toVersion('v2'),
+  bad: toVersion('bad'),
+  hang: toVersion('hang'),
+  full: toVersion('full'),
+  stuck: toVersion('stuck'),
   pause: (spec) => ({ ...spec, upgradePolicy: { ...(spec.upgradePolicy ?? { maxSurge: 1 }), maxRecycling: 0 } }),
   resume: (spec) => ({ ...spec, upgradePolicy: { ...(spec.upgradePolicy ?? { maxSurge: 1 }), maxRecycling: 1 } }),
   grow: (spec) => ({ ...spec, size: spec.size + 1 }),

@@ -39,6 +39,8 @@ export function encodeInstanceStatus(status: InstanceStatus | undefined, now: nu
     phase === 'Recycling' ? conditions?.find(({ type }) => type === 'Ready')?.reason : '',
     isChanged(status) ? '!' : '',
     status.binding ? 'b' : '',
+    status.workloads?.notStarted.length,
+    phase === 'Recycling' && status.workloads ? Boolean(status.readySince) : '',
     phase === 'Creating' ? conditions?.find(({ type }) => type === 'Provisioned')?.reason : '',
   ].join(',')
 }

@@ -3,6 +3,7 @@
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import { encodeProof, encodeWorkloads } from './broken-templates.ts'
 import { encodeCleanup } from './cleanup.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus, momentOf } from './encode-status.ts'
 import { encodePruning } from './pruning.ts'
@@ -38,7 +39,8 @@ const flag = (holds: boolean): string => (holds ? '1' : '0')
 const isDeleting = ({ metadata }: { metadata: ClusterPool['metadata'] }): string =>
   `${flag(metadata.deletionTimestamp !== undefined)}${metadata.finalizers?.length ?? 0}`
 
-function encodePool({ now }: World, pool: ClusterPool, instances: readonly ClusterInstance[]): string {
+function encodePool(world: World, pool: ClusterPool, instances: readonly ClusterInstance[]): string {
+  const { now } = world
   const { spec, status, metadata } = pool
   const highest = Math.max(0, ...instances.map(({ metadata: { name } }) => Number(name?.split('-').at(-1))))
   const records = status?.failures ?? []
@@ -49,7 +51,7 @@ function encodePool({ now }: World, pool: ClusterPool, instances: readonly Clust
     isDeleting(pool),
     flag(metadata.generation === status?.observedGeneration),
     Math.sign((status?.highestIndex ?? 0) - highest),
-    encodePoolStatus(status, now) + encodePoolSnapshot(pool, now),
+    encodePoolStatus(status, now) + encodePoolSnapshot(pool, now) + encodeProof(world, pool, instances),
     // Which members have a recorded failure. Each failure is counted once.
     ...instances.map(({ metadata: { uid } }) => flag(records.some((record) => record.uid === uid))),
   ].join(',')
@@ -68,6 +70,7 @@ function encodeMember(world: World, instance: ClusterInstance): string {
     cluster === undefined ? '-' : cluster.state,
     flag(kubeconfigs.includes(uid)) + flag(used.includes(uid)),
     encodeEvidence(world, uid) + encodeCleanup(world, instance) + encodeMemberSnapshot(world, instance),
+    encodeWorkloads(world, instance),
     flag(isAfterLastFailure(pool, status?.readySince)),
   ].join(',')
 }

@@ -6,6 +6,7 @@
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { PoolAction } from '../../../src/core/pool/action.ts'
+import { keepsWorkingMembers, templateViolations } from './broken-templates.ts'
 import { momentOf } from './encode-status.ts'
 import { isShelved, snapshotViolations } from './snapshots.ts'
 import { blame, named, TICK_MS, type World } from './world.ts'
@@ -17,7 +18,7 @@ export const isReady = ({ metadata, status }: ClusterInstance): boolean =>
 
 /** Checks I1 and I9, which can be decided from a single state. */
 export function stateViolations(world: World): string[] {
-  return [...oneToOne(world), ...nothingOrphaned(world), ...snapshotViolations(world)]
+  return [...oneToOne(world), ...nothingOrphaned(world), ...snapshotViolations(world), ...templateViolations(world)]
 }
 
 function oneToOne({ leases, instances, config }: World): string[] {
@@ -71,7 +72,8 @@ export function judgePoolWrite(
     return numberOnRecord(createKeepsCeiling(after, pool), Number(member.split('-').at(-1)))
   const recycle = actions.filter((action) => action.kind === 'RecycleInstance').find(({ name }) => name === member)
   if (recycle === undefined || named(after.instances, member)?.status?.phase !== 'Recycling') return after
-  return failureOnRecord(driftKeepsFloor(after, before, recycle, pool), before, recycle, pool)
+  const judged = recycle.cause === 'DriftedReady' ? keepsWorkingMembers(after, before, member, pool) : after
+  return failureOnRecord(driftKeepsFloor(judged, before, recycle, pool), before, recycle, pool)
 }
 
 function createKeepsCeiling(world: World, { spec }: ClusterPool): World {

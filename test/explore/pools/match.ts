@@ -3,14 +3,12 @@
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import { fallbackWrong, NEVER_WORKS } from './broken-templates.ts'
 import { momentOf } from './encode-status.ts'
 import { isReady } from './invariants.ts'
 import { describe, passesOf } from './pass.ts'
 import { snapshotsWrong, withoutGoldens } from './snapshots.ts'
 import { hashOf, TICK_MS, type World } from './world.ts'
-
-/** Versions that can never come up, so a spec with one of them cannot be satisfied. */
-const NEVER: ReadonlySet<string> = new Set(['bad', 'hang', 'full'])
 
 export function match(whole: World): 'yes' | 'excused' | { readonly missing: string } {
   const world = withoutGoldens(whole)
@@ -18,7 +16,9 @@ export function match(whole: World): 'yes' | 'excused' | { readonly missing: str
   const isGoing = pool === undefined || pool.metadata.deletionTimestamp !== undefined
   const missing = snapshotsWrong(whole, pool) ?? (isGoing ? afterDeletion(world) : alive(world, pool))
   if (missing === undefined) return 'yes'
-  return pool !== undefined && NEVER.has(pool.spec.cluster.version) ? 'excused' : { missing }
+  if (pool === undefined || !NEVER_WORKS.has(pool.spec.cluster.version)) return { missing }
+  const unserved = fallbackWrong(world, pool)
+  return unserved === undefined ? 'excused' : { missing: unserved }
 }
 
 /** After the pool is deleted, nothing may remain except what leases still hold. */

@@ -83,9 +83,11 @@ const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | und
 function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
   const { now, pool, instances, leases, memory } = world
   const common = [now, leases, memory.lag, world.pruning]
-  if (controller === 'pool') return [...common, instances, memory.expected]
+  if (controller === 'pool') return [...common, instances, memory.expected, world.template]
   if (controller === 'lease') return [...common, instances, pool, memory.probes, world.tokens]
-  return [...common, pool?.spec, memory.evidence.get(uid), world.kubeconfigs.includes(uid)]
+  const { currentSpecHash, workingSpecHash, excusedWorkloads, observedGeneration } = pool?.status ?? {}
+  const proof = [currentSpecHash, workingSpecHash, excusedWorkloads?.join(), observedGeneration, world.template]
+  return [...common, pool?.spec, ...proof, memory.evidence.get(uid), world.kubeconfigs.includes(uid)]
 }
 
 function knownIdle(world: World, object: Thing, inputs: readonly unknown[]): Pass | undefined {

@@ -117,7 +117,7 @@ function phaseFits({ status, inBackoff, observed, warm, queue }: Case): Array<st
   const enough = usable >= Math.min(floor, warm, observedCeiling(observed)) && queue === 0 && status.quarantined === 0
   if (observed.instances.some((instance) => instance.status?.phase === 'Quarantined'))
     return [(status.phase !== 'Quarantined' || status.quarantined === 0) && `Quarantine: the pool is ${status.phase}`]
-  const failing = (status.consecutiveFailures ?? 0) >= 3 && usable === 0
+  const failing = (status.consecutiveFailures ?? 0) >= 3 && usable === 0 && status.fallback === undefined
   const idle = observed.instances.length === 0 && warm === 0 && queue === 0
   const expected = failing ? 'Failing' : inBackoff ? 'Backoff' : idle ? 'Idle' : undefined
   return [
@@ -155,8 +155,8 @@ const unhealthyGo: Rule = (given) =>
     .filter((instance) => ['Unhealthy', 'Failed'].includes(phaseOf(instance)))
     .map((instance) => goes(given, instance) === undefined && 'R1: an unhealthy member stays')
 
-const backoffHolds: Rule = ({ inBackoff, creates, recycles }) => [
-  inBackoff && creates.length > 0 && 'R2: a create in backoff',
+const backoffHolds: Rule = ({ inBackoff, creates, recycles, status }) => [
+  inBackoff && creates.some(({ specHash }) => specHash !== status.fallback?.specHash) && 'R2: a create in backoff',
   inBackoff &&
     recycles.some(({ reason }) => reason === 'spec_drift' || reason === 'scale_down') &&
     'R2: a recycle in backoff',
@@ -165,6 +165,7 @@ const backoffHolds: Rule = ({ inBackoff, creates, recycles }) => [
 const driftedCreatingGoes: Rule = (given) =>
   given.observed.instances
     .filter((instance) => phaseOf(instance) === 'Creating' && isDrifted(given, instance) && !given.inBackoff)
+    .filter(({ status }) => status?.specHash !== given.status.fallback?.specHash)
     .map((instance) => goes(given, instance) === undefined && 'R3: a drifted Creating member stays')
 
 const driftedReadyGoesInOrder: Rule = (given) => {
@@ -175,7 +176,8 @@ const driftedReadyGoesInOrder: Rule = (given) => {
       status?.phase === 'Pending' ? (status.binding?.instance.uid ?? []) : [],
     ),
   )
-  const free = drifted.filter(({ metadata }) => !chosen.has(metadata.uid ?? ''))
+  const broken = ({ status }: ClusterInstance): number => status?.workloads?.notStarted.length ?? 0
+  const free = drifted.filter(({ metadata }) => !chosen.has(metadata.uid ?? '')).sort((a, b) => broken(b) - broken(a))
   return [
     going.length > given.maxRecycling &&
       `R4: ${going.length} drifted members go in one pass, at most ${given.maxRecycling} may`,
@@ -235,6 +237,28 @@ const createsFit: Rule = (given) => {
   ]
 }
 
+/** One member tries the new template, and the others are made from the old one, which has a backoff of its own. */
+const fallbackFits: Rule = (given) => {
+  const { creates, observed, ceiling, hash, status, now, warm, queue } = given
+  const staying = observed.instances.filter((one) => ['Creating', 'Ready'].includes(phaseOf(one)) && !goes(given, one))
+  const trials = creates.filter(({ specHash }) => specHash === hash).length
+  const refills = creates.length - trials
+  const old = staying.filter((one) => one.status?.specHash !== hash).length
+  const demand = observed.pool.spec.scaling === undefined ? 0 : status.leased
+  return [
+    creates.length > 0 && observed.instances.length + creates.length > ceiling && 'R6: a create above the ceiling',
+    trials > 0 && trials + staying.length - old > 1 && 'Fallback: more than one member tries the new template',
+    refills > 0 && old + refills > warm + queue + demand && 'Fallback: more members than wanted',
+    refills > 0 && now < (momentOf(status.fallback?.nextAttemptAt) ?? 0) && 'Fallback: a create in its backoff',
+    observed.instances.some(
+      (one) =>
+        isDrifted(given, one) &&
+        one.status?.specHash === status.fallback?.specHash &&
+        goes(given, one)?.cause === 'DriftedCreating',
+    ) && 'Fallback: a Creating member of the old template goes',
+  ]
+}
+
 const scaleDownFits: Rule = (given) => {
   const down = given.readyMembers.filter((instance) => goes(given, instance)?.reason === 'scale_down')
   const left = given.readyMembers.filter((instance) => goes(given, instance) === undefined).length
@@ -280,7 +304,7 @@ const RULES: readonly Rule[] = [
   driftedCreatingGoes,
   driftedReadyGoesInOrder,
   stuckCreatingGoes,
-  createsFit,
+  (given) => (given.status.fallback === undefined ? createsFit(given) : fallbackFits(given)),
   scaleDownFits,
   failuresRecorded,
 ]

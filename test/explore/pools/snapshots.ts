@@ -7,6 +7,7 @@ import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { CopyState, Snapshots } from '../../../src/backends/backend.ts'
 import type { MemberSetup } from '../../../src/controllers/instance/setup/member-setup.ts'
 import type { Step } from '../engine/model.ts'
+import { workloadsOf } from './broken-templates.ts'
 import { ageOf, momentOf } from './encode-status.ts'
 import type { Session } from './session.ts'
 import { hashOf, setCluster, TICK_MS, viewed, type World } from './world.ts'
@@ -25,10 +26,11 @@ function hold(world: World, uid: string, holds: string): World {
   return setCluster(world, uid, cluster && { ...cluster, holds })
 }
 
-/** Only golden members are set up: the explored pools have no addons, gates or bootstraps. As in the operator, it uses the current spec. */
+/** A member holds the manifest of its addon. Without addons it holds the version of the current spec, which the operator would use. */
 export const worldSetup = (session: Session): MemberSetup => ({
-  async check({ uid }) {
-    session.world = hold(session.world, uid, viewed(session.world).pool?.spec.cluster.version ?? '')
+  workloads: async (uid) => workloadsOf(session.world, uid),
+  async check({ uid, addons: [addon] }) {
+    session.world = hold(session.world, uid, addon?.manifest ?? viewed(session.world).pool?.spec.cluster.version ?? '')
     return { passed: true, at: session.world.now }
   },
   forget: () => undefined,

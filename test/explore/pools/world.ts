@@ -6,6 +6,7 @@
  * as 0, 1, 2 or more ticks.
  */
 
+import type { Secret } from '../../../src/api/builtin/core.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -103,6 +104,8 @@ export interface World extends Objects {
   readonly clusters: ReadonlyMap<string, Cluster>
   /** What each snapshot holds, by the UID of its golden member. */
   readonly snapshots?: Readonly<Record<string, string>>
+  /** The Secret with the last template that worked. */
+  readonly template?: Secret
   /** UIDs of members whose kubeconfig Secret exists. */
   readonly kubeconfigs: readonly string[]
   /** UIDs of leases whose connect token exists. */
@@ -191,4 +194,5 @@ export function objectsOf(objects: Objects, kind: KindName): readonly Thing[] {
 }
 
 /** The template hash: the version of the cluster is all that varies. */
-export const hashOf = ({ spec }: ClusterPool): string => spec.cluster.version.padEnd(16, '0').slice(0, 16)
+export const hashOf = ({ spec }: { spec: Pick<ClusterPool['spec'], 'cluster'> }): string =>
+  spec.cluster.version.padEnd(16, '0').slice(0, 16)

@@ -15,7 +15,7 @@ export async function applyAddons(context: SetupContext): Promise<StepResult> {
     const { chart, namespace } = addon
     const result = await (chart
       ? applyChart(context, { ...addon, chart })
-      : applyAddon({ ...context, namespace }, addon))
+      : applyAddon({ ...context, namespace, addon: addon.name }, addon))
     if (result.state !== 'done') return result
   }
   return DONE

@@ -19,7 +19,7 @@ export interface Guest {
   /** The Secrets that were applied, as `namespace/name`. */
   readonly secrets: Set<string>
   /** How far each run of Helm is. */
-  readonly releases: Map<string, StepResult>
+  readonly releases: Map<string, { result: StepResult; readonly startedAt: number }>
   /** Aborts when the member is forgotten. */
   readonly signal: AbortSignal
   /** False once the member has shown that it does not support server-side apply. */

@@ -5,10 +5,13 @@
  * re-evaluated.
  */
 
+import type { Workloads } from '../../../api/v1alpha1/cluster-instance.ts'
+import { BackendError } from '../../../backends/backend.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { GateEvidence } from '../../../core/instance/observed.ts'
 import { KubeconfigError } from '../../../kube/client/connection.ts'
 import type { Clock } from '../../../kube/clock.ts'
+import { KubeError } from '../../../kube/errors.ts'
 import type { Log } from '../../../kube/log.ts'
 import { applyAddons } from './addons.ts'
 import { applyLeadingFiles, runBootstraps, unsupportedJob } from './bootstraps/bootstraps.ts'
@@ -21,6 +24,7 @@ import { createManifestParser } from './manifest/parse-manifest.ts'
 import type { SetupContext } from './setup-context.ts'
 import type { SetupRequest } from './setup-request.ts'
 import type { UnfinishedStep } from './step-result.ts'
+import { createStartWatch, type StartWatch } from './workloads.ts'
 
 export type { SetupRequest } from './setup-request.ts'
 
@@ -30,6 +34,8 @@ export interface MemberSetup {
    * calls for one UID share one check. A problem with a member, a URL or a manifest never throws.
    */
   check(request: SetupRequest): Promise<GateEvidence>
+  /** Looks which workloads have not started. Returns undefined while it is too early to tell. A problem with the member never throws. */
+  workloads(uid: string, kubeconfig: () => Promise<string>): Promise<Workloads | undefined>
   /** Closes the connections to a member and forgets what was done in it. */
   forget(uid: string): void
   /** Forgets every member. */
@@ -56,6 +62,7 @@ type Outcome =
 
 interface Member {
   readonly session: GuestSession
+  readonly watch: StartWatch
   running?: Promise<Outcome> | undefined
 }
 
@@ -80,7 +87,7 @@ export function createMemberSetup(deps: MemberSetupDeps): MemberSetup {
     deadline: deps.clock.monotonic() + CHECK_BUDGET_MS,
   })
   const memberOf = (uid: string): Member => {
-    const member = members.get(uid) ?? { session: createGuestSession() }
+    const member = members.get(uid) ?? { session: createGuestSession(), watch: createStartWatch(deps.clock) }
     members.set(uid, member)
     return member
   }
@@ -101,6 +108,17 @@ export function createMemberSetup(deps: MemberSetupDeps): MemberSetup {
       if (impossible !== undefined) return evidenceOf({ state: 'failed', message: impossible }, deps.clock)
       const member = memberOf(request.uid)
       return evidenceOf(await (member.running ?? start(member, request)), deps.clock)
+    },
+    async workloads(uid, kubeconfig) {
+      const { session, watch } = memberOf(uid)
+      try {
+        session.connect(await kubeconfig())
+        return await watch(session.guest.client)
+      } catch (error) {
+        if (error instanceof KubeError || error instanceof KubeconfigError || error instanceof BackendError)
+          return { notStarted: [], error: error.message }
+        throw error
+      }
     },
     forget,
     close() {

@@ -18,6 +18,8 @@ export interface SetupContext {
   readonly charts: ChartInstaller | undefined
   /** Where objects go that name no namespace. Default: `default`. */
   readonly namespace?: string | undefined
+  /** The addon whose manifest is being applied. */
+  readonly addon?: string
   readonly runJob: RunBootstrapJob | undefined
   /** Reports something that does not stop the setup. A repeated message is dropped. */
   readonly warn: (message: string) => void

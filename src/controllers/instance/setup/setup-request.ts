@@ -22,6 +22,10 @@ export interface SetupRequest {
   /** Admin kubeconfig of the member, YAML. */
   readonly kubeconfig: string
   readonly addons: readonly Addon[]
+  /** Equal for the members of one template of one pool, which share their turns at Helm. */
+  readonly template?: string
+  /** How long the member may take to become Ready. Default: 10 minutes. */
+  readonly timeoutMs?: number | undefined
   /** The gates in order. An empty list checks nothing; the caller must supply the backend's defaults. */
   readonly readinessGates: readonly ReadinessGate[]
   readonly bootstraps: readonly BootstrapRequest[]

@@ -1,17 +1,25 @@
 /** Why the pods of a workload do not come up, as a clause for the message of a gate or a bootstrap. */
 
 import { EVENTS } from '../../../api/builtin/core.ts'
-import { type ContainerStatus, PODS, type Pod } from '../../../api/builtin/pod.ts'
+import { type ContainerStatus, containerStatusesOf, PODS, type Pod } from '../../../api/builtin/pod.ts'
 import type { LabelSelector } from '../../../api/label-selector.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { lastLogLine } from '../../../core/instance/last-log-line.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
+
+export interface Trouble {
+  readonly pod?: string | undefined
+  /** A code such as `ImagePullBackOff`. Absent, like `message`, if nothing is known to be wrong. */
+  readonly reason?: string | undefined
+  readonly message?: string | undefined
+}
 
 interface Workload extends KubeObject {
   readonly spec?: { readonly selector?: LabelSelector }
 }
 
 const PODS_INSPECTED = 20
+const EVENTS_INSPECTED = 50
 const MAX_MESSAGE_LENGTH = 300
 const NORMAL_WAITS: ReadonlySet<string> = new Set(['ContainerCreating', 'PodInitializing'])
 
@@ -19,24 +27,44 @@ export const because = (message: string, cause: string | undefined): string =>
   cause ? `${message}: ${cause.slice(0, MAX_MESSAGE_LENGTH)}` : message
 
 /** Undefined when nothing is known to be wrong. */
-export async function workloadTrouble(client: KubeClient, { metadata, spec }: Workload): Promise<string | undefined> {
+export async function workloadTrouble(client: KubeClient, workload: Workload): Promise<string | undefined> {
+  const { pod, message } = await findTrouble(client, workload)
+  return pod && message ? because(`pod ${pod}`, message) : message
+}
+
+export async function findTrouble(client: KubeClient, { metadata, spec }: Workload): Promise<Trouble> {
   const labels = spec?.selector?.matchLabels
-  if (labels === undefined) return undefined
-  const { namespace = '', uid } = metadata
+  if (labels === undefined) return {}
+  const { namespace = '' } = metadata
   const labelSelector = Object.entries(labels)
     .map(([key, value]) => `${key}=${value}`)
     .join(',')
   const { items: pods } = await client.list(PODS, { namespace, labelSelector, limit: PODS_INSPECTED })
-  const troubled = pods.find(podTrouble)
-  if (troubled !== undefined) return because(`pod ${troubled.metadata.name}`, podTrouble(troubled))
-  // A pod that admission rejects, a volume that does not mount and a probe that fails show only in Events.
-  const subject = pods.length === 0 ? uid : pods.find((pod) => !isReady(pod))?.metadata.uid
-  if (subject === undefined) return undefined
-  const { items: events } = await client.list(EVENTS, {
-    namespace,
-    fieldSelector: `involvedObject.uid=${subject},type=Warning`,
-  })
-  return events.findLast(({ reason }) => reason !== 'FailedScheduling')?.message
+  if (pods.length === 0) return await lastWarning(client, metadata)
+  const pod = pods.find(podTrouble) ?? pods.find((one) => !isReady(one))
+  return pod === undefined ? {} : await findPodTrouble(client, pod)
+}
+
+export async function findPodTrouble(client: KubeClient, pod: Pod): Promise<Trouble> {
+  const message = podTrouble(pod)?.slice(0, MAX_MESSAGE_LENGTH)
+  const trouble = message === undefined ? await lastWarning(client, pod.metadata) : { reason: reasonOf(pod), message }
+  return { pod: pod.metadata.name, ...trouble }
+}
+
+/** A pod that admission rejects, a volume that does not mount and a probe that fails show only in Events. */
+async function lastWarning(client: KubeClient, { namespace = '', uid }: KubeObject['metadata']): Promise<Trouble> {
+  const fieldSelector = `involvedObject.uid=${uid},type=Warning`
+  const { items } = await client.list(EVENTS, { namespace, fieldSelector, limit: EVENTS_INSPECTED })
+  const { reason, message } = items.findLast((event) => event.reason !== 'FailedScheduling') ?? {}
+  return { reason, message: message?.slice(0, MAX_MESSAGE_LENGTH) }
+}
+
+function reasonOf(pod: Pod): string {
+  const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
+  if (scheduled?.status === 'False') return scheduled.reason ?? 'Unschedulable'
+  const reasons = containerStatusesOf(pod).map(({ state }) => (state?.waiting ?? state?.terminated)?.reason)
+  const known = reasons.find((reason) => reason && reason !== 'Completed' && !NORMAL_WAITS.has(reason))
+  return pod.status?.reason ?? known ?? 'Error'
 }
 
 const isReady = ({ status }: Pod): boolean => status?.containerStatuses?.every(({ ready }) => ready) ?? false

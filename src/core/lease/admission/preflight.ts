@@ -75,6 +75,8 @@ export function poolNotFound(name: string, usable: readonly string[], field = 'p
 function cannotServe(pool: ClusterPool, now: number): LeaseRefusal | undefined {
   const { status } = pool
   if (status === undefined || status.ready > 0) return undefined
+  // The backoff is that of the new template, and the lease can get a member of the last one that worked.
+  if (status.fallback !== undefined && status.phase !== 'Failing') return undefined
   // If the pool is failing for another cause, the lease is queued and then reports that cause.
   if (status.phase === 'Failing' && status.consecutiveFailures > 0) return refusal('pool_exhausted', pool, now)
   if (status.phase === 'Backoff' && membersOf(pool) >= poolCeiling(pool.spec))

@@ -1,5 +1,5 @@
 /**
- * Rule 2. In backoff (`now < nextAttemptAt`) only rules 1 and 5 run; Ready members keep serving.
+ * Rule 2. In backoff (`now < nextAttemptAt`) only rules 1 and 5 run, and a fallback; Ready members keep serving.
  * Demand does not shorten the wait: what just failed is most likely to fail again.
  */
 
@@ -12,11 +12,11 @@ import type { PoolFacts } from '../facts.ts'
 export const inBackoff = ({ failures, now }: PoolFacts): boolean =>
   failures.nextAttemptAt !== undefined && now < failures.nextAttemptAt
 
-export function backoffNote({ failures, now }: PoolFacts): Note {
+export function backoffNote({ failures, fallback, now }: PoolFacts): Note {
   const until = formatTimestamp(failures.nextAttemptAt ?? now)
   return {
     reason: Reason.Backoff,
-    message: `${plural(failures.consecutive, 'creation failure')} in a row: nothing is created or rolled before ${until}; last: ${failures.lastReason ?? 'unknown'}`,
+    message: `${plural(failures.consecutive, 'creation failure')} in a row: ${fallback ? 'the new template is not tried' : 'nothing is created or rolled'} before ${until}; last: ${failures.lastReason ?? 'unknown'}`,
     level: 'Warning',
   }
 }

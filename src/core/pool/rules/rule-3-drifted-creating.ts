@@ -1,6 +1,6 @@
 /**
  * Rule 3. A member that is still Creating from an outdated template is recycled at once, regardless of limit, floor or pause. This makes a
- * rollback fast, and keeps a bad template from blocking a later good one.
+ * rollback fast, and keeps a bad template from blocking a later good one. Members of a fallback are exempt.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'
@@ -14,7 +14,7 @@ export const driftedCreatingRule: PoolRule = {
   inBackoff: false,
   unseenWrites: true,
   apply(facts, draft) {
-    const drifted = remaining(facts.by.creating, draft).filter((member) => member.drifted)
+    const drifted = remaining(facts.by.creating, draft).filter((member) => member.drifted && !member.fallback)
     return recycle(drifted, () => ({ reason: 'spec_drift', cause: Reason.DriftedCreating, message: DRIFTED_CREATING }))
   },
 }

@@ -5,6 +5,8 @@
  * - total Ready, clean or drifted, stays at or above the floor.
  * - it is not the last Ready member while a surge member can still be placed or is on its way (floor 0 means "do not wait
  *   forever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first).
+ * - the new template is proven. Before that, one member goes only if the new template cannot be tried without its place.
+ * Members whose workloads do not start go before all others.
  */
 
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
@@ -12,8 +14,10 @@ import { plural } from '../../../base/plural.ts'
 import { spend } from '../budget.ts'
 import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
+import { failingIn } from '../proof.ts'
 import { recycle } from '../recycle.ts'
-import { awaitsSnapshot } from '../snapshots/room.ts'
+import { awaitsSnapshot, placesTaken } from '../snapshots/room.ts'
+import { hasTrial, missingCurrent } from '../target.ts'
 
 /** Documented log lines. */
 const DRIFTED_READY = 'Drifted Ready: rolling recycle'
@@ -25,14 +29,17 @@ export const driftedReadyRule: PoolRule = {
   unseenWrites: false,
   apply(facts, draft) {
     const ready = remaining(facts.by.ready, draft)
-    const candidates = ready.filter((member) => member.drifted && !facts.claimed.has(member.uid)).sort(oldestFirst)
+    const failing = (member: Member): number => failingIn(member, facts.now).length
+    const candidates = ready
+      .filter((member) => member.drifted && !facts.claimed.has(member.uid))
+      .sort((left, right) => failing(right) - failing(left) || oldestFirst(left, right))
     const [first] = candidates
     if (first === undefined) return {}
     // Their replacement could never become Ready.
     if (facts.unsupported.length > 0) return {}
     // The golden member is the first member of the new template, and their replacements wait for it.
     if (awaitsSnapshot(facts, draft)) return {}
-    const { allowed, hold } = decide(facts, draft, candidates.length)
+    const { allowed, hold } = decideWithProof(facts, draft, candidates.length)
     const cause = { reason: 'spec_drift', cause: Reason.DriftedReady, message: DRIFTED_READY } as const
     const { actions, notes } = recycle(candidates.slice(0, allowed), () => cause)
     const next = candidates[allowed]
@@ -40,7 +47,9 @@ export const driftedReadyRule: PoolRule = {
     return {
       actions,
       notes: [...notes, ...held],
-      wakeAt: driftInFlight(facts).map((member) => member.since + facts.options.creatingTimeoutMs),
+      wakeAt: (facts.proof.isPending ? facts.by.recycling : driftInFlight(facts)).map(
+        (member) => member.since + facts.options.creatingTimeoutMs,
+      ),
     }
   },
 }
@@ -55,6 +64,23 @@ export const isDriftRecycle = (member: Member): boolean =>
 interface Decision {
   readonly allowed: number
   readonly hold?: { readonly reason: Reason; readonly message: string; readonly level?: 'Debug' }
+}
+
+function decideWithProof(facts: PoolFacts, draft: Draft, wanted: number): Decision {
+  if (!facts.proof.isPending || facts.options.maxRecycling === 0) return decide(facts, draft, wanted)
+  if (needsPlaceForTrial(facts, draft)) return decide(facts, draft, 1)
+  const message = 'Holding drift recycle: no member of the new template is Ready with its addons started'
+  return { allowed: 0, hold: { reason: Reason.UpgradeHeld, message } }
+}
+
+function needsPlaceForTrial(facts: PoolFacts, draft: Draft): boolean {
+  const { by, options, now, fallback } = facts
+  // A place is about to come free.
+  if (draft.recycled.size > 0 || by.recycling.some(({ since }) => now - since < options.creatingTimeoutMs)) return false
+  // A fallback would take the freed room on the host again, and the pool would churn.
+  if (hasTrial(facts, draft))
+    return !fallback && by.ready.every(({ drifted }) => drifted) && by.creating.every((one) => one.unschedulable)
+  return missingCurrent(facts, draft) === 0 || placesTaken(facts, draft) >= options.ceiling
 }
 
 function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
@@ -84,7 +110,7 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
 /** Whether a replacement can be created first, in which case the last Ready member has to wait for it. */
 function mustKeepOne({ options, by, members, now }: PoolFacts, draft: Draft): boolean {
   if (options.maxSurge === 0) return false
-  const clean = remaining(by.creating, draft).filter((member) => !member.drifted)
+  const clean = remaining(by.creating, draft).filter((member) => !member.drifted || member.fallback)
   if (clean.some((member) => member.unschedulable)) return false
   // Recycling members will soon free their place under the ceiling, unless their deletion hangs.
   const going = by.recycling.filter((member) => now - member.since <= options.creatingTimeoutMs)

@@ -12,21 +12,21 @@ import type { Origin } from '../../instance/instance-status.ts'
 import type { Note } from '../../plan.ts'
 import type { PoolAction } from '../action.ts'
 import { type Draft, highestIndex, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import type { UsableTemplate } from '../observed.ts'
 import { awaitsSnapshot, placesTaken, unservedLeases } from '../snapshots/room.ts'
-import { type Target, targetOf } from '../target.ts'
+import { missingCurrent, type Target, targetOf } from '../target.ts'
 
 export const scaleUpRule: PoolRule = {
   name: 'scale-up',
   inBackoff: false,
   unseenWrites: false,
   apply(facts, draft) {
-    const target = targetOf(facts, draft)
-    const missing = target.total - target.have
+    const missing = missingCurrent(facts, draft)
     if (missing <= 0) return {}
     const limit = limits(facts, draft, missing).reduce((least, next) => (next.room < least.room ? next : least))
     const actions = creates(facts, draft, Math.max(0, Math.min(missing, limit.room)))
     const notes = actions.length < missing ? [held(limit, missing - actions.length)] : []
-    if (actions.length > 0) notes.unshift(scalingUp(target, actions.length))
+    if (actions.length > 0) notes.unshift(facts.fallback ? TRIAL : scalingUp(targetOf(facts, draft), actions.length))
     return { actions, notes, wakeAt: actions.length > 0 ? [facts.now + facts.options.creatingTimeoutMs + 1] : [] }
   },
 }
@@ -42,7 +42,7 @@ interface Limit {
 function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Limit[]] {
   const { observed, options, by, unsupported } = facts
   const taken = placesTaken(facts, draft)
-  const creating = remaining(by.creating, draft)
+  const creating = remaining(by.creating, draft).filter(({ fallback }) => !fallback)
   const known = observed.specHash.state === 'known'
   const template = known ? Reason.Unsupported : Reason.BootstrapUnreadable
   const full = creating.some((member) => member.unschedulable)
@@ -86,9 +86,16 @@ const creates = (facts: PoolFacts, draft: Draft, count: number): PoolAction[] =>
 export const restoredOrigin = ({ snapshots: { usable } }: PoolFacts): Origin | undefined =>
   usable && { restore: { from: { name: usable.name, uid: usable.uid }, settings: usable.settings } }
 
-export function createMembers(facts: PoolFacts, draft: Draft, count: number, origin: Origin | undefined): PoolAction[] {
-  const { pool, specHash } = facts.observed
-  if (specHash.state !== 'known') return []
+/** Members have the current template, unless `from` is a stored one. */
+export function createMembers(
+  facts: PoolFacts,
+  draft: Draft,
+  count: number,
+  from: Origin | UsableTemplate | undefined,
+): PoolAction[] {
+  const { pool } = facts.observed
+  const [specHash, origin] = from && 'hash' in from ? [from] : [facts.observed.specHash, from]
+  if (specHash.state === 'unreadable') return []
   const highest = highestIndex(facts, draft)
   return Array.from({ length: count }, (_unused, offset) => {
     const index = highest + 1 + offset
@@ -103,6 +110,8 @@ export function createMembers(facts: PoolFacts, draft: Draft, count: number, ori
     }
   })
 }
+
+const TRIAL: Note = { reason: Reason.ScalingUp, message: 'Creating 1 member to try the new template', level: 'Info' }
 
 const held = (limit: Limit, missing: number): Note => ({
   reason: limit.reason,

@@ -19,7 +19,9 @@ export function missingMembers(facts: PoolFacts, draft: Draft): number {
 
 /** Waiting leases for which no current member is free or on its way. */
 export function unservedLeases({ by, claimed, queueDepth }: PoolFacts, draft: Draft): number {
-  const offered = remaining([...by.ready, ...by.creating], draft).filter((one) => !one.drifted && !claimed.has(one.uid))
+  const offered = remaining([...by.ready, ...by.creating], draft).filter(
+    (one) => (!one.drifted || one.fallback) && !claimed.has(one.uid),
+  )
   return Math.max(0, queueDepth - offered.length)
 }
 

@@ -1,31 +1,90 @@
 /** Helm may wait minutes for a hook, so it runs in the background, and each check looks whether it has ended. */
 import { SECRETS } from '../../../../api/builtin/core.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
+import { describeWorkload } from '../../../../core/pool/addon-workloads.ts'
+import { refOf } from '../../../../kube/client/request-path.ts'
+import { ignoreNotFound } from '../../../../kube/get-if-present.ts'
 import type { SetupContext } from '../setup-context.ts'
 import { DONE, failed, runStep, type StepResult, waiting } from '../step-result.ts'
-import type { ChartAddon } from './installer.ts'
+import { explain, listWorkloads } from '../workloads.ts'
+import type { ChartAddon, ChartInstaller } from './installer.ts'
+
+/** Helm is done sooner with most charts, and until then its pods would look stuck. */
+const QUIET_MS = 3_000
 
 export async function applyChart(context: SetupContext, addon: ChartAddon): Promise<StepResult> {
-  const { guest, charts, request } = context
-  const [owner, key] = [`addon ${addon.name}`, `chart/${JSON.stringify(addon)}`]
+  const { guest, charts, clock } = context
+  const owner = `addon ${addon.name}`
+  const key = `chart/${addon.name}/${JSON.stringify([addon.namespace, addon.chart])}`
   if (charts === undefined) return failed(`${owner}: this operator installs no charts`)
-  const busy = waiting(`${owner}: Helm is installing its chart`)
-  // After a change of the pool, Helm may still be at work with the earlier values.
-  if ([...guest.releases.values()].some(({ state }) => state === 'waiting') && !guest.releases.has(key)) return busy
-  if (!guest.releases.has(key)) {
-    guest.releases.set(key, busy)
-    charts.install(addon, request, guest.signal).then(
-      () => guest.releases.set(key, DONE),
-      (error: unknown) => guest.releases.set(key, failed(`${owner}: ${errorMessage(error)}`)),
-    )
-  }
-  const result = guest.releases.get(key) ?? busy
-  if (result.state !== 'done' || guest.done.has(key)) return result
+  if (guest.done.has(key)) return DONE
   return await runStep(owner, async () => {
-    await declareSecrets(context, addon)
-    guest.done.add(key)
-    return DONE
+    // After a change of the spec, Helm may still be at work with the earlier values.
+    const running = [...guest.releases.values()].find(({ result }) => result.state === 'waiting')
+    const { result, startedAt } = guest.releases.get(key) ?? running ?? (await startHelm(context, charts, addon, key))
+    if (result.state === 'failed') return result
+    if (result.state === 'waiting')
+      return clock.monotonic() - startedAt < QUIET_MS ? result : await whyHelmWaits(context, addon, result.message)
+    return await afterHelm(context, addon, key)
   })
+}
+
+async function afterHelm(context: SetupContext, addon: ChartAddon, key: string): Promise<StepResult> {
+  const unready = addon.chart.wait ? await unreadyWorkload(context, addon) : undefined
+  if (unready !== undefined) return waiting(`addon ${addon.name}: ${unready}`)
+  await declareSecrets(context, addon)
+  context.guest.done.add(key)
+  return DONE
+}
+
+async function startHelm(context: SetupContext, charts: ChartInstaller, addon: ChartAddon, key: string) {
+  const { guest, request, clock } = context
+  const owner = `addon ${addon.name}`
+  const isChanged = [...guest.releases.keys()].some((other) => other.startsWith(`chart/${addon.name}/`))
+  const isInstalled = !isChanged && (await settleRelease(context, addon))
+  const run = {
+    result: isInstalled ? DONE : waiting(`${owner}: Helm is installing its chart`),
+    startedAt: clock.monotonic(),
+  }
+  guest.releases.set(key, run)
+  if (isInstalled) return run
+  charts.install(addon, request, guest.signal).then(
+    () => Object.assign(run, { result: DONE }),
+    (error: unknown) => Object.assign(run, { result: failed(`${owner}: ${errorMessage(error)}`) }),
+  )
+  return run
+}
+
+/**
+ * Returns whether an earlier operator process has installed the release. If it was interrupted, Helm would refuse the release or upgrade
+ * it, and an upgrade skips the install hooks. So its record is deleted: Helm then installs it again, and adopts the objects that exist.
+ */
+async function settleRelease(
+  { guest: { client } }: SetupContext,
+  { name, namespace = 'default' }: ChartAddon,
+): Promise<boolean> {
+  // Helm refuses such a name, and says why.
+  if (!/^[a-z0-9]([-.a-z0-9]{0,51}[a-z0-9])?$/.test(name)) return false
+  const { items } = await client.list(SECRETS, { namespace, labelSelector: `owner=helm,name=${name}` })
+  if (items.some(({ metadata }) => metadata.labels?.['status'] === 'deployed')) return true
+  for (const record of items) await ignoreNotFound(client.delete(SECRETS, refOf(record), { uid: record.metadata.uid }))
+  return false
+}
+
+/** The Job or pod of a hook does not name its release. */
+async function whyHelmWaits({ guest }: SetupContext, addon: ChartAddon, message: string): Promise<StepResult> {
+  const suspects = (await listWorkloads(guest.client)).filter(
+    (one) => one.ready < one.wanted && (one.addon === addon.name || one.isHook),
+  )
+  const [stuck] = await explain(suspects)
+  return waiting(stuck ? `${message}: ${describeWorkload(stuck)}` : message)
+}
+
+/** Like `helm --wait`, it does not wait for Jobs. */
+async function unreadyWorkload({ guest }: SetupContext, { name }: ChartAddon): Promise<string | undefined> {
+  const own = (await listWorkloads(guest.client)).filter(({ addon, kind }) => addon === name && kind !== 'Job')
+  const [first] = await explain(own.filter(({ ready, wanted }) => ready < wanted))
+  return first && describeWorkload(first)
 }
 
 /** A snapshot holds only declared Secrets. Helm's record of the release is one, and so are those of the chart. */

@@ -13,7 +13,7 @@ export interface ChartSettings {
   readonly isLocal: boolean
 }
 
-type Run = (...args: string[]) => Promise<void>
+export type Run = (...args: string[]) => Promise<void>
 /** Writes the files into a new folder, in which `run` starts Helm, and removes it afterwards. */
 export type WithHelm = <T>(
   files: Readonly<Record<string, string | Buffer>>,
@@ -21,13 +21,10 @@ export type WithHelm = <T>(
   use: (run: Run, folder: string) => Promise<T>,
 ) => Promise<T>
 
-/** Each process counts against the operator's memory limit. */
-const AT_ONCE = 4
 const LONGEST_MESSAGE = 500
 
 export function createHelm({ env }: ChartSettings): WithHelm {
-  const running = new Set<Promise<unknown>>()
-  const inFolder: WithHelm = async (files, signal, use) => {
+  return async (files, signal, use) => {
     signal.throwIfAborted()
     // The operator's pod has a read-only root and no volume, but every pod has shared memory.
     const folder = await mkdtemp(join(tmpdir(), 'kobe-helm-')).catch(() => mkdtemp('/dev/shm/kobe-helm-'))
@@ -37,13 +34,6 @@ export function createHelm({ env }: ChartSettings): WithHelm {
     } finally {
       await rm(folder, { recursive: true, force: true, maxRetries: 3 })
     }
-  }
-  return async (files, signal, use) => {
-    while (running.size >= AT_ONCE) await Promise.race(running)
-    const result = inFolder(files, signal, use)
-    const ended: Promise<unknown> = Promise.allSettled([result]).then(() => running.delete(ended))
-    running.add(ended)
-    return await result
   }
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { readChartSettings } from '../../../../config.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
+import { systemClock } from '../../../../kube/clock.ts'
 import { createChartInstaller } from './installer.ts'
 
 // Without a Helm on the PATH, nothing is ever sent.
@@ -15,7 +16,7 @@ test.each([
   [{ path: '.' }, /only `kobe up`/],
   [{ repository: 'http://localhost' }, /there is no `helm`/],
 ])('an operator says why it does not install %j', async (chart, why) => {
-  const { install } = createChartInstaller({} as KubeClient, settings)
+  const { install } = createChartInstaller({} as KubeClient, settings, systemClock)
   await expect(
     install({ name: 'a', chart }, { namespace: 'n', kubeconfig: '' }, new AbortController().signal),
   ).rejects.toThrow(why)

@@ -7,6 +7,7 @@ import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
 import type { Guest } from '../guest.ts'
 import type { SetupContext } from '../setup-context.ts'
 import { DONE, failed, type StepResult, waiting } from '../step-result.ts'
+import { attributed } from '../workloads.ts'
 import type { ManifestObject } from './parse-manifest.ts'
 
 const DEFAULT_NAMESPACE = 'default'
@@ -15,7 +16,7 @@ const INTERNAL_SERVER_ERROR = 500
 
 /** @param owner what the object belongs to, for messages: `addon cni`. */
 export async function applyObject(
-  { guest, warn, request, namespace = DEFAULT_NAMESPACE }: SetupContext,
+  { guest, warn, request, addon, namespace = DEFAULT_NAMESPACE }: SetupContext,
   owner: string,
   manifest: ManifestObject,
 ): Promise<StepResult> {
@@ -29,7 +30,7 @@ export async function applyObject(
       )
     return waiting(`${owner}: ${position}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
   }
-  const object = placed(manifest, type, namespace)
+  const object = attributed(placed(manifest, type, namespace), type, addon)
   const where = `${owner}: ${position} (${kind} ${nameOf(object)})`
   try {
     const onWarning = (text: string): void => warn(`${where}: ${text}`)

@@ -1,0 +1,143 @@
+/**
+ * Finds the workloads of a member that have not started, and the addon that each belongs to. Both are read from the member, so the
+ * result is the same after a restart of the operator and in a member that was restored from a snapshot.
+ */
+import { DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS } from '../../../api/builtin/apps.ts'
+import { JOBS } from '../../../api/builtin/batch.ts'
+import { PODS } from '../../../api/builtin/pod.ts'
+import type { DraftObject, KubeObject, ResourceType } from '../../../api/resource.ts'
+import type { UnstartedWorkload, Workloads } from '../../../api/v1alpha1/cluster-instance.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import type { Clock } from '../../../kube/clock.ts'
+import { KubeError } from '../../../kube/errors.ts'
+import { findPodTrouble, findTrouble, type Trouble } from './workload-trouble.ts'
+
+/** The most that is read from one member. The client limits the bytes and the time of each response. */
+const MOST = { perPage: 100, pages: 10, explained: 5, recorded: 100, ms: 15_000 }
+/** A container that crashes at once is ready for a moment after each restart. */
+const STEADY_MS = 3_000
+const HELM_RELEASE = 'meta.helm.sh/release-name'
+
+export interface Workload {
+  /** Such as `Deployment shop/web`. */
+  readonly name: string
+  readonly kind: string
+  readonly addon: string | undefined
+  /** It is a hook of a chart. */
+  readonly isHook: boolean
+  /** Pods that are ready, or have succeeded. */
+  readonly ready: number
+  readonly wanted: number
+  readonly trouble: () => Promise<Trouble>
+}
+
+type Progress = readonly [ready: number | undefined, wanted: number | undefined]
+
+function kind<T extends KubeObject>(
+  type: ResourceType<T>,
+  progress: (object: T) => Progress,
+  trouble: (client: KubeClient, object: T) => Promise<Trouble>,
+) {
+  const toWorkload = (client: KubeClient, object: T): Workload => {
+    const { namespace, name, annotations } = object.metadata
+    const [ready = 0, wanted = 1] = progress(object)
+    const addon = annotations?.[Annotation.addon] ?? annotations?.[HELM_RELEASE]
+    const subject = {
+      name: `${type.kind} ${namespace}/${name}`,
+      kind: type.kind,
+      addon,
+      isHook: annotations?.['helm.sh/hook'] !== undefined,
+    }
+    return { ...subject, ready, wanted, trouble: () => trouble(client, object) }
+  }
+  async function list(client: KubeClient, signal: AbortSignal): Promise<Workload[]> {
+    const found: Workload[] = []
+    let next: string | undefined
+    for (let page = 0; page < MOST.pages; page += 1) {
+      const result = await client.list(type, omitUndefined({ limit: MOST.perPage, continue: next, signal }))
+      const own = result.items.filter(({ metadata }) => !metadata.ownerReferences?.some((owner) => owner.controller))
+      found.push(...own.map((object) => toWorkload(client, object)))
+      next = result.continue
+      if (!next) return found
+    }
+    throw new KubeError('BadRequest', `it has more than ${MOST.pages * MOST.perPage} ${type.plural}`)
+  }
+  return { type, list }
+}
+
+const KINDS = [
+  kind(
+    DEPLOYMENTS,
+    ({ spec, status }) => [status?.readyReplicas, spec?.replicas],
+    async (client, deployment) => {
+      const { reason, message } = deployment.status?.conditions?.find(({ type }) => type === 'ReplicaFailure') ?? {}
+      return reason ? { reason, message } : await findTrouble(client, deployment)
+    },
+  ),
+  kind(STATEFUL_SETS, ({ spec, status }) => [status?.readyReplicas, spec?.replicas], findTrouble),
+  // Its counts are 0 until its controller has seen it.
+  kind(
+    DAEMON_SETS,
+    ({ status }) => [status?.numberReady, status?.observedGeneration ? status.desiredNumberScheduled : 1],
+    findTrouble,
+  ),
+  kind(JOBS, ({ spec, status }) => [status?.succeeded || status?.ready, spec?.suspend ? 0 : 1], findTrouble),
+  kind(
+    PODS,
+    ({ status }) => {
+      const isReady = status?.conditions?.some(({ type, status: holds }) => type === 'Ready' && holds === 'True')
+      return [isReady || status?.phase === 'Succeeded' ? 1 : 0, 1]
+    },
+    findPodTrouble,
+  ),
+]
+
+/** Marks a workload with its addon, as Helm marks those of a release. */
+export function attributed(object: DraftObject, type: ResourceType, addon: string | undefined): DraftObject {
+  const isWorkload = KINDS.some(({ type: { group, kind } }) => group === type.group && kind === type.kind)
+  if (addon === undefined || !isWorkload) return object
+  const annotations = { ...object.metadata.annotations, [Annotation.addon]: addon }
+  return { ...object, metadata: { ...object.metadata, annotations } }
+}
+
+/** Without the objects that a controller owns. @throws KubeError */
+export async function listWorkloads(client: KubeClient): Promise<Workload[]> {
+  const signal = AbortSignal.timeout(MOST.ms)
+  try {
+    return (await Promise.all(KINDS.map(({ list }) => list(client, signal)))).flat()
+  } catch (error) {
+    throw signal.aborted ? new KubeError('Timeout', `listing them took over ${MOST.ms / 1000} s`) : error
+  }
+}
+
+/** Looks up why the first few do not start, and returns those with a known cause first. @throws KubeError */
+export async function explain(workloads: readonly Workload[]): Promise<UnstartedWorkload[]> {
+  const explained = await Promise.all(
+    workloads.slice(0, MOST.recorded).map(async ({ name, addon, trouble }, place) => {
+      const { pod, reason, message } = place < MOST.explained ? await trouble() : ({} as Trouble)
+      return omitUndefined<UnstartedWorkload>({ workload: name, addon, pod, reason: reason || undefined, message })
+    }),
+  )
+  return explained.sort((left, right) => Number(!left.reason) - Number(!right.reason))
+}
+
+/** Returns undefined while it is too early to tell. @throws KubeError */
+export type StartWatch = (client: KubeClient) => Promise<Workloads | undefined>
+
+/** A workload has started once it has had a ready pod at every look for a few seconds. */
+export function createStartWatch(clock: Clock): StartWatch {
+  let firstLook: number | undefined
+  let readySince = new Map<string, number>()
+  return async (client) => {
+    const workloads = (await listWorkloads(client)).filter(({ wanted }) => wanted > 0)
+    const now = clock.monotonic()
+    firstLook ??= now
+    const running = workloads.filter(({ ready }) => ready > 0)
+    readySince = new Map(running.map(({ name }) => [name, readySince.get(name) ?? now]))
+    if (workloads.length > 0 && now - firstLook < STEADY_MS) return undefined
+    const pending = workloads.filter(({ name }) => now - (readySince.get(name) ?? now) < STEADY_MS)
+    return { notStarted: await explain(pending.sort((left, right) => Number(!left.addon) - Number(!right.addon))) }
+  }
+}

@@ -1,0 +1,58 @@
+/** Reports addons whose workloads do not start in the members of the current template. */
+import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { Note } from '../plan.ts'
+import { awaitedWorkloads, describeWorkload, holdsForAddons } from './addon-workloads.ts'
+import type { PoolFacts } from './facts.ts'
+import type { Member } from './member.ts'
+import { isFailing } from './proof.ts'
+
+interface FailingWorkload {
+  readonly member: Member
+  readonly workload: UnstartedWorkload
+}
+
+/** The members of the current template that are not leased and have been checked. */
+const checked = ({ by }: PoolFacts): Member[] =>
+  [...by.ready, ...by.creating].filter(({ drifted, fallback, workloads }) => !drifted && !fallback && workloads)
+
+/** Excused workloads hold no upgrade, but leases still lack them, so they are reported after the others. */
+export function failingWorkload(facts: PoolFacts): FailingWorkload | undefined {
+  const { observed, proof, now } = facts
+  const failing = checked(facts).flatMap((member) =>
+    awaitedWorkloads(observed.pool.spec, member.workloads)
+      .filter((workload) => isFailing(member, workload, now))
+      .map((workload) => ({ member, workload })),
+  )
+  return failing.find(({ workload }) => !proof.excused.includes(workload.workload)) ?? failing[0]
+}
+
+const isHeld = ({ proof, by, fallback }: PoolFacts): boolean =>
+  proof.isPending && (fallback !== undefined || by.ready.some(({ drifted }) => drifted))
+
+export function addonNotStarted(facts: PoolFacts): Note | undefined {
+  const cause = causeOf(facts)
+  if (cause === undefined) return undefined
+  const held = isHeld(facts) ? '; the upgrade is held' : ''
+  const message = `${cause.text}${held}; if that is expected, set holdUpgrade: false on ${cause.addon}`
+  return { reason: Reason.AddonNotStarted, message, level: 'Warning' }
+}
+
+function causeOf(facts: PoolFacts): { readonly text: string; readonly addon: string } | undefined {
+  const { member, workload } = failingWorkload(facts) ?? {}
+  if (member && workload)
+    return { text: `${member.name}: addon ${workload.addon}: ${describeWorkload(workload)}`, addon: 'that addon' }
+  const unread = facts.proof.isPending ? checked(facts).find(({ workloads }) => workloads?.error) : undefined
+  if (unread === undefined || !holdsForAddons(facts.observed.pool.spec)) return undefined
+  return { text: `${unread.name}: its workloads cannot be read: ${unread.workloads?.error}`, addon: 'every addon' }
+}
+
+export function addonsStarting(facts: PoolFacts): Note | undefined {
+  const { spec } = facts.observed.pool
+  const [starting] = checked(facts).flatMap(({ name, workloads }) =>
+    awaitedWorkloads(spec, workloads, facts.proof.excused).map((workload) => ({ name, ...workload })),
+  )
+  if (starting === undefined || !isHeld(facts)) return undefined
+  const message = `the upgrade waits until ${starting.workload} of addon ${starting.addon} has started in ${starting.name}`
+  return { reason: Reason.AddonsStarting, message, level: 'Info' }
+}

@@ -1,0 +1,29 @@
+/** Which workloads of a member's addons an upgrade waits for. The pool, instance and lease planners share these rules. */
+import type { UnstartedWorkload, Workloads } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
+
+export const holdsForAddons = ({ addons }: PoolSpec): boolean => addons.some(({ holdUpgrade }) => holdUpgrade !== false)
+
+export const hasFallback = ({ upgradePolicy }: PoolSpec): boolean => upgradePolicy?.fallback === 'LastWorking'
+
+/** Whether the pool, as it last reported, waits for the addons of its current template to start for the first time. */
+export const awaitsAddons = ({ spec, status }: ClusterPool): boolean =>
+  holdsForAddons(spec) && (status?.workingSpecHash === undefined || status.workingSpecHash !== status.currentSpecHash)
+
+/** The workloads that have not started, without those of addons that opted out and those that are `excused`. */
+export function awaitedWorkloads(
+  { addons }: PoolSpec,
+  workloads: Workloads | undefined,
+  excused: readonly string[] = [],
+): UnstartedWorkload[] {
+  const holds = (name: string | undefined) => addons.some((addon) => addon.name === name && addon.holdUpgrade !== false)
+  return (workloads?.notStarted ?? []).filter(({ addon, workload }) => holds(addon) && !excused.includes(workload))
+}
+
+/** False for workloads that were never read. */
+export const haveStarted = (spec: PoolSpec, workloads: Workloads | undefined, excused?: readonly string[]): boolean =>
+  workloads !== undefined && workloads.error === undefined && awaitedWorkloads(spec, workloads, excused).length === 0
+
+/** Such as `Deployment shop/web has not started: pod web-1: ImagePullBackOff: ...`. */
+export const describeWorkload = ({ workload, pod, message }: UnstartedWorkload): string =>
+  [`${workload} has not started`, pod && `pod ${pod}`, message ?? (pod && 'not ready')].filter(Boolean).join(': ')

@@ -1,0 +1,95 @@
+/**
+ * `upgradePolicy.fallback: LastWorking`. While the current template is not proven, the pool is refilled from the last one that was, and
+ * one extra member tries the current one. Members of the old template are exempt from rules 2 to 4, and have a failure count and a
+ * backoff of their own. The executor stores a template when it is proven, so the fallback survives a restart.
+ */
+import { plural } from '../../base/plural.ts'
+import type { PoolAction } from './action.ts'
+import { hasFallback } from './addon-workloads.ts'
+import type { PoolFacts, PoolRule } from './facts.ts'
+import { accountFailures, type FailureAccount } from './failures.ts'
+import type { Member } from './member.ts'
+import type { PoolObserved, UsableTemplate } from './observed.ts'
+import type { Proof } from './proof.ts'
+import type { PoolOptions } from './resolve-options.ts'
+
+export interface Fallback {
+  readonly template: UsableTemplate
+  readonly failures: FailureAccount
+}
+
+/** Returns the template to refill from, or undefined if the pool does not fall back now. */
+export function fallbackTemplate(
+  { pool, lastWorking, specHash }: PoolObserved,
+  proof: Proof,
+): UsableTemplate | undefined {
+  if (!hasFallback(pool.spec) || !proof.isPending || lastWorking?.state !== 'usable') return undefined
+  return specHash.state === 'known' && specHash.hash === lastWorking.hash ? undefined : lastWorking
+}
+
+/** A member whose first stamp was lost has no template yet. It gets the old one, so that there is never a second trial. */
+export function markFallback(
+  members: readonly Member[],
+  { instances }: PoolObserved,
+  { hash }: UsableTemplate,
+): Member[] {
+  const bare = new Set(instances.flatMap(({ metadata, status }) => (status?.createdWith ? [] : metadata.uid)))
+  return members.map((member) => {
+    if (member.bucket === 'creating' && member.specHash === undefined && bare.has(member.uid))
+      return { ...member, fallback: true, drifted: true, needsStamp: true }
+    return member.specHash === hash ? { ...member, fallback: true } : member
+  })
+}
+
+export function gatherFallback(
+  { pool }: PoolObserved,
+  template: UsableTemplate,
+  {
+    members,
+    options,
+    now,
+  }: { readonly members: readonly Member[]; readonly options: PoolOptions; readonly now: number },
+): Fallback {
+  const before = pool.status?.fallback
+  const failures = accountFailures({
+    status: before && { ...before, currentSpecHash: before.specHash },
+    members: members.filter(({ fallback }) => fallback).map((member) => ({ ...member, drifted: false })),
+    specHash: { state: 'known', hash: template.hash, version: template.version },
+    options,
+    now,
+  })
+  return { template, failures }
+}
+
+/** Keeps the stored template in step with the proof. */
+export const storeTemplateRule: PoolRule = {
+  name: 'store-template',
+  inBackoff: true,
+  unseenWrites: true,
+  apply: (facts) => ({ actions: storeActions(facts) }),
+}
+
+function storeActions({ observed: { pool, specHash, lastWorking }, proof }: PoolFacts): PoolAction[] {
+  if (!hasFallback(pool.spec)) return lastWorking === undefined ? [] : [{ kind: 'DeleteWorkingTemplate' }]
+  if (proof.isPending || specHash.state !== 'known') return []
+  const isStored = lastWorking?.state === 'usable' && lastWorking.hash === specHash.hash
+  return isStored ? [] : [{ kind: 'StoreWorkingTemplate', specHash: specHash.hash }]
+}
+
+/** What the fallback does about a current template that is not proven, or undefined if there is nothing to say. */
+export function fallbackState({ fallback, observed, proof }: PoolFacts): { text: string; fails: boolean } | undefined {
+  if (!hasFallback(observed.pool.spec) || !proof.isPending) return undefined
+  const cannot = (why: string) => ({ text: `the last template that worked cannot be built: ${why}`, fails: true })
+  if (fallback !== undefined) {
+    const { consecutive, lastReason } = fallback.failures
+    if (consecutive > 0) return cannot(`${lastReason} (${plural(consecutive, 'failure')} in a row)`)
+    return { text: 'meanwhile the pool is refilled from the last template that worked', fails: false }
+  }
+  const { lastWorking } = observed
+  if (lastWorking?.state === 'unusable') return cannot(lastWorking.message)
+  const text =
+    lastWorking === undefined
+      ? 'there is no fallback, because no working template is stored'
+      : 'there is no fallback, because the stored template is the current one'
+  return { text, fails: false }
+}

@@ -1,0 +1,39 @@
+/** Creates members from the last template that worked. It runs after rule 6, so the member that tries the new template gets its place first. */
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { plural } from '../../../base/plural.ts'
+import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { missingMembers, placesTaken } from '../snapshots/room.ts'
+import { hasTrial } from '../target.ts'
+import { createMembers } from './rule-6-scale-up.ts'
+
+export const fallbackRule: PoolRule = {
+  name: 'fallback',
+  inBackoff: true,
+  unseenWrites: false,
+  apply(facts, draft) {
+    const { fallback, now, options } = facts
+    if (fallback === undefined) return {}
+    const { nextAttemptAt = now } = fallback.failures
+    if (now < nextAttemptAt) return { wakeAt: [nextAttemptAt] }
+    const count = Math.min(missingMembers(facts, draft), roomFor(facts, draft))
+    if (count <= 0) return {}
+    const message = `Creating ${plural(count, 'member')} from the last template that worked (${fallback.template.hash})`
+    return {
+      actions: createMembers(facts, draft, count, fallback.template),
+      notes: [{ reason: Reason.FallingBack, message, level: 'Info' }],
+      wakeAt: [now + options.creatingTimeoutMs + 1],
+    }
+  },
+}
+
+/** The trial counts against the ceiling only. It may hang for minutes, or ask for more than the host has. */
+function roomFor(facts: PoolFacts, draft: Draft): number {
+  const { by, options, queueDepth } = facts
+  const creating = remaining(by.creating, draft).filter(({ fallback }) => fallback)
+  if (creating.some(({ unschedulable }) => unschedulable)) return 0
+  const created = draft.actions.filter((action) => action.kind === 'CreateInstance' && !action.origin?.golden).length
+  // During its backoff the trial keeps its place, unless a lease needs it. Otherwise each attempt would cost an old member.
+  const reserved = created === 0 && !hasTrial(facts, draft) && queueDepth === 0 ? 1 : 0
+  const free = options.ceiling - placesTaken(facts, draft) - created - reserved
+  return Math.min(free, options.maxConcurrentCreates - creating.length)
+}

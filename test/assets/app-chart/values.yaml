@@ -1,0 +1,3 @@
+image: app:1
+# The annotations that script a simulated pod.
+podAnnotations: {}
