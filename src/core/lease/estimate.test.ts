@@ -81,8 +81,15 @@ describe('estimateWait', () => {
     })
   })
 
-  it('is at least a second for a creation that takes longer than others did', () => {
-    expect(estimate(1, { creations, instances: [creating(-100)] })?.seconds).toBe(1)
+  it('is at least a second for a creation that takes a little longer than others did', () => {
+    expect(estimate(1, { creations, instances: [creating(-18)] })?.seconds).toBe(1)
+  })
+
+  it('is dropped for the leases that depend on an overdue member', () => {
+    const situation = { creations, instances: [creating(-19)], leases: [held(-10, 1800)] }
+    expect(estimate(1, situation)).toBeUndefined()
+    const withAnother = { ...situation, instances: [creating(-19), creating(-5)] }
+    expect([1, 2].map((place) => estimate(place, withAnother)?.seconds)).toEqual([10, undefined])
   })
 
   it('returns no estimate without measurements or expected clusters', () => {

@@ -60,14 +60,17 @@ export function outlookOf({ instances: all, leases, times, now }: OutlookInput):
   const createMs = mean(times.creations)
   const bound = leases.filter((lease) => phaseOf(lease) === 'Bound')
   const creating = instances.filter(({ status }) => (status?.phase ?? 'Creating') === 'Creating')
-  const arriving = createMs === undefined ? [] : creating.flatMap((instance) => readyAt(instance, createMs, now))
+  const expected = createMs === undefined ? [] : creating.flatMap((instance) => readyAt(instance, createMs))
+  const arriving = expected.filter((at) => now - at <= graceMs(createMs)).map((at) => Math.max(now, at))
+  // An overdue member may be Ready at any moment or never, so nothing can be said about the leases that wait for it or behind it.
+  const isOverdue = arriving.length < expected.length
   const replaced = instances.filter((instance) => isReplacementDue(instance, now))
   const replacements = createMs === undefined ? [] : replaced.map(() => now + createMs)
   const ending = bound.flatMap((lease) => endsAt(lease, times, now).map((at) => at + (createMs ?? 0)))
   const holdMs = mean(times.holds) ?? mean(bound.flatMap(wholeLife))
   return omitUndefined({
-    places: [...arriving, ...replacements, ...ending].sort((a, b) => a - b),
-    roundMs: holdMs === undefined ? undefined : holdMs + (createMs ?? 0),
+    places: [...arriving, ...replacements, ...(isOverdue ? [] : ending)].sort((a, b) => a - b),
+    roundMs: holdMs === undefined || isOverdue ? undefined : holdMs + (createMs ?? 0),
     basis: {
       creations: measure(times.creations),
       holds: measure(times.holds),
@@ -125,9 +128,12 @@ function isReplacementDue(instance: ClusterInstance, now: number): boolean {
   return isLeaving && now - (parseTimestamp(status?.stateSince) ?? now) < LONGEST_RECYCLING_MS
 }
 
-function readyAt({ metadata }: ClusterInstance, createMs: number, now: number): number[] {
+/** How much longer than the mean a creation may take before it is overdue. Timestamps have whole seconds. */
+const graceMs = (createMs = 0): number => Math.max(2_000, createMs / 4)
+
+function readyAt({ metadata }: ClusterInstance, createMs: number): number[] {
   const created = parseTimestamp(metadata.creationTimestamp)
-  return created === undefined ? [] : [Math.max(now, created + createMs)]
+  return created === undefined ? [] : [created + createMs]
 }
 
 /** The expected end, based on past leases that reached the same age, capped at the expiry. */
