@@ -1,4 +1,4 @@
-# The Kobe operator and CLI. BASE needs Node.js 24, npm and a shell, and for charts as addons also Helm or apk.
+# The Kobe operator and CLI. BASE needs Node.js 24, npm and a shell, and for charts as addons also Helm or wget.
 ARG BASE=node:24-alpine
 
 FROM ${BASE} AS build
@@ -9,7 +9,17 @@ COPY . .
 RUN node scripts/build.ts
 
 FROM ${BASE} AS runtime
-RUN if ! command -v helm && command -v apk; then apk add --no-cache helm; fi
+# The version that the tests use.
+ARG HELM_VERSION=4.1.4
+RUN if ! command -v helm && command -v wget; then \
+      platform="linux-$(node -p 'process.arch.replace("x64", "amd64")')" \
+   && archive="helm-v${HELM_VERSION}-${platform}.tar.gz" \
+   && cd /tmp \
+   && wget -q "https://get.helm.sh/${archive}" "https://get.helm.sh/${archive}.sha256sum" \
+   && sha256sum -c "${archive}.sha256sum" \
+   && tar -xzf "${archive}" \
+   && cp "${platform}/helm" /usr/local/bin/helm; \
+    fi
 COPY package.json LICENSE NOTICE /opt/kobe/
 COPY bin /opt/kobe/bin
 COPY --from=build /build/dist /opt/kobe/dist

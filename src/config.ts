@@ -132,6 +132,7 @@ export function readChartSettings(env: Variables, isLocal: boolean) {
   const passed = Object.entries(env).filter(([name]) => /^(PATH|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR))$/i.test(name))
   return {
     env: Object.fromEntries(passed),
+    extraCas: env['NODE_EXTRA_CA_CERTS'],
     hosts: env['KOBE_CHART_HOSTS']?.toLowerCase().match(/[^\s,]+/g) ?? [],
     isLocal,
   }

@@ -11,6 +11,7 @@ import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
 import { ensureEnvtestSuites, envtestSuitesDir } from './controller-runtime.ts'
+import { ensureTool, helm3Path } from './install-tools.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
@@ -61,6 +62,10 @@ export const TOOLS = {
   kubectl: {
     whyMissing: () => unless(existsSync(join(ROOT, '.cache', 'tools', 'kubectl')), '`npm test` fetches it'),
     fetch: () => ensureKubectl(ROOT),
+  },
+  helm3: {
+    whyMissing: () => unless(existsSync(helm3Path()), '`npm run e2e -- pools/helm` fetches it'),
+    fetch: () => ensureTool('helm'),
   },
   /** A real kube-apiserver and etcd. */
   kubernetes: { whyMissing: () => unless(assetsDir(), '`npm run assets` fetches it'), fetch: ensureKubernetes },

@@ -21,7 +21,7 @@ function unpackNode(files: string): void {
   if (typeof containers !== 'string') throw new Error(`${containers.skipped}. Name a base image with --base`)
   unpackBusybox(join(containers, 'bin', 'busybox'), files)
   copyInto(files, process.execPath, '/usr/local/bin/node')
-  // This base has no apk, from which the Dockerfile gets Helm.
+  // The Dockerfile would download Helm, and this base is for machines that cannot.
   const tools = ensureKubectl(join(import.meta.dirname, '..', '..'))
   if ('helm' in tools && existsSync(tools.helm)) copyInto(files, tools.helm, '/usr/local/bin/helm')
   const libraries = output('ldd', process.execPath).match(/\/\S+/g) ?? []

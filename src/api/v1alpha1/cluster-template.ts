@@ -151,11 +151,17 @@ const ChartSchema = withRules(
     ),
     secretRef: optional(
       name(
-        "A Secret in the pool's namespace with the repository's `username` and `password`, its `ca.crt`, or all three.",
+        "A Secret in the pool's namespace with the repository's login, its `ca.crt`, or both. The login is `username` and `password`, or `.dockerconfigjson`.",
       ),
     ),
     path: optional(name('Under `kobe up`: the folder or archive of a chart, relative to where Kobe was started.')),
-    values: optional(anyObject('Values, as in a values file. Holders of leases can read them.')),
+    valuesFile: optional(name('Under `kobe up`: a values file, relative to where Kobe was started.')),
+    valuesYaml: optional(
+      text(
+        'The text of a values file; wins over `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.',
+      ),
+    ),
+    values: optional(anyObject('Values; they win over `valuesYaml`. Holders of leases can read all values.')),
     wait: optional(flag("A member is Ready only when all pods of the release's workloads are. Default: false.")),
   }),
   [

@@ -3,14 +3,11 @@ import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { held } from '../../backend-parts/pods/causes.ts'
 import { type HostMember, MemberProblemError } from '../../backend-parts/pods/member.ts'
-import { isRecord } from '../../base/is-record.ts'
+import { canonicalHost, dockerLogin } from '../../kube/docker-login.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import { type K3sInput, mirrorsOf, settingsOf } from './render/input.ts'
 import { REGISTRIES_DIR } from './render/volumes.ts'
-
-/** containerd looks up a login by the host that it connects to. */
-const canonicalHost = (host: string): string => host.replace(/^(index\.)?docker\.io$/, 'registry-1.docker.io')
 
 /** Returns the files by name. @throws MemberProblemError if a Secret is missing or has nothing to offer */
 export async function registryFiles(member: HostMember, input: K3sInput): Promise<Record<string, string>> {
@@ -38,18 +35,5 @@ async function readRegistry({ host: { client, name: namespace } }: HostMember, h
 function loginOf(secret: Secret | undefined, host: string): object | undefined {
   const [username, password] = [secretText(secret, 'username'), secretText(secret, 'password')]
   if (username !== undefined && password !== undefined) return { username, password }
-  const hostOf = (key: string): string => canonicalHost(key.replace(/^https?:\/\//, '').replace(/\/.*/, ''))
-  const entry = Object.entries(dockerLogins(secret)).find(([key]) => hostOf(key) === canonicalHost(host))?.[1]
-  if (!isRecord(entry)) return undefined
-  if (entry['username'] && entry['password']) return { username: entry['username'], password: entry['password'] }
-  return entry['auth'] ? { auth: entry['auth'] } : undefined
-}
-
-function dockerLogins(secret: Secret | undefined): object {
-  try {
-    return JSON.parse(secretText(secret, '.dockerconfigjson') ?? '{}').auths ?? {}
-  } catch {
-    // The parser's message would quote the password. The caller reports that there is no login.
-    return {}
-  }
+  return dockerLogin(secretText(secret, '.dockerconfigjson'), host)
 }

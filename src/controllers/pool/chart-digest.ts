@@ -1,41 +1,134 @@
-/** The content of a local chart, as a part of the spec hash. */
+/** The files of a local chart. The spec hash covers exactly those that are given to Helm. */
 import { hash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  type Stats,
+  statSync,
+} from 'node:fs'
 import { basename, join } from 'node:path'
 import { LRUCache } from 'lru-cache'
+import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
+import { parseHelmIgnore } from './helm-ignore.ts'
 
 /** How often a pool looks at its local charts. An edit should be known before a `kobe lease --fresh` that follows it has started. */
 export const CHART_POLL_MS = 200
 /** The files are read on the operator's only thread. Helm stores a whole release in 1 MiB. */
 const MOST = { files: 5_000, bytes: 20 * 2 ** 20 }
 
-/** Helm stores every file of a chart in the release, where the holder can read it, and Kobe's state directory holds its credentials. */
-export const belongsToChart = (path: string): boolean =>
-  basename(path) !== '.git' && !existsSync(join(path, 'host.kubeconfig'))
+/** Helm stores every file of a chart in the release, where the next holder can read it. So Kobe's credentials are left out. */
+const isPrivateFolder = (path: string): boolean =>
+  /[\\/]\.config[\\/]kobe$/.test(path) || existsSync(join(path, 'host.kubeconfig'))
+/** The kubeconfig of a lease, or a file of `kobe save`. */
+const CREDENTIALS = /^kobe-cluster \d+ \d+ |\bserver"?: *["']?https?:\/\/\S+\/connect\/lease-[0-9a-f]{8}/
+const CREDENTIALS_WITHIN_BYTES = 2 ** 20
+/** What exists for a moment while Kobe or kubectl writes such a file. */
+const isTransient = (path: string, { size }: Stats): boolean =>
+  /\.[0-9a-f]{8}\.tmp$/.test(path) || (size === 0 && path.endsWith('.lock'))
 
-/** The function throws if the chart cannot be read. */
-export function createChartDigests(): (path: string) => string {
-  const known = new LRUCache<string, string>({ max: 4 * MOST.files })
-  return (path) => digestOf(path, known)
+export const localPathsOf = ({ chart }: Addon): string[] => [chart?.path ?? [], chart?.valuesFile ?? []].flat()
+
+export interface LocalCharts {
+  /** The digest of each file, by its path within the chart. A single file, such as an archive, has the path ''. */
+  filesOf(path: string): Map<string, string>
+  digestOf(path: string): string
+  /** The digest under version 1 of the spec hash, which left out all hidden files and did not read `.helmignore`. */
+  formerDigestOf(path: string): string
 }
 
-function digestOf(root: string, known: LRUCache<string, string>): string {
-  if (statSync(root).isDirectory() && !existsSync(join(root, 'Chart.yaml'))) throw new Error('it has no Chart.yaml')
+/** Each function throws if the chart cannot be read. */
+export function createLocalCharts(): LocalCharts {
+  const known = new LRUCache<string, { readonly isPrivate: boolean; digest?: string }>({ max: 4 * MOST.files })
+  const entryOf = (path: string, { ino, ctimeMs, size }: Stats) => {
+    const version = `${path} ${ino} ${ctimeMs} ${size}`
+    const entry = known.get(version) ?? { isPrivate: CREDENTIALS.test(headOf(path, size)) }
+    known.set(version, entry)
+    return entry
+  }
+  const files: Files = {
+    isPrivate: (path, stats) => isTransient(path, stats) || entryOf(path, stats).isPrivate,
+    digest(path, stats) {
+      const entry = entryOf(path, stats)
+      entry.digest ??= hash('sha256', readFileSync(path))
+      return entry.digest
+    },
+  }
+  return {
+    filesOf: (path) => filesOf(path, files),
+    digestOf: (path) => hash('sha256', JSON.stringify([...filesOf(path, files)])),
+    formerDigestOf: (path) => formerDigestOf(path, files),
+  }
+}
+
+interface Files {
+  isPrivate(path: string, stats: Stats): boolean
+  digest(path: string, stats: Stats): string
+}
+
+function headOf(path: string, size: number): string {
+  const head = Buffer.alloc(Math.min(size, CREDENTIALS_WITHIN_BYTES))
+  const file = openSync(path, 'r')
+  try {
+    return head.toString('latin1', 0, readSync(file, head))
+  } finally {
+    closeSync(file)
+  }
+}
+
+function createLimit(): (stats: Stats) => void {
   const left = { ...MOST }
-  const contentOf = (path: string): unknown => {
-    const stats = statSync(path)
-    left.bytes -= stats.size
+  return ({ size }) => {
+    left.bytes -= size
     if (--left.files < 0 || left.bytes < 0)
       throw new Error(`it has more than ${MOST.files} files or ${MOST.bytes} bytes`)
-    if (!stats.isDirectory()) {
-      const version = `${path} ${stats.ino} ${stats.ctimeMs} ${stats.size}`
-      if (stats.isFile() && !known.has(version)) known.set(version, hash('sha256', readFileSync(path)))
-      return known.get(version)
-    }
-    // The files of Git and of editors must not roll the pool.
-    const names = readdirSync(path).filter((name) => !name.startsWith('.') || name === '.helmignore')
-    return names
-      .filter((name) => belongsToChart(join(path, name)))
+  }
+}
+
+function filesOf(root: string, files: Files): Map<string, string> {
+  const [found, count, rootStats] = [new Map<string, string>(), createLimit(), statSync(root)]
+  const add = (name: string, path: string, stats: Stats): void => {
+    if (!stats.isFile()) throw new Error(`${path} is not a regular file`)
+    if (name !== '' && files.isPrivate(path, stats)) return
+    count(stats)
+    found.set(name, files.digest(path, stats))
+  }
+  if (!rootStats.isDirectory()) {
+    add('', root, rootStats)
+    return found
+  }
+  if (!existsSync(join(root, 'Chart.yaml'))) throw new Error('it has no Chart.yaml')
+  const rules = join(root, '.helmignore')
+  const isIgnored = parseHelmIgnore(existsSync(rules) ? readFileSync(rules, 'utf8') : '')
+  const visit = (name: string): void => {
+    const path = join(root, name)
+    // A file may be removed after it was listed. A dangling link stays, and is reported.
+    const stats = statSync(path, { throwIfNoEntry: false }) ?? lstatSync(path, { throwIfNoEntry: false })
+    if (stats === undefined || isIgnored(name, stats.isDirectory()) || basename(name) === '.git') return
+    const enter = stats.isDirectory() ? addFolder : add
+    enter(name, path, stats)
+  }
+  const addFolder = (name: string, path: string, stats: Stats): void => {
+    if (isPrivateFolder(path)) return
+    count(stats)
+    for (const child of readdirSync(path).sort()) visit(`${name}/${child}`)
+  }
+  for (const name of readdirSync(root).sort()) visit(name)
+  return found
+}
+
+function formerDigestOf(root: string, files: Files): string {
+  const count = createLimit()
+  const contentOf = (path: string): unknown => {
+    const stats = statSync(path)
+    count(stats)
+    if (!stats.isDirectory()) return stats.isFile() ? files.digest(path, stats) : undefined
+    return readdirSync(path)
+      .filter((name) => (!name.startsWith('.') || name === '.helmignore') && !isPrivateFolder(join(path, name)))
       .sort()
       .map((name) => [name, contentOf(join(path, name))])
   }

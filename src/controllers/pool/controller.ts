@@ -15,7 +15,7 @@ import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
-import { CHART_POLL_MS } from './chart-digest.ts'
+import { CHART_POLL_MS, localPathsOf } from './chart-digest.ts'
 import { executePool } from './execute.ts'
 import { observePool } from './observe.ts'
 import { createFailingAddonGauge, observePoolMetrics } from './pool-metrics.ts'
@@ -69,7 +69,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     nextPass.set(key, began + pauseAfter(deps.clock.monotonic() - began))
     await executePool({ deps, expectations, observed, now }, plan)
     const wait = expectations.waitMs(key)
-    const poll = observed.pool.spec.addons.some(({ chart }) => chart?.path) ? CHART_POLL_MS : undefined
+    const poll = observed.pool.spec.addons.some((addon) => localPathsOf(addon).length > 0) ? CHART_POLL_MS : undefined
     return { requeueAfterMs: earliest(plan.requeueAfterMs, wait, poll) }
   }
 

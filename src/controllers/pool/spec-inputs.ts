@@ -10,10 +10,12 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Backend } from '../../backends/backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { once } from '../../base/once.ts'
 import type { SpecHashState, Template } from '../../core/pool/observed.ts'
 import {
   explainDrift,
   type InputChange,
+  LOCAL_CHART_HASH_VERSION,
   SPEC_HASH_VERSION,
   type SpecHashInputs,
   specHash,
@@ -22,7 +24,7 @@ import {
 } from '../../core/pool/spec-hash.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { createChartDigests } from './chart-digest.ts'
+import { createLocalCharts, type LocalCharts, localPathsOf } from './chart-digest.ts'
 
 interface HashSources {
   readonly caches: { readonly bootstraps: Pick<Informer<BootstrapConfig>, 'get'> }
@@ -46,7 +48,9 @@ export interface SpecInputs {
 const KEPT = 2
 
 export function createSpecInputs(readsLocalCharts = false): SpecInputs {
-  const digestOf = readsLocalCharts ? createChartDigests() : refuseLocalChart
+  const digests = readsLocalCharts
+    ? createLocalCharts()
+    : { digestOf: refuseLocalChart, formerDigestOf: refuseLocalChart }
   const known = new Map<string, ReadonlyMap<string, SpecHashInputs>>()
   const compare: CompareInputs = (pool, hash, inputs) => {
     const key = objectKey(pool)
@@ -58,12 +62,12 @@ export function createSpecInputs(readsLocalCharts = false): SpecInputs {
     return old === undefined ? undefined : explainDrift(old, inputs)
   }
   return {
-    hashOf: (pool, sources) => currentHash(sources, pool, compare, digestOf),
+    hashOf: (pool, sources) => currentHash(sources, pool, compare, digests),
     hashOfTemplate(pool, { spec, bootstrapConfigs }, { operator, backends }) {
       const get = (_namespace: string | undefined, name: string) =>
         bootstrapConfigs.find(({ metadata }) => metadata.name === name)
       const sources = { operator, backends, caches: { bootstraps: { get } } }
-      return currentHash(sources, withTemplate(pool, spec), () => undefined, digestOf)
+      return currentHash(sources, withTemplate(pool, spec), () => undefined, digests)
     },
     forget: (key) => {
       known.delete(key)
@@ -77,24 +81,35 @@ function withTemplate(pool: ClusterPool, template: Template['spec']): ClusterPoo
 }
 
 function refuseLocalChart(): never {
-  throw new Error('only `kobe up` reads local charts; push it to a repository')
+  throw new Error(
+    'only `kobe up` reads local charts and values files; push the chart to a repository, and use valuesYaml',
+  )
+}
+
+type Digests = Pick<LocalCharts, 'digestOf' | 'formerDigestOf'>
+
+/** The digest of the local files of each addon. @throws an Error that names the addon */
+function chartDigests({ spec }: ClusterPool, digestOf: (path: string) => string): Map<string, string> {
+  const digests = new Map<string, string>()
+  for (const addon of spec.addons) {
+    try {
+      const paths = localPathsOf(addon)
+      if (paths.length > 0) digests.set(addon.name, paths.map(digestOf).join())
+    } catch (cause) {
+      const message = `the chart of addon ${addon.name} cannot be read, so no member is created or upgraded: ${errorMessage(cause)}`
+      throw new Error(message, { cause })
+    }
+  }
+  return digests
 }
 
 /** An unreadable BootstrapConfig or chart postpones drift decisions. It never changes the hash. */
-function currentHash(
-  deps: HashSources,
-  pool: ClusterPool,
-  compare: CompareInputs,
-  digestOf: (path: string) => string,
-): SpecHashState {
-  const charts = new Map<string, string>()
-  for (const { name, chart } of pool.spec.addons) {
-    try {
-      if (chart?.path !== undefined) charts.set(name, digestOf(chart.path))
-    } catch (error) {
-      const message = `the chart of addon ${name} cannot be read, so no member is created or upgraded: ${errorMessage(error)}`
-      return { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }
-    }
+function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInputs, digests: Digests): SpecHashState {
+  let charts: Map<string, string>
+  try {
+    charts = chartDigests(pool, digests.digestOf)
+  } catch (error) {
+    return { state: 'unreadable', reason: Reason.BootstrapUnreadable, message: errorMessage(error) }
   }
   const found: BootstrapConfig[] = []
   for (const { name } of pool.spec.bootstraps) {
@@ -107,20 +122,31 @@ function currentHash(
   }
   const { syncImage } = deps.operator
   const { backend, cluster } = pool.spec
-  const inputs = specHashInputs({
+  const facts = {
     pool,
     operator: syncImage === undefined ? {} : { kobeSyncImage: syncImage },
     bootstraps: found,
     charts,
     fingerprint: deps.backends.get(backend.type)?.fingerprint(backend, cluster, pool.metadata.annotations),
-  })
+  }
+  const formerHash = (): string | undefined => {
+    try {
+      return specHash(specHashInputs({ ...facts, charts: chartDigests(pool, digests.formerDigestOf) }), sha256Hex)
+    } catch {
+      // The earlier release could not read these files either, so it stamped no member with them.
+      return undefined
+    }
+  }
+  const version = charts.size > 0 ? LOCAL_CHART_HASH_VERSION : SPEC_HASH_VERSION
+  const inputs = specHashInputs(facts)
   const hash = specHash(inputs, sha256Hex)
   const changes = compare(pool, hash, inputs)
   return omitUndefined({
     state: 'known',
     hash,
-    version: SPEC_HASH_VERSION,
-    sources: specHashSources(inputs, sha256Hex),
+    version,
+    formerHash: charts.size > 0 ? once(formerHash) : undefined,
+    sources: { ...specHashSources(inputs, sha256Hex), version },
     changes,
   })
 }

@@ -17,6 +17,7 @@ import { isKubeError } from '../../kube/errors.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { encodeSecretData } from '../../kube/secret-data.ts'
 import type { ControllerDeps } from '../deps.ts'
+import { localPathsOf } from './chart-digest.ts'
 
 const KEY = 'template.json.gz'
 const MAX_BYTES = 32 * 2 ** 20
@@ -57,8 +58,8 @@ function judge(deps: ControllerDeps, pool: ClusterPool, { specDigest, ...templat
     return { state: 'unusable', message: `this operator has no backend ${backend.type}` }
   const hash = deps.specInputs.hashOfTemplate(pool, template, deps)
   if (hash.state !== 'known') return { state: 'unusable', message: hash.message }
-  if (addons.some(({ chart }) => chart?.path) && hash.sources?.spec !== specDigest)
-    return { state: 'unusable', message: 'the files of its local chart have changed' }
+  if (addons.flatMap(localPathsOf).length > 0 && hash.sources?.spec !== specDigest)
+    return { state: 'unusable', message: 'its local chart or values file has changed' }
   return { ...template, ...hash, state: 'usable' }
 }
 

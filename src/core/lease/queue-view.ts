@@ -96,6 +96,6 @@ function membersOf(pool: ClusterPool | undefined, instances: readonly ClusterIns
   const specHash =
     hash === undefined
       ? ({ state: 'unreadable', reason: Reason.NotObserved, message: '' } as const)
-      : ({ state: 'known', hash, version: SPEC_HASH_VERSION } as const)
+      : ({ state: 'known', hash, version: pool?.status?.specHashSources?.version ?? SPEC_HASH_VERSION } as const)
   return instances.filter((instance) => !isGolden(instance)).map((instance) => toMember(instance, specHash))
 }

@@ -1,5 +1,6 @@
-/** Reports addons whose workloads do not start in the members of the current template. */
+/** Reports addons whose workloads do not start in the members of the current template, and addon fields without effect. */
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
+import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 import { awaitedWorkloads, describeWorkload, holdsForAddons } from './addon-workloads.ts'
@@ -55,4 +56,12 @@ export function addonsStarting(facts: PoolFacts): Note | undefined {
   if (starting === undefined || !isHeld(facts)) return undefined
   const message = `the upgrade waits until ${starting.workload} of addon ${starting.addon} has started in ${starting.name}`
   return { reason: Reason.AddonsStarting, message, level: 'Info' }
+}
+
+export function ignoredSources(addon: Addon): string[] {
+  const [used, ...ignored] = (['chart', 'manifest', 'url'] as const).filter((field) => addon[field] !== undefined)
+  if (used === undefined) return [`addon ${addon.name} has no effect: give it a manifest or a url`]
+  return ignored.map(
+    (field) => `the ${field} of addon ${addon.name} has no effect beside its ${used}: move it to an addon of its own`,
+  )
 }

@@ -3,10 +3,7 @@
  * one extra member tries the current one. Members of the old template are exempt from rules 2 to 4, and have a failure count and a
  * backoff of their own. The executor stores a template when it is proven, so the fallback survives a restart.
  */
-import { plural } from '../../base/plural.ts'
-import type { PoolAction } from './action.ts'
 import { hasFallback } from './addon-workloads.ts'
-import type { PoolFacts, PoolRule } from './facts.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
 import type { Member } from './member.ts'
 import type { PoolObserved, UsableTemplate } from './observed.ts'
@@ -59,37 +56,4 @@ export function gatherFallback(
     now,
   })
   return { template, failures }
-}
-
-/** Keeps the stored template in step with the proof. */
-export const storeTemplateRule: PoolRule = {
-  name: 'store-template',
-  inBackoff: true,
-  unseenWrites: true,
-  apply: (facts) => ({ actions: storeActions(facts) }),
-}
-
-function storeActions({ observed: { pool, specHash, lastWorking }, proof }: PoolFacts): PoolAction[] {
-  if (!hasFallback(pool.spec)) return lastWorking === undefined ? [] : [{ kind: 'DeleteWorkingTemplate' }]
-  if (proof.isPending || specHash.state !== 'known') return []
-  const isStored = lastWorking?.state === 'usable' && lastWorking.hash === specHash.hash
-  return isStored ? [] : [{ kind: 'StoreWorkingTemplate', specHash: specHash.hash }]
-}
-
-/** What the fallback does about a current template that is not proven, or undefined if there is nothing to say. */
-export function fallbackState({ fallback, observed, proof }: PoolFacts): { text: string; fails: boolean } | undefined {
-  if (!hasFallback(observed.pool.spec) || !proof.isPending) return undefined
-  const cannot = (why: string) => ({ text: `the last template that worked cannot be built: ${why}`, fails: true })
-  if (fallback !== undefined) {
-    const { consecutive, lastReason } = fallback.failures
-    if (consecutive > 0) return cannot(`${lastReason} (${plural(consecutive, 'failure')} in a row)`)
-    return { text: 'meanwhile the pool is refilled from the last template that worked', fails: false }
-  }
-  const { lastWorking } = observed
-  if (lastWorking?.state === 'unusable') return cannot(lastWorking.message)
-  const text =
-    lastWorking === undefined
-      ? 'there is no fallback, because no working template is stored'
-      : 'there is no fallback, because the stored template is the current one'
-  return { text, fails: false }
 }

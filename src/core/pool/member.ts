@@ -72,7 +72,9 @@ export function toMember(instance: ClusterInstance, specHash: SpecHashState): Me
   const known = kept.get(instance)
   if (known !== undefined && isSameHash(known.specHash, specHash)) return known.member
   const member = makeMember(instance, specHash)
-  if (Object.isFrozen(instance)) kept.set(instance, { member, specHash })
+  // Across versions the verdict depends on `formerHash`, which not every caller has.
+  const isComparable = specHash.state !== 'known' || specHash.version === instance.status?.specHashVersion
+  if (Object.isFrozen(instance) && isComparable) kept.set(instance, { member, specHash })
   return member
 }
 

@@ -11,9 +11,9 @@ import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
-import { addonNotStarted, addonsStarting } from './addon-notice.ts'
+import { addonNotStarted, addonsStarting, ignoredSources } from './addon-notice.ts'
 import type { Draft, PoolFacts } from './facts.ts'
-import { fallbackState } from './fallback.ts'
+import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import type { Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
@@ -53,17 +53,6 @@ export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
 }
 
 const OF_THE_TEMPLATE = new Set<CauseFinder>([cannotCreate, backendProblem, creationFailures, addonNotStarted])
-
-function withFallbackState(cause: Note, facts: PoolFacts): Note {
-  const state = fallbackState(facts)
-  return state === undefined ? cause : { ...cause, message: `${cause.message}; ${state.text}` }
-}
-
-function failingFallback(facts: PoolFacts): Note | undefined {
-  const { fails, text = '' } = fallbackState(facts) ?? {}
-  // Under `kobe up`, every edit of a local chart makes the stored template unusable. That matters only if the new one fails.
-  return fails && facts.fallback ? warning(Reason.FallbackFailed, text) : undefined
-}
 
 /** The causes that only a change to the pool, its BootstrapConfigs or its CRDs removes. */
 export function stalledCause(facts: PoolFacts): Note | undefined {
@@ -231,8 +220,7 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   )
   for (const key of overridden) parts.push(`spec.${key} has no effect: use spec.scaling.${key}`)
   parts.push(...overlongDurations(spec))
-  for (const { name, chart, manifest, url } of spec.addons)
-    if ((chart ?? manifest ?? url) === undefined) parts.push(`addon ${name} has no effect: give it a manifest or a url`)
+  parts.push(...spec.addons.flatMap(ignoredSources))
   return parts.length === 0 ? undefined : warning(Reason.SpecIgnored, parts.join('; '))
 }
 

@@ -13,6 +13,8 @@ export type SpecHashState =
       readonly state: 'known'
       readonly hash: string
       readonly version: number
+      /** The hash of this template under the previous version, if that differs. It is computed only when needed. */
+      readonly formerHash?: () => string | undefined
       /** A digest of each source. Without them, the source that changed is not reported. */
       readonly sources?: SpecHashSources
       /** The differences from the template of `status.currentSpecHash`, if this process has seen that template. */

@@ -24,12 +24,11 @@ import {
   type RuleOutcome,
 } from './facts.ts'
 import type { FailureAccount } from './failures.ts'
-import { storeTemplateRule } from './fallback.ts'
 import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { startingUntil } from './proof.ts'
-import { fallbackRule } from './rules/fallback-rule.ts'
+import { fallbackRule, storeTemplateRule } from './rules/fallback-rule.ts'
 import { expectationsNote, ownWritesUnseen } from './rules/rule-0-expectations.ts'
 import { unhealthyRule } from './rules/rule-1-unhealthy.ts'
 import { backoffNote, inBackoff } from './rules/rule-2-backoff.ts'

@@ -97,6 +97,18 @@ describe('an upgrade of a pool with addons', () => {
   })
 })
 
+test('the fields of an addon that are not installed get a notice', () => {
+  const addons = [
+    { name: 'shop', chart: { path: 'shop' }, manifest: 'a' },
+    { name: 'b', manifest: 'a', url: 'https://b' },
+  ]
+  expect(plan([], { spec: { addons } }).notice).toMatchObject({
+    reason: 'SpecIgnored',
+    message:
+      'the manifest of addon shop has no effect beside its chart: move it to an addon of its own; the url of addon b has no effect beside its manifest: move it to an addon of its own',
+  })
+})
+
 describe('a fallback', () => {
   const spec = { upgradePolicy: { maxSurge: 1, maxRecycling: 1, fallback: 'LastWorking' } } as const
   const lastWorking: UsableTemplate = {

@@ -2,10 +2,12 @@
 
 import type { SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { someOf } from '../some-of.ts'
+import { driftOf, type Stamp } from './drift.ts'
 import type { PoolObserved } from './observed.ts'
-import { type InputChange, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
+import { type InputChange, LOCAL_CHART_HASH_VERSION, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
 
 /** A readable description of each source. */
 const MEANING: Readonly<Record<SpecSource, string>> = {
@@ -18,9 +20,9 @@ const MEANING: Readonly<Record<SpecSource, string>> = {
 /** Longer values are cut, in characters. */
 const VALUE_LENGTH = 60
 
-/** Returns nothing if no source changed, or if the digests are unknown or come from different algorithms. */
+/** Returns nothing if no source changed, or if the digests are unknown or come from an algorithm of a later release. */
 export function changedSources(before: SpecHashSources | undefined, after: SpecHashSources | undefined): SpecSource[] {
-  if (before === undefined || after === undefined || before.version !== after.version) return []
+  if (before === undefined || after === undefined || before.version > LOCAL_CHART_HASH_VERSION) return []
   return SPEC_SOURCES.filter((source) => before[source] !== after[source])
 }
 
@@ -29,6 +31,11 @@ export function specChangedNotes({ pool, specHash }: PoolObserved): Note[] {
   if (specHash.state !== 'known') return []
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
   if (sources.length === 0) return []
+  const stamp = omitUndefined<Stamp>({
+    hash: pool.status?.currentSpecHash,
+    version: pool.status?.specHashSources?.version,
+  })
+  if (driftOf(stamp, specHash) === 'incomparable') return []
   const what = sources.map((source) => `${source} (${MEANING[source]})`).join(' and ')
   const message = `Spec changed: ${what}${detail(specHash.changes ?? [])}; spec hash ${pool.status?.currentSpecHash ?? 'unknown'} -> ${specHash.hash}`
   return [{ reason: Reason.SpecChanged, message, level: 'Info' }]

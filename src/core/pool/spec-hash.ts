@@ -14,10 +14,12 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isBranch } from '../status-equality.ts'
 
 /**
- * The version of the algorithm below. IMPORTANT: increase it with *any* change that gives the same manifest another hash. Members with an
- * older version are then stamped again, and no pool is rolled.
+ * The version of the algorithm below. IMPORTANT: *any* change that gives the same manifest another hash needs a new version, and
+ * `formerHash` for the pools that it affects. Their members are then stamped again, and no pool is rolled.
  */
 export const SPEC_HASH_VERSION = 1
+/** Differs only in the digest of local charts, so only pools with one use it. It is the newest version. */
+export const LOCAL_CHART_HASH_VERSION = 2
 
 interface OperatorHashConfig {
   /** `KOBE_SYNC_IMAGE`; shapes members of vkobe pools only. */

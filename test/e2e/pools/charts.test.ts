@@ -1,16 +1,13 @@
 /** Charts as addons of embedded pools, with the real Helm. test/cluster/backends/vkobe installs one from Kobe's image. */
 
-import { hash } from 'node:crypto'
-import { once } from 'node:events'
 import { cpSync, renameSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
 import { delimiter, dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { readSeed } from '../../../src/backend-parts/velero/seed.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
+import { LOGIN, serveCharts } from '../../support/fakes/chart-server.ts'
 import { createTestCertificates } from '../../support/fixtures/certificates.ts'
 import { packShop, SHOP, SHOP_FOLDER } from '../../support/fixtures/shop-chart.ts'
 import { helm } from '../../support/harness/helm.ts'
@@ -20,25 +17,6 @@ import { needs } from '../../support/needs.ts'
 import { KUBECTL, kubectl } from '../../support/run.ts'
 
 const POLL = { timeout: 120_000, interval: 500 }
-const LOGIN = { username: 'ada', password: 'password-of-the-repository' }
-
-/** The paths of a chart repository, and those that the OCI distribution specification has for a pull. */
-function pathsOf({ index, archive }: Awaited<ReturnType<typeof packShop>>) {
-  const paths = new Map([
-    ['/index.yaml', index],
-    ['/shop-1.2.3.tgz', archive],
-  ])
-  const add = (kind: string, mediaType: string, content: typeof index) => {
-    const digest = `sha256:${hash('sha256', content)}`
-    paths.set(`/v2/team/shop/${kind}/${digest}`, content)
-    return { mediaType, digest, size: content.length }
-  }
-  const config = add('blobs', 'application/vnd.cncf.helm.config.v1+json', Buffer.from(JSON.stringify(SHOP)))
-  const layers = [add('blobs', 'application/vnd.cncf.helm.chart.content.v1.tar+gzip', archive)]
-  const manifest = Buffer.from(JSON.stringify({ schemaVersion: 2, config, layers }))
-  add('manifests', '', manifest)
-  return paths.set('/v2/team/shop/manifests/1.2.3', manifest)
-}
 
 describe.runIf(needs('kubectl'))('addons', { timeout: 240_000 }, () => {
   const cleanup = new AsyncDisposableStack()
@@ -78,29 +56,13 @@ describe.runIf(needs('kubectl'))('addons', { timeout: 240_000 }, () => {
   beforeAll(async () => {
     kobe = cleanup.adopt(createTestKobe(), (it) => it.dispose())
     Object.assign(kobe.env, { PATH: [dirname(KUBECTL), process.env['PATH']].join(delimiter) })
-    const [paths, tls] = await Promise.all([
-      packShop(join(kobe.dir, 'repository')).then(pathsOf),
+    const [shopFiles, tls] = await Promise.all([
+      packShop(join(kobe.dir, 'repository')),
       createTestCertificates(),
       kobe.up(),
     ])
-    const server = createServer(tls.server, ({ url = '', headers }, response) => {
-      const content = paths.get(url)
-      if (headers.authorization !== `Basic ${btoa(`${LOGIN.username}:${LOGIN.password}`)}`)
-        return response.writeHead(401, { 'www-authenticate': 'Basic realm="charts"' }).end()
-      if (content === undefined) return response.writeHead(404).end()
-      if (url.includes('/manifests/')) response.setHeader('content-type', 'application/vnd.oci.image.manifest.v1+json')
-      return response
-        .writeHead(200, {
-          'content-length': content.length,
-          'docker-content-digest': `sha256:${hash('sha256', content)}`,
-        })
-        .end(content)
-    })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    cleanup.defer(() => server.close().closeAllConnections())
-    address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+    address = cleanup.use(await serveCharts(shopFiles, tls.server)).address
     await apply('v1', 'Secret', 'charts', { stringData: { ...LOGIN, 'ca.crt': tls.ca } })
-    await apply('v1', 'Secret', 'only-ca', { stringData: { 'ca.crt': tls.ca } })
   }, 240_000)
   afterAll(() => cleanup.disposeAsync())
 
@@ -169,7 +131,6 @@ describe.runIf(needs('kubectl'))('addons', { timeout: 240_000 }, () => {
 
   test.each<[string, () => object, RegExp]>([
     ['version', () => shop({ version: '9.9.9' }), /addon shop: helm: .*9\.9\.9/],
-    ['login', () => shop({ secretRef: 'only-ca' }), /addon shop: helm: .*401/],
     ['hook', () => shop({ values: { hookImage: '' } }), /addon shop: helm: .*post-install/],
     [
       'kind',

@@ -296,7 +296,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'drift is not seen',
     breaks: 'Convergence',
     file: 'src/core/pool/drift.ts',
-    find: "return stamp.hash === present.hash ? 'current' : 'drifted'",
+    find: "return hash === present.hash ? 'current' : 'drifted'",
     replace: "return 'current'",
     worlds: ['small-roll-one'],
   },

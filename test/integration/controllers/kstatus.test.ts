@@ -150,7 +150,7 @@ describe('applying a pool server-side', () => {
         size: 1,
         backend: { type: 'k3s' },
         cluster: { version: 'v1.35.0' },
-        addons: [{ name: 'x', manifest: '' }],
+        addons: [{ name: 'x', manifest: '', holdUpgrade: false }],
       },
     }
     const apply = () =>

@@ -1002,16 +1002,23 @@ spec:
                             pattern: ^v?[0-9]+[.][0-9]+[.][0-9]+([-+][-+.A-Za-z0-9]+)?$
                             type: string
                           secretRef:
-                            description: A Secret in the pool's namespace with the repository's `username` and `password`, its `ca.crt`, or all three.
+                            description: A Secret in the pool's namespace with the repository's login, its `ca.crt`, or both. The login is `username` and `password`, or `.dockerconfigjson`.
                             minLength: 1
                             type: string
                           path:
                             description: "Under `kobe up`: the folder or archive of a chart, relative to where Kobe was started."
                             minLength: 1
                             type: string
+                          valuesFile:
+                            description: "Under `kobe up`: a values file, relative to where Kobe was started."
+                            minLength: 1
+                            type: string
+                          valuesYaml:
+                            description: The text of a values file; wins over `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
+                            type: string
                           values:
                             type: object
-                            description: Values, as in a values file. Holders of leases can read them.
+                            description: Values; they win over `valuesYaml`. Holders of leases can read all values.
                             x-kubernetes-preserve-unknown-fields: true
                           wait:
                             description: "A member is Ready only when all pods of the release's workloads are. Default: false."

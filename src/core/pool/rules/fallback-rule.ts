@@ -1,6 +1,8 @@
 /** Creates members from the last template that worked. It runs after rule 6, so the member that tries the new template gets its place first. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import type { PoolAction } from '../action.ts'
+import { hasFallback } from '../addon-workloads.ts'
 import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import { missingMembers, placesTaken } from '../snapshots/room.ts'
 import { hasTrial } from '../target.ts'
@@ -36,4 +38,19 @@ function roomFor(facts: PoolFacts, draft: Draft): number {
   const reserved = created === 0 && !hasTrial(facts, draft) && queueDepth === 0 ? 1 : 0
   const free = options.ceiling - placesTaken(facts, draft) - created - reserved
   return Math.min(free, options.maxConcurrentCreates - creating.length)
+}
+
+/** Keeps the stored template in step with the proof. */
+export const storeTemplateRule: PoolRule = {
+  name: 'store-template',
+  inBackoff: true,
+  unseenWrites: true,
+  apply: (facts) => ({ actions: storeActions(facts) }),
+}
+
+function storeActions({ observed: { pool, specHash, lastWorking }, proof }: PoolFacts): PoolAction[] {
+  if (!hasFallback(pool.spec)) return lastWorking === undefined ? [] : [{ kind: 'DeleteWorkingTemplate' }]
+  if (proof.isPending || specHash.state !== 'known') return []
+  const isStored = lastWorking?.state === 'usable' && lastWorking.hash === specHash.hash
+  return isStored ? [] : [{ kind: 'StoreWorkingTemplate', specHash: specHash.hash }]
 }

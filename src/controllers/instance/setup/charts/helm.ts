@@ -3,10 +3,14 @@ import { type ExecFileException, execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parse } from 'yaml'
+import { hostOf } from '../../../../net/proxy.ts'
 
 export interface ChartSettings {
   /** The variables that Helm gets: the PATH, proxies and the system's CAs. */
   readonly env: Readonly<Record<string, string | undefined>>
+  /** The file of `NODE_EXTRA_CA_CERTS`, a variable that Helm does not read. */
+  readonly extraCas: string | undefined
   /** Repositories that may be asked although they are not public. */
   readonly hosts: readonly string[]
   /** Whoever writes pools owns this machine, so local paths and all hosts are allowed. */
@@ -30,11 +34,19 @@ export function createHelm({ env }: ChartSettings): WithHelm {
     const folder = await mkdtemp(join(tmpdir(), 'kobe-helm-')).catch(() => mkdtemp('/dev/shm/kobe-helm-'))
     try {
       for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content, { mode: 0o600 })
-      return await use((...args) => runHelm(args, folder, env, signal), folder)
+      const variables = { ...env, ...withoutProxyTo(files['kubeconfig'], env) }
+      return await use((...args) => runHelm(args, folder, variables, signal), folder)
     } finally {
       await rm(folder, { recursive: true, force: true, maxRetries: 3 })
     }
   }
+}
+
+/** Members are never reached through a proxy. A chart's schema may still refer to an address that needs one. */
+function withoutProxyTo(kubeconfig: string | Buffer | undefined, env: ChartSettings['env']): ChartSettings['env'] {
+  const clusters: { cluster: { server: string } }[] = parse(String(kubeconfig ?? ''))?.clusters ?? []
+  const hosts = clusters.map(({ cluster }) => hostOf(new URL(cluster.server)))
+  return { NO_PROXY: [env['NO_PROXY'] || env['no_proxy'] || [], hosts].flat().join() }
 }
 
 function runHelm(args: string[], cwd: string, inherited: ChartSettings['env'], signal: AbortSignal): Promise<void> {
@@ -48,20 +60,24 @@ function runHelm(args: string[], cwd: string, inherited: ChartSettings['env'], s
   }
   return new Promise((resolve, reject) => {
     execFile('helm', args, { cwd, env, signal }, (error, stdout, stderr) => {
-      if (error === null) resolve()
-      else reject(failureOf(error, signal.aborted ? 'it did not end in time' : causeIn(args[0], stdout, stderr)))
+      const ofUpdate = failedUpdate(args, stdout)
+      if (error === null && ofUpdate === undefined) resolve()
+      else reject(failureOf(error, signal.aborted ? 'it did not end in time' : causeIn(ofUpdate ?? stderr)))
     })
   })
 }
 
-/** `repo update` prints its cause on stdout, where other commands print a chart's notes, which may hold passwords. */
-function causeIn(command: string | undefined, stdout: string, stderr: string): string {
-  const text = (command === 'repo' && /^\t.*/m.exec(stdout)?.[0]) || stderr
+/** `repo update` prints its cause on stdout, and in Helm 3 it exits with 0. Other commands print notes there, which may hold passwords. */
+const failedUpdate = ([command]: string[], stdout: string): string | undefined =>
+  command === 'repo' ? /^\t.*/m.exec(stdout)?.[0] : undefined
+
+function causeIn(text: string): string {
   const fromError = text.slice(Math.max(0, text.search(/^Error: /m)))
   return fromError.replace(/^Error: |\s+/g, ' ').trim()
 }
 
-function failureOf({ code, signal }: ExecFileException, cause: string): Error {
+function failureOf(error: ExecFileException | null, cause: string): Error {
+  const { code, signal } = error ?? {}
   if (code === 'ENOENT') return new Error("there is no `helm` on the operator's PATH; install Helm")
   return new Error(`helm: ${cause.slice(0, LONGEST_MESSAGE) || `it ended with ${signal ?? code}`}`)
 }

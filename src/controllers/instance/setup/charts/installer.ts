@@ -1,11 +1,11 @@
-import { cp } from 'node:fs/promises'
+import { cp, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import type { Addon, Chart } from '../../../../api/v1alpha1/cluster-template.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
 import type { Clock } from '../../../../kube/clock.ts'
 import { readClusterSecret } from '../../../../kube/cluster-secret.ts'
-import { belongsToChart } from '../../../pool/chart-digest.ts'
+import { createLocalCharts } from '../../../pool/chart-digest.ts'
 import type { SetupRequest } from '../setup-request.ts'
 import { type ChartSettings, createHelm, type Run } from './helm.ts'
 import { mayHavePostInstallHook } from './post-install.ts'
@@ -28,6 +28,10 @@ const DEFAULT_TIMEOUT_MS = 600_000
 
 export function createChartInstaller(host: KubeClient, settings: ChartSettings, clock: Clock): ChartInstaller {
   const withSlot = createSlots(clock)
+  const { filesOf } = createLocalCharts()
+  const copyChart = async (from: string, to: string): Promise<void> => {
+    for (const file of filesOf(from).keys()) await cp(join(from, file), join(to, file), { dereference: true })
+  }
   const withHelm = createHelm(settings)
   const archives = new LRUCache<string, Buffer, { chart: Chart; namespace: string }>({
     ...ARCHIVES,
@@ -36,31 +40,42 @@ export function createChartInstaller(host: KubeClient, settings: ChartSettings, 
       const secret = chart.secretRef
         ? await readClusterSecret(host, { namespace, name: '' }, chart.secretRef)
         : undefined
-      return await withSlot(key, signal, () => pullChart(withHelm, chart, secret, signal))
+      return await withSlot(key, signal, () =>
+        pullChart(withHelm, chart, { secret, extraCas: settings.extraCas }, signal),
+      )
     },
   })
   return {
     close: () => archives.clear(),
     async install({ name, namespace = 'default', chart }, member, signal) {
-      const { values = {}, wait, path, ...source } = chart
-      if (path !== undefined && !settings.isLocal) throw new Error('only `kobe up` reads local charts')
+      const { values: _values, valuesYaml: _text, valuesFile, wait, path, ...source } = chart
+      if ((path ?? valuesFile) !== undefined && !settings.isLocal) throw new Error('only `kobe up` reads local files')
       const context = { chart: source, namespace: member.namespace }
-      const archive = path === undefined ? await archives.forceFetch(JSON.stringify(context), { context }) : ''
-      const files = { kubeconfig: member.kubeconfig, 'values.json': JSON.stringify(values), 'chart.tgz': archive }
+      const archive = path === undefined ? await archives.forceFetch(JSON.stringify(context), { context }) : undefined
+      const valuesFiles = await valuesFilesOf(chart)
+      const files = { kubeconfig: member.kubeconfig, ...valuesFiles, ...(archive && { chart: archive }) }
       const flags = [
         `--namespace=${namespace}`,
         '--create-namespace',
-        '--values=values.json',
+        ...Object.keys(valuesFiles).map((file) => `--values=${file}`),
         `--timeout=${Math.ceil((member.timeoutMs ?? DEFAULT_TIMEOUT_MS) / 1000)}s`,
       ]
       const install = async (run: Run, folder: string): Promise<void> => {
-        if (path !== undefined)
-          await cp(path, join(folder, 'chart'), { recursive: true, dereference: true, filter: belongsToChart })
+        if (path !== undefined) await copyChart(path, join(folder, 'chart'))
         // Kobe waits for the workloads of other charts itself, which holds no slot.
         if (wait && (await mayHavePostInstallHook(folder))) flags.push('--wait')
-        await run('upgrade', '--install', ...flags, '--', name, path === undefined ? './chart.tgz' : './chart')
+        await run('upgrade', '--install', ...flags, '--', name, './chart')
       }
       await withSlot(member.template ?? '', signal, () => withHelm(files, signal, install))
     },
+  }
+}
+
+/** A later file wins over an earlier one. */
+async function valuesFilesOf({ valuesFile, valuesYaml = '', values = {} }: Chart) {
+  return {
+    'valuesFile.yaml': valuesFile === undefined ? '' : await readFile(valuesFile),
+    'valuesYaml.yaml': valuesYaml,
+    'values.json': JSON.stringify(values),
   }
 }

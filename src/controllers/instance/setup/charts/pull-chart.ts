@@ -1,10 +1,14 @@
 /** Downloads a chart in a run of its own, so that the Helm that reaches a member never has the repository's credentials. */
 import { lookup } from 'node:dns/promises'
+import { existsSync, readFileSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Chart } from '../../../../api/v1alpha1/cluster-template.ts'
+import { errorMessage } from '../../../../base/error-message.ts'
 import type { ClusterSecret } from '../../../../kube/cluster-secret.ts'
-import { hostOf } from '../../../../net/proxy.ts'
+import { dockerLogin } from '../../../../kube/docker-login.ts'
+import { hostOf, isLoopback } from '../../../../net/proxy.ts'
+import { systemCertificates } from '../../../../net/system-ca.ts'
 import { addressRefusal, hostRefusal } from '../fetch/public-address.ts'
 import type { ChartSettings, WithHelm } from './helm.ts'
 
@@ -25,23 +29,42 @@ export async function requireAllowed(repository: string, { hosts, isLocal }: Cha
     )
 }
 
-function loginOf(secret: ClusterSecret | undefined) {
-  const ca = secret?.text('ca.crt', '') ?? ''
+interface Access {
+  readonly secret: ClusterSecret | undefined
+  readonly extraCas: string | undefined
+}
+
+function loginOf(secret: ClusterSecret | undefined, host: string): { username: string; password: string } {
+  const dockerConfig = secret?.text('.dockerconfigjson', '')
+  if (dockerConfig) {
+    const login = dockerLogin(dockerConfig, host)
+    if (login === undefined) throw new Error(`the .dockerconfigjson of its Secret has no login for ${host}`)
+    if ('username' in login) return login
+    const [username = '', ...password] = Buffer.from(login.auth, 'base64').toString().split(':')
+    return { username, password: password.join(':') }
+  }
   const [username = '', password = ''] = ['username', 'password'].map((key) =>
-    secret?.text(key, ca ? '' : undefined).replace(/\r?\n$/, ''),
+    secret?.text(key, secret.text('ca.crt', '') ? '' : undefined).replace(/\r?\n$/, ''),
   )
-  return { username, password, ca }
+  return { username, password }
+}
+
+/** Helm trusts only the file that it is given, so the extra CAs come with the system's. */
+function casOf({ secret, extraCas }: Access): string {
+  const extra = extraCas && existsSync(extraCas) ? [readFileSync(extraCas, 'utf8'), ...systemCertificates()] : []
+  return [secret?.text('ca.crt', '') || [], extra].flat().join('\n')
 }
 
 /** The login is passed in files, because every user of a machine can read a command line. */
 export function pullChart(
   withHelm: WithHelm,
   { repository = '', name, version }: Chart,
-  secret: ClusterSecret | undefined,
+  access: Access,
   signal: AbortSignal,
 ): Promise<Buffer> {
-  const { username, password, ca } = loginOf(secret)
-  const { protocol, host } = new URL(repository)
+  const url = new URL(repository)
+  const { protocol, host } = url
+  const [{ username, password }, ca] = [loginOf(access.secret, host), casOf(access)]
   const auth = Buffer.from(`${username}:${password}`).toString('base64')
   // Registry clients keep the login of Docker Hub under its oldest address.
   const registry = /(^|\.)docker\.io$/.test(host) ? 'https://index.docker.io/v1/' : host
@@ -55,7 +78,13 @@ export function pullChart(
   return withHelm(files, AbortSignal.any([signal, AbortSignal.timeout(PULL_TIMEOUT_MS)]), async (run, folder) => {
     if (protocol !== 'oci:') await run('repo', 'update')
     const from = protocol === 'oci:' ? repository.replace(/\/$/, '') : 'addon'
-    await run('pull', `${from}/${name}`, `--version=${version}`, ...(ca ? ['--ca-file=ca.crt'] : []))
+    const pull = (...flags: string[]) => run('pull', `${from}/${name}`, `--version=${version}`, ...flags)
+    await pull(...(ca ? ['--ca-file=ca.crt'] : [])).catch((error: unknown) => {
+      // Only on this machine may a login travel without TLS. Helm gives nothing but this text.
+      const isPlain = protocol === 'oci:' && /HTTP response to HTTPS client/.test(errorMessage(error))
+      if (!isPlain || !isLoopback(url)) throw error
+      return pull('--plain-http')
+    })
     const archive = (await readdir(folder, { withFileTypes: true })).find(
       (file) => file.isFile() && !(file.name in files),
     )
