@@ -346,11 +346,14 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       await job.afterScript()
     })
 
-    test.each(['true', 'kill $BASHPID'])('neither reports nor keeps after the script `%s`', async (line) => {
+    test.each([
+      ['true', ['test.sh']],
+      ['kill $BASHPID', ['kobe-report', 'test.sh']],
+    ])('keeps no cluster after the script `%s`, and leaves %j', async (line, files) => {
       const job = await newGitlabJob({ KOBE_KEEP_ON_FAILURE: '5m' })
       const script = job.script(line)
       await script.exited
-      expect([script.output(), readdirSync(job.project)]).toEqual([expect.stringContaining(' released'), ['test.sh']])
+      expect([script.output(), readdirSync(job.project)]).toEqual([expect.stringContaining(' released'), files])
     })
 
     test('fails a job whose cluster was lost, although its script succeeded', async () => {
