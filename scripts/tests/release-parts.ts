@@ -25,6 +25,11 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     MEMBERS,
     MEMBER_PODS,
   ],
+  pools: [
+    'src/{core,controllers}/pool/**',
+    'src/http/{connect/**,listen.ts}',
+    'deploy/chart/templates/deployment.yaml',
+  ],
   k3s: ['src/backends/k3s/**', 'src/client/load-images.ts', 'deploy/rbac/members.yaml', MEMBERS, MEMBER_PODS],
   capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
   velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],

@@ -1,2 +1,3 @@
+image: busybox:1.35
 ingress:
   host: chart.example

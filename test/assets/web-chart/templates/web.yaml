@@ -9,7 +9,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: main
-          image: busybox:1.35
+          image: "{{ .Values.image }}"
           command:
             [sh, -c, "mkdir /www && echo {{ .Values.ingress.host }} > /www/index.html && exec httpd -f -p 8080 -h /www"]
           ports: [{ name: http, containerPort: 8080 }]

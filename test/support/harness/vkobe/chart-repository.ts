@@ -1,11 +1,11 @@
 /** A chart repository in a pod, at the address that the operator's KOBE_CHART_HOSTS allows. */
 import { join } from 'node:path'
-import { packShop } from '../../fixtures/shop-chart.ts'
+import { packChart, SHOP_FOLDER } from '../../fixtures/shop-chart.ts'
 import { CONTROL_NODE, NAMESPACE, type VkobeWorld } from './world.ts'
 
-/** Returns its URL. */
-export async function serveShopChart(world: VkobeWorld): Promise<string> {
-  const { index, archive } = await packShop(join(world.kobe.dir, 'charts'))
+/** Returns its URL. `chart` is the folder of another chart to serve instead. */
+export async function serveShopChart(world: VkobeWorld, chart = SHOP_FOLDER): Promise<string> {
+  const { name, index, archive } = await packChart(chart, join(world.kobe.dir, 'charts'))
   const metadata = { name: 'charts', namespace: NAMESPACE, labels: { app: 'charts' } }
   const object = (kind: string, rest: object) => ({ apiVersion: 'v1', kind, metadata, ...rest })
   const container = {
@@ -23,7 +23,7 @@ export async function serveShopChart(world: VkobeWorld): Promise<string> {
   }
   await world.apply(
     object('ConfigMap', {
-      binaryData: { 'index.yaml': index.toString('base64'), 'shop-1.2.3.tgz': archive.toString('base64') },
+      binaryData: { 'index.yaml': index.toString('base64'), [name]: archive.toString('base64') },
     }),
     object('Pod', {
       spec: {

@@ -122,7 +122,8 @@ export class VkobeWorld extends K3sWorld {
     await helm(this.cluster.kubeconfigPath, 'upgrade', '--install', 'kobe', CHART, `--namespace=${NAMESPACE}`, ...sets)
     await this.host('rollout', 'status', 'deployment/kobe')
     const pods = () => this.host('get', 'pods', '-l=app.kubernetes.io/component=operator', '-o=name')
-    await this.until('one operator is left', async () => (await pods()).trim().split('\n').length === 1)
+    const replicas = Number(await this.host('get', 'deployment/kobe', '-o=jsonpath={.spec.replicas}'))
+    await this.until('no old operator is left', async () => (await pods()).trim().split('\n').length === replicas)
   }
 
   async #connectCli(): Promise<void> {
