@@ -6,6 +6,7 @@ image:
   pullPolicy: Always
 imagePullSecrets: [{name: registry}]
 replicaCount: 3
+shutdownTimeoutSeconds: 120
 logLevel: debug
 publicUrl: https://kobe.example.com
 ingress:
