@@ -133,7 +133,7 @@ describe('a tunnel through /connect', () => {
     const released = await fixture.boundLease()
     const short = await fixture.boundLease(4000)
     const [one, two] = [await open(released), await open(short)]
-    const closed = [once(one.socket, 'close'), once(two.socket, 'close')]
+    const closed = [once(one.socket.resume(), 'close'), once(two.socket.resume(), 'close')]
     const startedAt = performance.now()
     await fixture.world.call('DELETE', `/v1/leases/${released.id}`)
     await closed[0]
