@@ -86,8 +86,9 @@ describe('an upgrade of a pool with addons', () => {
     expect(plan([old(1), old(2), aReady({ n: 3, ...STUCK })], { spec: { addons } }).deeds[0]).toBe('recycle 1')
   })
 
-  test('takes the place of a broken member to try the next template', () => {
-    expect(plan([old(1), old(2), old(3, STUCK)]).deeds).toEqual(['recycle 3', 'create new'])
+  test.each([STUCK, {}])('takes the place of an unproven member to try the next template: %j', (state) => {
+    const unproven = old(3, { ...state, specHash: 'cccccccccccccccc' })
+    expect(plan([old(1), old(2), unproven]).deeds).toEqual(['recycle 3', 'create new'])
   })
 
   test('without a surge gives up one old member, and no second', () => {

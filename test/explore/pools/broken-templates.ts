@@ -39,14 +39,15 @@ export function keepsWorkingMembers(after: World, before: World, name: string, p
   const free = [...before.instances.filter(isIn('Ready')), ...before.instances.filter(isIn('Creating'))]
   const isTried = free.some(({ status }) => status?.specHash === hashOf(pool))
   const isFull = before.instances.length >= (spec.scaling?.maxClusters ?? Number.POSITIVE_INFINITY)
-  // A pool that scales to zero has no surge.
-  const needsPlace = isFull || spec.scaling?.minReady === 0 || (!fallsBack(spec) && spec.upgradePolicy.maxSurge === 0)
+  const isSurplus = free.length > (spec.scaling?.minReady ?? spec.size)
+  const needsPlace = isFull || isSurplus || (!fallsBack(spec) && spec.upgradePolicy.maxSurge === 0)
   return blame(after, needsPlace && !isTried, `Hold: working member ${name} goes for a template that does not work`)
 }
 
 /** Under a fallback, a template that does not work is no excuse for an empty pool or a waiting lease. */
-export function fallbackWrong({ instances, leases }: World, { spec }: ClusterPool): string | undefined {
-  if (!fallsBack(spec)) return undefined
+export function fallbackWrong({ instances, leases, template }: World, { spec }: ClusterPool): string | undefined {
+  // A pool that scales to zero may never have had a member.
+  if (!fallsBack(spec) || (template === undefined && spec.scaling?.minReady === 0)) return undefined
   const ceiling = spec.scaling?.maxClusters ?? Number.POSITIVE_INFINITY
   const room = ceiling - 1 - instances.filter(isIn('Leased')).length
   if (room > 0 && leases.some(({ status }) => (status?.phase ?? 'Pending') === 'Pending'))

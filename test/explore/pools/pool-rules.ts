@@ -176,7 +176,8 @@ const driftedReadyGoesInOrder: Rule = (given) => {
       status?.phase === 'Pending' ? (status.binding?.instance.uid ?? []) : [],
     ),
   )
-  const broken = ({ status }: ClusterInstance): number => status?.workloads?.notStarted.length ?? 0
+  const broken = ({ status }: ClusterInstance): number =>
+    status?.specHash === given.status.workingSpecHash ? -1 : (status?.workloads?.notStarted.length ?? 0)
   const free = drifted.filter(({ metadata }) => !chosen.has(metadata.uid ?? '')).sort((a, b) => broken(b) - broken(a))
   return [
     going.length > given.maxRecycling &&

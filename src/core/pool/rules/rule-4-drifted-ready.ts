@@ -6,7 +6,7 @@
  * - it is not the last Ready member while a surge member can still be placed or is on its way (floor 0 means "do not wait
  *   forever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first).
  * - the new template is proven. Before that, one member goes only if the new template cannot be tried without its place.
- * Members whose workloads do not start go before all others.
+ * Members whose workloads do not start go before all others, and those of the last template that worked go last.
  */
 
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
@@ -29,10 +29,11 @@ export const driftedReadyRule: PoolRule = {
   unseenWrites: false,
   apply(facts, draft) {
     const ready = remaining(facts.by.ready, draft)
-    const failing = (member: Member): number => failingIn(member, facts.now).length
+    const distrust = (member: Member): number =>
+      member.specHash && member.specHash === facts.proof.workingSpecHash ? -1 : failingIn(member, facts.now).length
     const candidates = ready
       .filter((member) => member.drifted && !facts.claimed.has(member.uid))
-      .sort((left, right) => failing(right) - failing(left) || oldestFirst(left, right))
+      .sort((left, right) => distrust(right) - distrust(left) || oldestFirst(left, right))
     const [first] = candidates
     if (first === undefined) return {}
     // Their replacement could never become Ready.
