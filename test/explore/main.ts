@@ -7,7 +7,11 @@
  * `npm run explore -- crash`: the operator dies after every single write of some scenarios, over a real API server.
  *   --scenario NAME only this one; may be given more than once
  *   --fault KIND    after (default), before: dies at each write; lost: never gets the answer to it
- * Options of all but the last:
+ * `npm run explore -- clusters`: generated clusters with careless tenants, under the real operator on a virtual clock.
+ *   --seeds N       how many (default: 300)
+ *   --seed N        the first seed (default: 1)
+ *   --trace         print what happens, and do not shrink
+ * Options of all but the last two:
  *   --mutants       instead: plant one defect after the other and see that each is caught
  *   --update        instead: write the golden logs anew
  *   --world NAME    only this world; may be given more than once
@@ -17,6 +21,7 @@
  */
 
 import { parseArgs } from 'node:util'
+import { runClusters } from './clusters/run-clusters.ts'
 import { FAULT_KINDS, runCrash } from './crash/run-crash.ts'
 import type { Exploration } from './engine/model.ts'
 import { SUBJECTS } from './models.ts'
@@ -42,14 +47,18 @@ export async function main(args: readonly string[]): Promise<number> {
       'max-states': { type: 'string' },
       scenario: { type: 'string', multiple: true },
       fault: { type: 'string', default: 'after' },
+      seeds: { type: 'string', default: '300' },
+      seed: { type: 'string', default: '1' },
+      trace: { type: 'boolean', default: false },
     },
   })
   if (positionals[0] === 'crash') return crash(values)
+  if (positionals[0] === 'clusters') return clusters(values)
   const [subject = 'pools', ...more] = positionals
   const worlds = SUBJECTS.get(subject)
   if (worlds === undefined || more.length > 0) {
     console.error(
-      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')} or crash`,
+      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')}, clusters or crash`,
     )
     return 2
   }
@@ -74,6 +83,14 @@ async function crash({ scenario, fault, json }: CrashValues): Promise<number> {
   const kind = FAULT_KINDS.find((name) => name === fault)
   if (kind !== undefined) return await runCrash({ lanes: LANES, json, scenarios: scenario, fault: kind })
   console.error(`there is no fault called ${fault}: say ${FAULT_KINDS.join(', ')}`)
+  return 2
+}
+
+async function clusters(values: { seed: string; seeds: string; trace: boolean; json: boolean }): Promise<number> {
+  const [first, seeds] = [Number(values.seed), Number(values.seeds)]
+  if (Number.isInteger(first) && Number.isInteger(seeds) && seeds > 0)
+    return await runClusters({ ...values, first, seeds })
+  console.error('--seed and --seeds take whole numbers, and at least one seed must run')
   return 2
 }
 

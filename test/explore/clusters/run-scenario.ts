@@ -1,0 +1,228 @@
+/** Runs one scenario: the real operator, workload controllers and simulated nodes, all on one virtual clock. */
+import { CONFIG_MAPS, NAMESPACES } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { demoMachines, demoNodes } from '../../../src/cli/up/demo-nodes.ts'
+import { KubeError } from '../../../src/kube/errors.ts'
+import { type Log, silentLog } from '../../../src/kube/log.ts'
+import { createCaches, startCaches } from '../../../src/operator/caches.ts'
+import { createControllerDeps, runControllers } from '../../../src/operator/controllers.ts'
+import { startSimulatedCloud } from '../../../src/providers/simulated/cloud.ts'
+import { dataOf } from '../../../src/providers/simulated/machine-map.ts'
+import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
+import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { startSimulatedWorld, WORLD_CONTROLLERS } from '../../../src/simulation/world.ts'
+import { FakeClock } from '../../support/fakes/fake-clock.ts'
+import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+import { FakeApiServer, type Stored } from './api-server.ts'
+import { Observer, type Verdict } from './observer.ts'
+import { type App, appsOf, type Scenario } from './scenario.ts'
+import { DATABASES, Tenants } from './tenants.ts'
+
+const namespace = 'kobe-system'
+export const CLUSTER = { name: 'messy', namespace }
+const MACHINES = { name: 'machines', namespace }
+const VERSION = 'v1.36.9'
+const LEAVING = ['worker-1', 'worker-2']
+export const MINUTE_MS = 60_000
+
+const OPERATIONS: Record<Scenario['operation'], object> = {
+  restart: { type: 'Rollout', restart: { id: 'messy' } },
+  rotation: { type: 'Rollout', strategy: 'Replace' },
+  upgrade: { type: 'Upgrade', version: VERSION },
+  'scale-down': { type: 'Scale', group: 'workers', nodes: LEAVING },
+}
+
+function renderCluster({ operation, maxUnavailable, ingredients }: Scenario): object {
+  const settings = operation === 'rotation' ? { image: 'v2' } : {}
+  const control = operation === 'upgrade' ? [{ name: 'control', type: 'control' as const }] : []
+  return withManagedClusterDefaults({
+    metadata: CLUSTER,
+    spec: {
+      connection: { inCluster: true },
+      provider: { type: 'simulated', simulated: { configMap: MACHINES.name } },
+      nodeGroups: [...control, { name: 'workers', type: 'worker', settings, maxUnavailable }],
+      ...(ingredients.some(({ dead }) => dead) && { repair: { unreadyWorkers: 'CountInGroup' } }),
+      ...(ingredients.some(({ hook }) => hook) && { hooks: [{ name: 'check', when: 'AfterNode', image: 'check' }] }),
+    },
+  })
+}
+
+interface World {
+  readonly scenario: Scenario
+  readonly api: FakeApiServer
+  readonly clock: FakeClock
+  readonly log: Log
+}
+
+/** Returns a function that kills it. */
+function startOperator({ scenario, api, clock, log }: World): () => void {
+  const life = new AbortController()
+  const client = api.client((type) => {
+    if (life.signal.aborted) throw new KubeError('Unreachable', 'the process is dead')
+    if (type?.plural === DATABASES.plural && !scenario.readsOwners)
+      throw new KubeError('Forbidden', 'databases is forbidden', { status: 403 })
+  })
+  const caches = createCaches({ client, namespace, clock, log })
+  const deps = createControllerDeps({ client, caches, identity: 'judge', backends: [], clock, log })
+  startCaches(caches, life.signal)
+    .then(() => runControllers(deps, life.signal))
+    .catch((err: unknown) => log.error({ err }, 'the operator has crashed'))
+  return () => life.abort()
+}
+
+/** Nothing needs stopping afterwards: every part waits on the clock, which is dropped. */
+async function startCluster({ scenario, api, clock }: World): Promise<Tenants> {
+  const client = api.client()
+  const size = { control: scenario.operation === 'upgrade' ? 3 : 0, workers: scenario.workers, etcd: 0 }
+  const dead = scenario.ingredients.flatMap(({ dead }) => (dead ? `worker-${dead}` : []))
+  const cordoned = scenario.ingredients.flatMap(({ cordoned }) => (cordoned ? `worker-${cordoned}` : []))
+  for (const name of ['default', 'kube-system', namespace]) api.create(NAMESPACES, { metadata: { name } })
+  const annotations = { [CLOUD_ANNOTATIONS.startTime]: '20s', [CLOUD_ANNOTATIONS.neverReturns]: dead.join() }
+  api.create(CONFIG_MAPS, { metadata: { ...MACHINES, annotations }, data: dataOf(demoMachines(size)) })
+  const controllers = WORLD_CONTROLLERS.filter((name) => name !== 'endpointslice')
+  await startSimulatedWorld({
+    client,
+    clock,
+    controllers,
+    nodes: demoNodes(size),
+    timings: { leaseRenewMs: 35_000 },
+  })
+  await startSimulatedCloud({ client, clock, configMap: MACHINES })
+  await clock.advance(5_000)
+  for (const name of dead)
+    api.patch(NODES, { name }, { metadata: { annotations: { [NODE_ANNOTATIONS.neverReady]: 'true' } } })
+  for (const name of cordoned) api.patch(NODES, { name }, { spec: { unschedulable: true } })
+  await clock.advance(5_000)
+  const tenants = new Tenants(api, clock, scenario)
+  tenants.install()
+  await clock.advance((dead.length > 0 ? 11 : 3) * MINUTE_MS)
+  api.create(MANAGED_CLUSTERS, renderCluster(scenario))
+  tenants.begin()
+  return tenants
+}
+
+function undoneNodes({ scenario: { operation }, api }: World, before: readonly Stored[]): string[] {
+  const now = new Map(api.all(NODES).map((node) => [node.metadata.uid, node.status.nodeInfo]))
+  const isUndone = ({ metadata: { uid, name }, status }: Stored): boolean => {
+    if (operation === 'restart') return now.get(uid).bootID === status.nodeInfo.bootID
+    if (operation === 'upgrade') return now.get(uid).kubeletVersion !== VERSION
+    return now.has(uid) && (operation === 'rotation' || LEAVING.includes(name))
+  }
+  return before.filter(isUndone).map(({ metadata }) => metadata.name)
+}
+
+/** A frozen rotation is cancelled, as its owner would do. */
+async function operate({ scenario, api, clock }: World, name: string, more: object) {
+  const ref = { name, namespace }
+  const spec = {
+    type: 'Rollout' as const,
+    clusterRef: { name: CLUSTER.name },
+    ...OPERATIONS[scenario.operation],
+    ...more,
+  }
+  api.create(NODE_OPERATIONS, withNodeOperationDefaults({ metadata: ref, spec }))
+  const deadline = clock.now() + (120 + scenario.workers * 20) * MINUTE_MS
+  for (;;) {
+    await clock.advance(5_000)
+    const { phase = 'Pending', message = '', finishedAt } = api.get(NODE_OPERATIONS, ref).status ?? {}
+    if (phase === 'Frozen') api.patch(NODE_OPERATIONS, ref, { spec: { cancel: true } })
+    if (finishedAt && api.get(MANAGED_CLUSTERS, CLUSTER).status.operation === undefined) return { phase, message }
+    if (clock.now() > deadline) throw new Error(`seed ${scenario.seed}: the operation does not end: ${message}`)
+  }
+}
+
+/** Each tenant acts once, a few seconds after its pods are back. The owner of a DaemonSet acts when the first node is. */
+function scheduleTenants({ scenario, api, clock }: World, tenants: Tenants, observer: Observer): void {
+  const waiting = new Set(appsOf(scenario).filter(({ later }) => later))
+  const act = (app: App): void => {
+    if (!waiting.delete(app)) return
+    clock.setTimer(7_000, () => {
+      observer.tenantChanges(app)
+      tenants.change(app)
+    })
+  }
+  observer.onRecovery = act
+  api.listeners.push(({ object }) => {
+    if (object.kind === 'NodeOperation' && object.status?.counts?.done)
+      for (const app of waiting) if (app.kind === 'DaemonSet') act(app)
+  })
+}
+
+async function startWorld(world: World) {
+  const { scenario, api, clock } = world
+  const tenants = await startCluster(world)
+  let kill = startOperator(world)
+  await clock.advance(5_000)
+  const observer = new Observer(api, clock, scenario)
+  scheduleTenants(world, tenants, observer)
+  for (const seconds of scenario.ingredients.flatMap(({ killOperatorAt = [] }) => killOperatorAt))
+    clock.setTimer(seconds * 1000, () => {
+      kill()
+      kill = startOperator(world)
+    })
+  const before = api.all(NODES)
+  let attempts = 0
+  return {
+    ...{ api, clock, tenants, verdicts: observer.verdicts },
+    /** Runs the scenario's operation to its end, and has it judged. */
+    async operate(spec: object = {}) {
+      const result = await operate(world, `attempt-${++attempts}`, spec)
+      const undone = undoneNodes(world, before)
+      observer.ended(result, undone)
+      return { ...result, undone }
+    },
+  }
+}
+
+export type MessyWorld = Awaited<ReturnType<typeof startWorld>>
+type Trace = (line: string) => void
+
+/** `trace` gets a line for each eviction, cordon and change of the operation's message. */
+export async function inWorld<T>(
+  scenario: Scenario,
+  act: (world: MessyWorld) => Promise<T>,
+  trace?: Trace,
+): Promise<T> {
+  const clock = new FakeClock()
+  const api = new FakeApiServer(clock)
+  const say = (text: string): void => trace?.(`${String(Math.round(clock.monotonic() / 1000)).padStart(6)}s ${text}`)
+  const bugs: unknown[] = []
+  const error = ({ err }: { err?: unknown }): void => {
+    if (err instanceof TypeError || err instanceof RangeError) bugs.push(err)
+  }
+  const log: Log = { ...silentLog, error, child: () => log }
+  if (trace) api.listeners.push((change) => traceChange(change, say))
+  // Controllers take their jitter from here.
+  const { random } = Math
+  Math.random = seededRandom(scenario.seed)
+  try {
+    const result = await act(await startWorld({ scenario, api, clock, log }))
+    if (bugs.length > 0) throw new Error(`seed ${scenario.seed}: a controller has thrown`, { cause: bugs[0] })
+    return result
+  } finally {
+    Math.random = random
+  }
+}
+
+export function runScenario(scenario: Scenario, trace?: Trace): Promise<Verdict[]> {
+  const { repeats, mends } = scenario
+  const run = async ({ operate, tenants, verdicts }: MessyWorld): Promise<Verdict[]> => {
+    for (let repeat = 0; repeat <= repeats && verdicts.length === 0; repeat++) {
+      if (repeat > 0 && repeat === repeats && mends) tenants.mend()
+      if ((await operate()).phase === 'Succeeded') break
+    }
+    return verdicts
+  }
+  return inWorld(scenario, run, trace)
+}
+
+function traceChange({ type, object, old }: Stored, say: (text: string) => void): void {
+  const { kind, metadata, spec, status } = object
+  if (type === 'EVICTED') say(`${metadata.name} is evicted from ${spec.nodeName}`)
+  else if (kind === 'Node' && spec?.unschedulable !== old?.spec?.unschedulable)
+    say(`${metadata.name} is ${spec?.unschedulable ? 'cordoned' : 'uncordoned'}`)
+  else if (kind === 'NodeOperation' && status?.message !== old?.status?.message)
+    say(`${metadata.name}: ${status?.phase}: ${status?.message}`)
+}

@@ -1,0 +1,201 @@
+/** Generates a cluster, its tenants and an operation from a seed. Each ingredient declares what it may cause; the observer allows no more. */
+import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+
+export interface App {
+  readonly name: string
+  /** `Custom` is an operator that owns its pods directly. */
+  readonly kind: 'Deployment' | 'StatefulSet' | 'ReplicaSet' | 'Custom' | 'DaemonSet' | 'Job'
+  readonly replicas: number
+  readonly spec?: object
+  /** Apps with the same value share one Service. Default: its name. */
+  readonly service?: string
+  /** Apps with the same name share one budget. */
+  readonly budget?: { readonly name: string; readonly spec: object }
+  /** The number of the worker on which all of its first pods start. */
+  readonly on?: number
+  readonly pod?: object
+  /** Annotations of the simulated kubelet, without their prefix. */
+  readonly script?: Readonly<Record<string, string>>
+  /** The pod of this name never becomes Ready. */
+  readonly brokenPod?: string
+  /** It is a fail-closed webhook for all pods, including its own. */
+  readonly isWebhook?: true
+  /** Its successors are refused, or never become Ready, until somebody mends it. That may stop an operation. */
+  readonly trouble?: 'quota' | 'unready'
+  /** Its pods fit only one node, so it may have a gap. */
+  readonly isPinned?: true
+  /** Its pods fail by themselves. Nothing is owed to it, and it must hold nothing. */
+  readonly flaps?: true
+  /** Which of its pods may block their node. */
+  readonly blocks?: 'all' | 'ready'
+  /** What its tenant does a while after its pods have moved and recovered. */
+  readonly later?: 'typo' | 'deploy' | 'grow' | 'shrink' | 'delete'
+}
+
+export interface Ingredient {
+  readonly name: string
+  readonly apps?: readonly App[]
+  /** The number of a worker that somebody has cordoned. A dead one never returns, and blocks only itself. */
+  readonly cordoned?: number
+  readonly dead?: number
+  /** A failing hook may stop an operation until somebody mends it. */
+  readonly hook?: 'passes' | 'fails'
+  /** Seconds after the start of the first operation. */
+  readonly killOperatorAt?: readonly number[]
+}
+
+export interface Scenario {
+  readonly seed: number
+  readonly workers: number
+  readonly operation: 'restart' | 'rotation' | 'upgrade' | 'scale-down'
+  readonly maxUnavailable: number
+  /** How often a failed operation is repeated. */
+  readonly repeats: number
+  /** Whether troubles are mended before the last repeat. */
+  readonly mends: boolean
+  /** Whether the operator may read the custom resources that own pods. Its role does not allow that by default. */
+  readonly readsOwners: boolean
+  readonly ingredients: readonly Ingredient[]
+}
+
+const MIN_WORKERS = 5
+
+function diceOf(seed: number) {
+  const random = seededRandom(seed * 7919)
+  const between = (low: number, high: number): number => low + Math.floor(random() * (high - low + 1))
+  const pick = <const T>(...choices: T[]): T => choices[between(0, choices.length - 1)]!
+  const worker = (): number => between(1, MIN_WORKERS)
+  /** An app of any owner, whose pods are spread or begin on one node. */
+  const app = (name: string, more: Partial<App> = {}): App => ({
+    name,
+    kind: pick('Deployment', 'Deployment', 'StatefulSet', 'ReplicaSet', 'Custom'),
+    replicas: between(1, 4),
+    script: { 'ready-delay': pick('1s', '8s', '30s') },
+    ...(random() < 0.5 && { on: worker() }),
+    ...more,
+  })
+  return { random, between, pick, worker, app }
+}
+
+type Recipe = (name: string, dice: ReturnType<typeof diceOf>) => Omit<Ingredient, 'name'>
+
+const PARALLEL = { kind: 'StatefulSet', spec: { podManagementPolicy: 'Parallel' } } as const
+const onePerNode = (app: string) => ({
+  affinity: {
+    podAntiAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: [
+        { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app } } },
+      ],
+    },
+  },
+})
+
+const RECIPES: Readonly<Record<string, Recipe>> = {
+  plain: (name, { app }) => ({ apps: [app(name)] }),
+  operator: (name, { app, between }) => ({ apps: [app(name, { kind: 'Custom', replicas: between(2, 3) })] }),
+  crowd: (name, { app, worker }) => ({ apps: [app(name, { kind: 'Deployment', replicas: 8, on: worker() })] }),
+  budget: (name, { app, pick, between }) => {
+    const budget = { name, spec: pick({ maxUnavailable: 1 }, { minAvailable: 1 }, { maxUnavailable: '100%' }) }
+    return { apps: [app(name, { kind: pick('Deployment', 'StatefulSet'), replicas: between(2, 4), budget })] }
+  },
+  'shared-service': (name, { app, worker }) => {
+    const shared = { replicas: 1, service: name, on: worker() }
+    return { apps: [app(`${name}-a`, shared), app(`${name}-b`, shared)] }
+  },
+  'shared-budget': (name, { app, worker }) => {
+    const shared = { kind: 'Deployment', replicas: 2, budget: { name, spec: { minAvailable: 1 } } } as const
+    return { apps: [app(`${name}-a`, { ...shared, on: worker() }), app(`${name}-b`, shared)] }
+  },
+  'closed-budget': (name, { app, worker }) => {
+    const budget = { name, spec: { maxUnavailable: 0 } }
+    return { apps: [app(name, { kind: 'Deployment', on: worker(), budget, blocks: 'all' })] }
+  },
+  'crashing-budget': (name, { app, worker }) => {
+    const broken = { script: { 'crash-after': '1s', 'never-ready': 'true' }, flaps: true, blocks: 'all' } as const
+    const budget = { name, spec: { maxUnavailable: 1 } }
+    return { apps: [app(name, { kind: 'Deployment', replicas: 2, on: worker(), budget, ...broken })] }
+  },
+  'broken-member': (name, { app, pick }) => {
+    const replicas = pick(3, 5)
+    return {
+      apps: [app(name, { ...PARALLEL, replicas, brokenPod: `${name}-1`, ...(replicas === 3 && { blocks: 'ready' }) })],
+    }
+  },
+  webhook: (name, { app, pick }) => {
+    const replicas = pick(1, 2)
+    return { apps: [app(name, { replicas, isWebhook: true, ...(replicas === 1 && { blocks: 'all' }) })] }
+  },
+  pinned: (name, { app, worker }) => {
+    const on = worker()
+    return {
+      apps: [app(name, { on, isPinned: true, pod: { nodeSelector: { 'kubernetes.io/hostname': `worker-${on}` } } })],
+    }
+  },
+  'slow-stop': (name, { app, worker }) => {
+    const slow = { script: { 'stop-delay': '400s' }, pod: { terminationGracePeriodSeconds: 600 } }
+    return { apps: [app(name, { kind: 'Deployment', replicas: 1, on: worker(), ...slow })] }
+  },
+  'slow-start': (name, { app, worker }) => {
+    const slow = { script: { 'ready-delay': '110s' }, budget: { name, spec: { maxUnavailable: 1 } } }
+    return { apps: [app(name, { kind: 'Deployment', replicas: 4, on: worker(), ...slow })] }
+  },
+  flapping: (name, { app }) => ({
+    apps: [app(name, { ...PARALLEL, replicas: 1, script: { 'crash-after': '60s' }, flaps: true })],
+  }),
+  trouble: (name, { app, pick }) => ({ apps: [app(name, { replicas: 3, trouble: pick('quota', 'unready') })] }),
+  typo: (name, { app, pick }) => {
+    const spec = { strategy: { type: 'Recreate' } }
+    return {
+      apps: [app(name, { on: 1, later: 'typo', ...pick({ kind: 'Deployment', spec }, { kind: 'Deployment' }) })],
+    }
+  },
+  tenant: (name, { app, pick }) => ({
+    apps: [app(name, { on: 1, replicas: 3, later: pick('deploy', 'shrink', 'delete') })],
+  }),
+  autoscaler: (name, { app }) => ({
+    apps: [{ ...app(name), kind: 'Deployment', replicas: 1, on: 1, pod: onePerNode(name), later: 'grow' }],
+  }),
+  daemon: (name, { pick }) => ({ apps: [{ name, kind: 'DaemonSet', replicas: 0, ...pick({}, { later: 'typo' }) }] }),
+  job: (name, { worker }) => ({
+    apps: [{ name, kind: 'Job', replicas: 1, on: worker(), script: { 'run-for': '10h' } }],
+  }),
+  cordoned: (_, { worker }) => ({ cordoned: worker() }),
+  dead: (_, { worker }) => ({ dead: worker() }),
+  hook: (_, { pick }) => ({ hook: pick('passes', 'fails') }),
+  kills: (_, { between }) => ({ killOperatorAt: [between(1, 20), between(21, 200)] }),
+}
+
+/** Most clusters are small, because they show nearly everything at a fraction of the cost. */
+export function generateScenario(seed: number): Scenario {
+  const dice = diceOf(seed)
+  const { random, between, pick } = dice
+  const names = new Set(Array.from({ length: between(2, 6) }, () => pick(...Object.keys(RECIPES))))
+  return {
+    seed,
+    workers: random() < 0.04 ? between(12, 50) : between(MIN_WORKERS, 7),
+    operation: pick('restart', 'restart', 'restart', 'rotation', 'rotation', 'upgrade', 'scale-down'),
+    maxUnavailable: pick(1, 1, 2, 3),
+    repeats: pick(0, 1, 2),
+    mends: random() < 0.5,
+    readsOwners: random() < 0.5,
+    ingredients: [...names].map((name) => ({ name, ...RECIPES[name]!(name, dice) })),
+  }
+}
+
+/** The scenarios that are one step simpler. */
+export const simplerThan = (scenario: Scenario): Scenario[] => [
+  ...(scenario.workers > MIN_WORKERS ? [{ ...scenario, workers: MIN_WORKERS }] : []),
+  ...scenario.ingredients.map((_, at) => ({ ...scenario, ingredients: scenario.ingredients.toSpliced(at, 1) })),
+  ...(scenario.repeats > 0 ? [{ ...scenario, repeats: scenario.repeats - 1 }] : []),
+  ...(scenario.maxUnavailable > 1 ? [{ ...scenario, maxUnavailable: 1 }] : []),
+]
+
+export const appsOf = ({ ingredients }: Scenario): App[] => ingredients.flatMap(({ apps = [] }) => apps)
+
+/** For tests of one ingredient. */
+export const restartOf = (ingredient: Omit<Ingredient, 'name'>, more: Partial<Scenario> = {}): Scenario => ({
+  ...{ seed: 1, workers: MIN_WORKERS, operation: 'restart', maxUnavailable: 1 },
+  ...{ repeats: 0, mends: false, readsOwners: false },
+  ingredients: [{ name: 'test', ...ingredient }],
+  ...more,
+})

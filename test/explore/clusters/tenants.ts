@@ -1,0 +1,148 @@
+/** The tenants of a generated cluster: their objects, their operator, their admission rules, and what they change during a run. */
+import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
+import { JOBS } from '../../../src/api/builtin/batch.ts'
+import { SERVICES } from '../../../src/api/builtin/core.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import type { ResourceType } from '../../../src/api/resource.ts'
+import type { Clock } from '../../../src/kube/clock.ts'
+import { isKubeError, KubeError } from '../../../src/kube/errors.ts'
+import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import { type App, appsOf, type Scenario } from './scenario.ts'
+
+const namespace = 'default'
+const SIM = 'sim.kobe.kunobi.ninja'
+
+const typeOf = (group: string, kind: string, namespaced: boolean): ResourceType => ({
+  ...{ group, version: 'v1', kind, namespaced },
+  plural: `${kind.toLowerCase()}s`,
+})
+export const DATABASES = typeOf('example.com', 'Database', true)
+const WEBHOOKS = typeOf('admissionregistration.k8s.io', 'ValidatingWebhookConfiguration', false)
+
+export const TYPES: Readonly<Record<App['kind'], ResourceType>> = {
+  Deployment: DEPLOYMENTS,
+  StatefulSet: STATEFUL_SETS,
+  ReplicaSet: REPLICA_SETS,
+  Custom: DATABASES,
+  DaemonSet: DAEMON_SETS,
+  Job: JOBS,
+}
+
+const rolling = (rollingUpdate: object) => ({ type: 'RollingUpdate', rollingUpdate })
+const DEFAULTS: Partial<Record<App['kind'], object>> = {
+  Deployment: { strategy: rolling({ maxSurge: '25%', maxUnavailable: '25%' }), revisionHistoryLimit: 10 },
+  StatefulSet: { updateStrategy: rolling({ partition: 0 }), podManagementPolicy: 'OrderedReady' },
+  DaemonSet: { updateStrategy: rolling({ maxUnavailable: 1, maxSurge: 0 }) },
+}
+
+function renderApp({ name, kind, replicas, spec, service = name, budget, pod, script = {} }: App): object {
+  const metadata = {
+    labels: { app: name, service, ...(budget && { budget: budget.name }) },
+    annotations: Object.fromEntries(Object.entries(script).map(([key, value]) => [`${SIM}/${key}`, value])),
+  }
+  const restartPolicy = kind === 'Job' ? 'Never' : 'Always'
+  const template = { metadata, spec: { containers: [{ name: 'main', image: name }], restartPolicy, ...pod } }
+  const own = { selector: { matchLabels: { app: name } }, replicas, template, ...DEFAULTS[kind], ...spec }
+  return { metadata: { name, namespace }, spec: own }
+}
+
+function renderWebhook(name: string): object {
+  const rules = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }]
+  const clientConfig = { service: { namespace, name } }
+  return { metadata: { name }, webhooks: [{ name: `${name}.example.com`, failurePolicy: 'Fail', rules, clientConfig }] }
+}
+
+export class Tenants {
+  readonly #api: FakeApiServer
+  readonly #scenario: Scenario
+  readonly #apps: ReadonlyMap<string, App>
+  #phase: 'setup' | 'troubled' | 'mended' = 'setup'
+
+  constructor(api: FakeApiServer, clock: Clock, scenario: Scenario) {
+    this.#api = api
+    this.#scenario = scenario
+    this.#apps = new Map(appsOf(scenario).map((app) => [app.name, app]))
+    api.admit = (pod) => this.#admit(pod)
+    const reconcile = (): void => {
+      for (const database of api.all(DATABASES)) this.#reconcile(database)
+      clock.setTimer(3_000, reconcile)
+    }
+    if (appsOf(scenario).some(({ kind }) => kind === 'Custom')) reconcile()
+  }
+
+  install(): void {
+    const api = this.#api
+    const apps = [...this.#apps.values()]
+    for (const app of apps) api.create(TYPES[app.kind], renderApp(app))
+    for (const name of new Set(apps.map(({ name, service = name }) => service)))
+      api.create(SERVICES, { metadata: { name, namespace }, spec: { selector: { service: name } } })
+    for (const [name, spec] of new Map(apps.flatMap(({ budget }) => (budget ? [[budget.name, budget.spec]] : []))))
+      api.create(DISRUPTION_BUDGETS, {
+        metadata: { name, namespace },
+        spec: { selector: { matchLabels: { budget: name } }, ...spec },
+      })
+  }
+
+  /** From now on, the scheduler places all pods, webhooks are called, and troubles apply. */
+  begin(): void {
+    this.#phase = 'troubled'
+    for (const { name, isWebhook } of this.#apps.values())
+      if (isWebhook) this.#api.create(WEBHOOKS, renderWebhook(name))
+  }
+
+  mend(): void {
+    this.#phase = 'mended'
+    for (const { metadata } of this.#api.all(PODS))
+      if (this.#apps.get(metadata.labels?.app)?.trouble === 'unready')
+        this.#api.patch(PODS, metadata, { metadata: { annotations: { [`${SIM}/never-ready`]: null } } })
+  }
+
+  change({ name, kind, later }: App): void {
+    const annotations = later === 'typo' ? { [`${SIM}/no-image`]: 'true' } : { version: '2' }
+    const size = { grow: this.#scenario.workers + 4, shrink: 2 }[later as string]
+    const spec = size === undefined ? { template: { metadata: { annotations } } } : { replicas: size }
+    if (later !== 'delete') this.#api.patch(TYPES[kind], { name, namespace }, { spec })
+    else for (const type of [TYPES[kind], SERVICES]) this.#api.delete(type, { name, namespace })
+  }
+
+  #admit(pod: Stored): void {
+    const app = this.#apps.get(pod.metadata.labels?.app)
+    const script = (key: string, value: string): void => {
+      pod.metadata.annotations = { ...pod.metadata.annotations, [`${SIM}/${key}`]: value }
+    }
+    if (app?.brokenPod === pod.metadata.name) script('never-ready', 'true')
+    if (this.#phase === 'setup') {
+      if (app?.on !== undefined) pod.spec.nodeName = `worker-${app.on}`
+      return
+    }
+    this.#callWebhooks()
+    if (this.#phase === 'mended') return
+    if (app?.trouble === 'quota') throw new KubeError('Forbidden', 'exceeded quota', { status: 403 })
+    if (app?.trouble === 'unready') script('never-ready', 'true')
+    if (app === undefined && this.#scenario.ingredients.some(({ hook }) => hook === 'fails'))
+      if (pod.metadata.name.includes('hook')) script('exit-code', '1')
+  }
+
+  #callWebhooks(): void {
+    for (const { metadata } of this.#api.all(WEBHOOKS))
+      if (!this.#api.all(PODS).some((pod) => pod.metadata.labels?.app === metadata.name && isReady(pod)))
+        throw new KubeError('ServerError', `failed calling webhook "${metadata.name}"`, { status: 500 })
+  }
+
+  /** Like the operators of Kafka and PostgreSQL, it recreates a pod under its name once the old one is gone. */
+  #reconcile({ apiVersion, kind, metadata: { name, uid }, spec }: Stored): void {
+    const own = this.#api.all(PODS).filter(({ metadata }) => metadata.labels?.app === name)
+    const wanted = Array.from({ length: spec.replicas }, (_, index) => `${name}-${index}`)
+    for (const { metadata } of own) if (!wanted.includes(metadata.name)) this.#api.delete(PODS, metadata)
+    const ownerReferences = [{ apiVersion, kind, name, uid, controller: true }]
+    try {
+      for (const missing of wanted.filter((one) => !own.some(({ metadata }) => metadata.name === one))) {
+        const metadata = { ...spec.template.metadata, name: missing, namespace, ownerReferences }
+        this.#api.create(PODS, { metadata, spec: spec.template.spec })
+      }
+    } catch (error) {
+      if (!isKubeError(error, 'Forbidden', 'ServerError')) throw error
+    }
+  }
+}
