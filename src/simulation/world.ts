@@ -10,6 +10,7 @@ import type { KubeClient } from '../kube/client/client.ts'
 import { createIfMissing } from '../kube/get-if-present.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
 import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
+import { createAutoscalerController } from './autoscaler/controller.ts'
 import { awaitNodes } from './await-nodes.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
 import { createLoadBalancerController } from './load-balancer/controller.ts'
@@ -31,13 +32,14 @@ const CONTROLLERS = {
   kubelet: createKubelet,
   claim: createClaimController,
   volume: createVolumeController,
+  autoscaler: createAutoscalerController,
   loadbalancer: createLoadBalancerController,
 } as const satisfies Readonly<Record<string, (deps: KubeletDeps) => ManagedController>>
 
 export type WorldControllerName = keyof typeof CONTROLLERS
 
 /** What a cloud would provide. Off by default: a host may have real volumes and load balancers. */
-export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer']
+export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer', 'autoscaler']
 
 /** Off by default: in a cluster of an earlier release, they would add objects for those that exist. */
 export const NEW_CLUSTER_CONTROLLERS: readonly WorldControllerName[] = [

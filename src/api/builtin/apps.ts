@@ -20,3 +20,4 @@ export const REPLICATION_CONTROLLERS = kindsOf('')<ReplicationController>(
 export const STATEFUL_SETS = apps<StatefulSet>('StatefulSet', 'statefulsets')
 export const DAEMON_SETS = apps<DaemonSet>('DaemonSet', 'daemonsets')
 export const CONTROLLER_REVISIONS = apps<ControllerRevision>('ControllerRevision', 'controllerrevisions')
+export const AUTOSCALERS = kindsOf('autoscaling')('HorizontalPodAutoscaler', 'horizontalpodautoscalers')

@@ -1,6 +1,7 @@
 /** The caches of the simulated world; only those that a running controller needs are started. */
 
 import {
+  AUTOSCALERS,
   CONTROLLER_REVISIONS,
   DAEMON_SETS,
   DEPLOYMENTS,
@@ -63,6 +64,7 @@ export function createCaches({ client, clock, log }: CachesOptions) {
     jobs: cache(JOBS),
     cronJobs: cache(CRON_JOBS),
     budgets: cache(DISRUPTION_BUDGETS),
+    autoscalers: cache(AUTOSCALERS),
     services: cache(SERVICES),
     slices: cache(ENDPOINT_SLICES),
     endpoints: cache(ENDPOINTS),

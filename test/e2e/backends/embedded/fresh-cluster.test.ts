@@ -85,6 +85,13 @@ describe.runIf(needs('kubectl'))('a member with simulated workloads', { timeout:
     await expect.poll(read('endpoints', '{.items[*].metadata.name}'), POLL).toBe('kubernetes')
   })
 
+  test('tells an autoscaler that it has no effect', async () => {
+    const { run, read } = await start('autoscaler')
+    await run('create', 'deployment', 'web', '--image=app')
+    await run('autoscale', 'deployment', 'web', '--max=3')
+    await expect.poll(read('events', '{..message}'), POLL).toContain('the autoscaler never changes')
+  })
+
   test('binds and deletes claims, also that of an ephemeral volume, and ends the sidecar of a finished pod', async () => {
     const { run, read, create } = await start('claims')
     const metadata = { name: 'data', finalizers: ['kubernetes.io/pvc-protection'] }
