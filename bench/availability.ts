@@ -18,13 +18,13 @@ import { eventually, NODE, ok, ROOT } from '../test/support/run.ts'
 import { openBaseline } from './support/baseline.ts'
 import { compare } from './support/beside-baseline.ts'
 
-const MOST_TIME = { ratio: 1.2 }
+const MOST_TIME = { ratio: 1.15 }
 const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds: 0 }))
 /** None of these pods has to wait for another. */
 const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, startSeconds: 0 }]
 
 const { values } = parseArgs({
-  options: { baseline: { type: 'string', default: 'c80f35c0' }, rounds: { type: 'string', default: '3' } },
+  options: { baseline: { type: 'string', default: '46461230' }, rounds: { type: 'string', default: '3' } },
 })
 await using cleanup = new AsyncDisposableStack()
 const baseline = cleanup.adopt(openBaseline(values.baseline), (it) => it.remove())

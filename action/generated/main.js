@@ -1379,7 +1379,11 @@ function plural(count, one, many = `${one}s`) {
 }
 // src/diagnostics/bundle.ts
 const MAX_ITEMS = 500;
-const PAGE_ITEMS = 100;
+const PAGE = {
+	firstItems: 10,
+	mostItems: 100,
+	smallBytes: 262144
+};
 const MAX_OMISSIONS = 300;
 const SHRINK_FACTOR = 10;
 var Bundle = class {
@@ -1440,7 +1444,7 @@ var Bundle = class {
 	async *#objects(what, path) {
 		let [left, pageItems, next] = [
 			MAX_ITEMS,
-			PAGE_ITEMS,
+			PAGE.firstItems,
 			""
 		];
 		while (left > 0) {
@@ -1450,10 +1454,11 @@ var Bundle = class {
 				items: page.items ?? [],
 				token: page.metadata?.continue
 			};
+			const before = this.bytes;
 			yield* items.slice(0, left);
 			if (!token && items.length <= left) return;
 			left -= items.length;
-			pageItems = count;
+			pageItems = this.bytes - before < PAGE.smallBytes ? Math.min(count * SHRINK_FACTOR, PAGE.mostItems) : count;
 			next = `&continue=${encodeURIComponent(String(token))}`;
 		}
 		this.omit(what, `only the first ${MAX_ITEMS}`);

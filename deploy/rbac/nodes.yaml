@@ -30,6 +30,10 @@ rules:
   - apiGroups: [apps]
     resources: [deployments, replicasets, statefulsets]
     verbs: [list, watch]
+  # The last pod of a webhook that would have to admit its own successor is not evicted.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+    verbs: [list]
   # A node is stopped when its volumes have let go.
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]
@@ -38,7 +42,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [list, watch]
-  # Where evicted pods fit, and whether a load balancer needs time to let go of a node. The plan names those that are missing.
+  # Where evicted pods fit, which pods serve, and whether a load balancer needs time to let go of a node. The plan names those that are missing.
   - apiGroups: [""]
     resources: [persistentvolumeclaims, namespaces, services]
     verbs: [list, watch]

@@ -49,4 +49,12 @@ export const MUTATING_WEBHOOKS = kindsOf('admissionregistration.k8s.io')<Mutatin
   'mutatingwebhookconfigurations',
   false,
 )
+/** Its webhooks have the fields of mutating ones, except for `reinvocationPolicy`. */
+export const VALIDATING_WEBHOOKS = kindsOf('admissionregistration.k8s.io')<MutatingWebhookConfiguration>(
+  'ValidatingWebhookConfiguration',
+  'validatingwebhookconfigurations',
+  false,
+)
 export const API_SERVICES = kindsOf('apiregistration.k8s.io')('APIService', 'apiservices', false)
+
+export type WebhookConfiguration = MutatingWebhookConfiguration

@@ -1,6 +1,6 @@
 /** What an operation stores about the workloads that it disturbs, and what it leaves for the next operation. */
 import type { Static } from '@sinclair/typebox'
-import { count, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
+import { count, flag, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
 
 /** Maximum length of `status.operation.evicted` and `status.operation.workloads`. */
 export const MAX_EVICTED = 4_000
@@ -13,6 +13,34 @@ const uid = name('Its UID.', { maxLength: 64 })
 const title = name('Its kind, namespace and name.', { maxLength: 400 })
 const nodeName = name('Name of the node.', { maxLength: 253 })
 const uids = (description: string) => list(description, uid, LIMIT)
+
+/** A workload's record names at most this many Services. */
+export const MAX_SERVICES = 8
+
+const revision = (description: string) => name(description, { maxLength: 317 })
+
+/** What recognizes a workload while it has no pod. */
+const IDENTITY = {
+  owner: optional(
+    object('Set for a controller other than a Deployment, StatefulSet or ReplicaSet.', {
+      apiVersion: name('Its API version.', { maxLength: 317 }),
+      kind: name('Its kind.', { maxLength: 63 }),
+      name: title,
+    }),
+  ),
+  services: optional(
+    list('Services that select its pods, if it has an `owner` or shares them.', uid, { maxItems: MAX_SERVICES }),
+  ),
+}
+
+const WorkloadSchema = object('One workload.', {
+  uid,
+  ready: count('How many Ready pods it must have again.'),
+  revision: optional(revision('Its revision before the eviction, or when it recovered.')),
+  recovered: optional(flag('It has had that many since its last eviction, so a later revision holds nothing.')),
+  flapping: optional(count('How many of its pods failed repeatedly before the first eviction.')),
+  ...IDENTITY,
+})
 
 const DaemonNodeSchema = object('One node.', {
   name: nodeName,
@@ -36,6 +64,7 @@ export const AVAILABILITY_FIELDS = {
         uid,
         pending: optional(count('How many of its pods had no node before the first eviction.')),
         unready: optional(count('How many of its pods had a node but were not Ready before the first eviction.')),
+        placed: optional(count('How many of its pods had a node. Further pods need not get one.')),
       }),
       ['uid'],
       { maxItems: MAX_EVICTED },
@@ -44,14 +73,23 @@ export const AVAILABILITY_FIELDS = {
   workloads: optional(
     keyedList(
       'Workloads whose pods this operation evicted most recently. Each is stored before the eviction.',
-      object('One workload.', { uid, ready: count('How many Ready pods it must have again.') }),
+      WorkloadSchema,
       ['uid'],
       { maxItems: MAX_EVICTED },
     ),
   ),
+  recoveriesAt: optional(timestamp('When a workload was last stored as recovered.')),
   daemons: optional(
     object('What must be Ready again on the nodes that were restarted or upgraded most recently.', {
       sets: uids('DaemonSets that had a Ready pod on one of them.'),
+      generations: optional(
+        keyedList(
+          'Their generations when the last batch began.',
+          object('One DaemonSet.', { uid, generation: longCount('Its generation.') }),
+          ['uid'],
+          LIMIT,
+        ),
+      ),
       nodes: keyedList('The nodes, as they were when their batch began.', DaemonNodeSchema, ['name'], LIMIT),
     }),
   ),
@@ -84,16 +122,30 @@ export const StartedFirstSchema = keyedList(
 const DamageSchema = object('One workload or DaemonSet.', {
   uid,
   name: title,
-  revision: name('Its revision at that time.', { maxLength: 317 }),
+  revision: revision('Its revision at that time.'),
   since: timestamp('When the operation that left it short began.'),
   ready: optional(count('A workload: how many Ready pods it had before.')),
   nodes: optional(list('A DaemonSet: the nodes on which its pod was Ready before.', nodeName, LIMIT)),
+  failingOn: optional(list('A workload: the changed nodes on which its pods were not Ready.', nodeName, LIMIT)),
+  ...IDENTITY,
 })
 
 export const DamageListSchema = keyedList(
-  'What operations left with too few Ready pods. No automatic operation starts while one of them is still short.',
+  'What operations left with too few Ready pods. No further node goes down while one of them is still short.',
   DamageSchema,
   ['uid'],
+  LIMIT,
+)
+
+export const OwedHooksSchema = keyedList(
+  'Nodes whose `AfterNode` hooks have failed. The next operation runs them before it takes another node down.',
+  object('One node.', {
+    name: nodeName,
+    hooks: list('The hooks that have not succeeded.', name('Name of a hook.', { maxLength: 30 }), { maxItems: 16 }),
+    operation: name('UID of the operation in which they last failed.', { maxLength: 64 }),
+    since: timestamp('When that operation began.'),
+  }),
+  ['name'],
   LIMIT,
 )
 
@@ -111,4 +163,6 @@ export const JobWaitsSchema = keyedList(
 export type DaemonNode = Static<typeof DaemonNodeSchema>
 export type Damage = Static<typeof DamageSchema>
 export type Gap = Static<typeof GapSchema>
+export type OwedHooks = Static<typeof OwedHooksSchema>[number]
+export type WorkloadRecord = Static<typeof WorkloadSchema>
 export type StartFirst = Static<typeof StartFirstSchema>

@@ -83,6 +83,10 @@ export const Annotation = {
   rolloutOwner: `${GROUP}/rollout-owner`,
   /** Nodes: when Kobe took the node out of the load balancers. Without it, the exclusion is somebody else's. */
   excludedAt: `${GROUP}/excluded-at`,
+  /** Nodes: the UIDs of DaemonSets that did not come back. The node stays out of the load balancers until they are Ready on it. */
+  excludedFor: `${GROUP}/excluded-for`,
+  /** ManagedClusters: a timestamp. What operations that began by then have left short or undone holds nothing. */
+  acceptDamage: `${GROUP}/accept-damage`,
   /** Nodes: the cluster autoscaler's own annotation that keeps it from removing a node. */
   scaleDownDisabled: 'cluster-autoscaler.kubernetes.io/scale-down-disabled',
   /** Nodes: set in the same write as the autoscaler's annotation, to record that Kobe set it. */
@@ -103,7 +107,7 @@ export const Annotation = {
   idempotency: `${GROUP}/idempotency`,
   /** Nodes: left out of every run, and reported. */
   doNotDisrupt: `${GROUP}/do-not-disrupt`,
-  /** Workloads and DaemonSets: with `false`, node operations do not wait for their pods to be Ready. */
+  /** Workloads, DaemonSets and the pods of other controllers: with `false`, node operations do not wait for their pods to be Ready. */
   waitForReady: `${GROUP}/wait-for-ready`,
   /** Deployments: with `true`, a drain restarts them, so that the new pod is Ready before the old one stops. */
   startFirst: `${GROUP}/start-first`,

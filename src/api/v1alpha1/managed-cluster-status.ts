@@ -5,7 +5,13 @@
 
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
-import { AVAILABILITY_FIELDS, DamageListSchema, JobWaitsSchema, StartedFirstSchema } from './availability-status.ts'
+import {
+  AVAILABILITY_FIELDS,
+  DamageListSchema,
+  JobWaitsSchema,
+  OwedHooksSchema,
+  StartedFirstSchema,
+} from './availability-status.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { HealthCheckStatusSchema } from './health-check.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
@@ -208,6 +214,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
     ),
   ),
   damage: optional(DamageListSchema),
+  owedHooks: optional(OwedHooksSchema),
   jobWaits: optional(JobWaitsSchema),
   lastOperation: optional(
     object('The previous operation.', {

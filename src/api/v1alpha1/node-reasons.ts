@@ -111,9 +111,11 @@ export const NodeReason = {
   PodsFailing: 'PodsFailing',
   /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
   PodsNotReady: 'PodsNotReady',
+  /** A node runs a pod that must not be evicted: it keeps the majority of a StatefulSet, or has to admit its own successor. */
+  PodMustStay: 'PodMustStay',
   /** A DaemonSet's pod that was Ready before its node was restarted or upgraded is not Ready again. */
   DaemonSetsNotReady: 'DaemonSetsNotReady',
-  /** A workload or DaemonSet that an earlier operation left with too few Ready pods holds automatic operations. */
+  /** A workload or DaemonSet that an earlier operation left with too few Ready pods holds further operations. */
   DamageRemains: 'DamageRemains',
   /** A workload will be, or was, without a Ready pod, or a running Job loses its pod. */
   Interruption: 'Interruption',

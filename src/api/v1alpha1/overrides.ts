@@ -5,6 +5,9 @@ import { flag, list, name, object, optional } from '../field.ts'
 export const OverridesSchema = object(
   'Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.',
   {
+    acceptDamage: optional(
+      flag('Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.'),
+    ),
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
     allowPendingPods: optional(
       flag(

@@ -71,7 +71,10 @@ function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: 
   if (!(isNews || isDue)) return []
   told.set(name, { step, waitingFor, at: now })
   const estimate = estimateMs === undefined ? '' : `, about ${elapsed(estimateMs)}`
-  return [`${name}: ${step}${waitingFor === '' ? '' : `, waits for: ${waitingFor}`}${estimate}`]
+  // The result of the operation says why a node has failed.
+  const details =
+    step === 'Failed' || waitingFor === '' ? '' : `${step === 'Skipped' ? ':' : ', waits for:'} ${waitingFor}`
+  return [`${name}: ${step}${details}${estimate}`]
 }
 
 /** Nodes that are no longer shown and not yet reported, and how many of the operation's count are accounted for. */

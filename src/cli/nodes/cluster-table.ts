@@ -41,7 +41,8 @@ function operationText({ operation }: ClusterView): string | undefined {
 function policyText({ policy }: ClusterView): string | undefined {
   if (policy === undefined) return undefined
   const { mode, fleet, wave, message = 'not evaluated yet' } = policy
-  return `${mode}${fleet === undefined ? '' : `, wave ${wave} of fleet ${fleet}`}: ${message}`
+  const shown = policy.automaticRestarts && mode === 'Manual' ? 'Automatic restarts' : mode
+  return `${shown}${fleet === undefined ? '' : `, wave ${wave} of fleet ${fleet}`}: ${message}`
 }
 
 export type FreezeView = NonNullable<ClusterView['freezes']>[number]

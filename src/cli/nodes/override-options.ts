@@ -8,6 +8,7 @@ type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
 
 /** For operations that terminate no machine. */
 export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--accept-damage', description: 'do not wait for the workloads and hooks that a failed operation left' },
   { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },
   { flags: '--allow-pending-pods', description: 'continue while evicted pods or DaemonSets are not Ready again' },
   { flags: '--skip-check <name>', description: 'do not wait for this health check; may be repeated', repeatable: true },
@@ -25,6 +26,7 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
 /** Undefined if none was given. */
 export function overridesOf(input: CommandInput): Overrides | undefined {
   const overrides = omitUndefined<Overrides>({
+    acceptDamage: input.options['acceptDamage'] === true || undefined,
     allowNoRoom: input.options['allowNoRoom'] === true || undefined,
     allowPendingPods: input.options['allowPendingPods'] === true || undefined,
     discardVolumes: givenList(input, 'discardVolume'),

@@ -2300,6 +2300,10 @@ export interface Operations {
            */
           mode: 'Manual' | 'Automatic'
           /**
+           * Set if nodes that request a restart get one, whatever the mode.
+           */
+          automaticRestarts?: boolean
+          /**
            * Value of the label `kobe.kunobi.ninja/fleet`.
            */
           fleet?: string
@@ -2801,6 +2805,10 @@ export interface Operations {
          */
         mode: 'Manual' | 'Automatic'
         /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
+        /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
         fleet?: string
@@ -3114,6 +3122,10 @@ export interface Operations {
          * Whether drift starts operations.
          */
         mode: 'Manual' | 'Automatic'
+        /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
         /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
@@ -3503,6 +3515,10 @@ export interface Operations {
          */
         mode: 'Manual' | 'Automatic'
         /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
+        /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
         fleet?: string
@@ -3829,6 +3845,8 @@ export interface Operations {
               | 'DaemonSetUnknown'
               | 'LongJob'
               | 'DoNotDisrupt'
+              | 'LongGracePeriod'
+              | 'MustStay'
               | 'NoRoom'
               | 'ToleratesCordon'
               | 'Denied'
@@ -4082,6 +4100,10 @@ export interface Operations {
        */
       overrides?: {
         /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
+        /**
          * Evict pods even if they fit on no node.
          */
         allowNoRoom?: boolean
@@ -4254,6 +4276,8 @@ export interface Operations {
               | 'DaemonSetUnknown'
               | 'LongJob'
               | 'DoNotDisrupt'
+              | 'LongGracePeriod'
+              | 'MustStay'
               | 'NoRoom'
               | 'ToleratesCordon'
               | 'Denied'
@@ -4531,6 +4555,10 @@ export interface Operations {
          * Whether drift starts operations.
          */
         mode: 'Manual' | 'Automatic'
+        /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
         /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
@@ -4857,6 +4885,10 @@ export interface Operations {
          */
         mode: 'Manual' | 'Automatic'
         /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
+        /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
         fleet?: string
@@ -5082,6 +5114,10 @@ export interface Operations {
        * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
        */
       overrides?: {
+        /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
         /**
          * Evict pods even if they fit on no node.
          */
@@ -5408,6 +5444,10 @@ export interface Operations {
        */
       overrides?: {
         /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
+        /**
          * Evict pods even if they fit on no node.
          */
         allowNoRoom?: boolean
@@ -5495,6 +5535,10 @@ export interface Operations {
        * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
        */
       overrides?: {
+        /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
         /**
          * Evict pods even if they fit on no node.
          */
@@ -5698,6 +5742,8 @@ export interface Operations {
               | 'DaemonSetUnknown'
               | 'LongJob'
               | 'DoNotDisrupt'
+              | 'LongGracePeriod'
+              | 'MustStay'
               | 'NoRoom'
               | 'ToleratesCordon'
               | 'Denied'
@@ -5953,6 +5999,10 @@ export interface Operations {
          * Whether drift starts operations.
          */
         mode: 'Manual' | 'Automatic'
+        /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
         /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
@@ -6269,6 +6319,10 @@ export interface Operations {
          * Whether drift starts operations.
          */
         mode: 'Manual' | 'Automatic'
+        /**
+         * Set if nodes that request a restart get one, whatever the mode.
+         */
+        automaticRestarts?: boolean
         /**
          * Value of the label `kobe.kunobi.ninja/fleet`.
          */
@@ -6742,6 +6796,10 @@ export interface Operations {
          */
         overrides?: {
           /**
+           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           */
+          acceptDamage?: boolean
+          /**
            * Evict pods even if they fit on no node.
            */
           allowNoRoom?: boolean
@@ -6895,6 +6953,10 @@ export interface Operations {
        * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
        */
       overrides?: {
+        /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
         /**
          * Evict pods even if they fit on no node.
          */
@@ -7232,6 +7294,10 @@ export interface Operations {
        */
       overrides?: {
         /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
+        /**
          * Evict pods even if they fit on no node.
          */
         allowNoRoom?: boolean
@@ -7543,6 +7609,10 @@ export interface Operations {
        */
       overrides?: {
         /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
+        /**
          * Evict pods even if they fit on no node.
          */
         allowNoRoom?: boolean
@@ -7851,6 +7921,10 @@ export interface Operations {
          * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
          */
         overrides?: {
+          /**
+           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           */
+          acceptDamage?: boolean
           /**
            * Evict pods even if they fit on no node.
            */
@@ -8180,6 +8254,10 @@ export interface Operations {
        * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
        */
       overrides?: {
+        /**
+         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         */
+        acceptDamage?: boolean
         /**
          * Evict pods even if they fit on no node.
          */
@@ -8940,6 +9018,10 @@ export interface Operations {
            */
           mode: 'Manual' | 'Automatic'
           /**
+           * Set if nodes that request a restart get one, whatever the mode.
+           */
+          automaticRestarts?: boolean
+          /**
            * Value of the label `kobe.kunobi.ninja/fleet`.
            */
           fleet?: string
@@ -9371,6 +9453,10 @@ export interface Operations {
          * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
          */
         overrides?: {
+          /**
+           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           */
+          acceptDamage?: boolean
           /**
            * Evict pods even if they fit on no node.
            */

@@ -1,10 +1,13 @@
-/** The ManagedCluster controller: updates the counts, and the state while no operation holds the cluster. It changes nodes only to release them before a deletion. */
+/** The ManagedCluster controller: updates the counts, and the state while no operation holds the cluster. It changes nodes only to release them before a deletion, and to return them to the load balancers. */
 
+import { isDeleting } from '../../api/resource.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import { earliest } from '../../base/earliest.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
 import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
+import { hasAftermath, planAftermath } from '../../core/nodes/rotation/aftermath.ts'
 import { stateOf } from '../../core/nodes/state/held-cluster.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/controller.ts'
@@ -17,9 +20,10 @@ import { createNotePublisher } from '../note-publisher.ts'
 import { reconcileFinalizer } from './finalizer.ts'
 import { forgetOrphans, trimHistory } from './history.ts'
 import { keepHooks } from './hooks.ts'
-import { observeCluster } from './observe-cluster.ts'
+import { capabilitiesOf, observeCluster } from './observe-cluster.ts'
 import { clusterKeys, operationsOf } from './operations-of.ts'
 import { createStatusThrottle } from './status-throttle.ts'
+import { changeOf, patchNode } from './write-node.ts'
 
 /** Longest time between two reconciles of an idle cluster. */
 const SCAN_MS = 30_000
@@ -46,6 +50,7 @@ export function createClusterController(deps: ControllerDeps): Controller {
     const observed = { ...seen.facts, cluster, operations, healthReports }
     const deletion = await reconcileFinalizer(deps, observed, seen)
     if (deletion === 'changed') return {}
+    if (await settleAftermath(deps, observed)) return {}
     const plan = await planCluster(deps, observed, deletion?.message)
     notes.publish(cluster, [...plan.notes, ...(await keepHooks(cluster, seen))])
     await trimHistory(deps, operations)
@@ -96,6 +101,27 @@ export function createClusterController(deps: ControllerDeps): Controller {
       return { requeueAfterMs: await forgetOrphans(deps, operationsOf(deps, splitKey(key))) }
     },
   })
+}
+
+/** Returns true if it has written the status, which triggers the next reconcile. */
+async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObserved): Promise<boolean> {
+  const { cluster } = observed
+  if (isDeleting(cluster) || !hasAftermath(observed)) return false
+  const seen = await observeCluster(deps, cluster)
+  const now = deps.clock.now()
+  const { damage, writes } = planAftermath(
+    { ...seen.facts, cluster, capabilities: capabilitiesOf(seen), freezes: [] },
+    now,
+  )
+  for (const write of writes) if (seen.session) await patchNode(seen.session, write, changeOf(cluster, write, now))
+  if (damage?.length === cluster.status?.damage?.length) return false
+  await writeStatus(
+    deps.client,
+    deps.caches.clusters,
+    cluster,
+    omitUndefined<ManagedClusterStatus>({ ...cluster.status, damage }),
+  )
+  return true
 }
 
 const hasJustFailed = (reports: readonly HealthCheckStatus[], now: number): boolean =>

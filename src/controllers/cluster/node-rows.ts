@@ -20,9 +20,13 @@ export async function nodeRows(
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
     facts.members
       .filter(({ group }) => group === name)
-      .map((member) =>
-        rowOf(member, replacementReasons(member, { settings: withGroupImage(facts, name, settings), version })),
-      ),
+      .map((member) => {
+        const target = { settings: withGroupImage(facts, name, settings) }
+        const row = rowOf(member, replacementReasons(member, { ...target, version }))
+        return row.outOfDate.length > 0 && replacementReasons(member, target).length === 0
+          ? { ...row, lacksOnlyVersion: true }
+          : row
+      }),
   )
 }
 

@@ -217,7 +217,8 @@ async function readScheduling(
     !isReplace({ operation, capabilities: capabilitiesOf(seen) })
   // A lagging watch must not hide a volume from a termination. A restart loses no data, so it spares the API server the list.
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
-  return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined })), nodes }
+  const ownerKinds = [...(lock?.workloads ?? []), ...(cluster.status?.damage ?? [])].flatMap(({ owner }) => owner ?? [])
+  return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds })), nodes }
 }
 
 async function readEtcd(

@@ -6,18 +6,31 @@
 import type { StatefulSet } from '../../api/builtin/apps.ts'
 import { DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { EVENTS, NAMESPACES, SERVICES } from '../../api/builtin/core.ts'
+import { MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS } from '../../api/builtin/extensions.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { kindKey, type OwnerKind, servingKinds } from '../../core/nodes/availability/services.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
 import type { SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
 import { selectsNamespaces } from '../../core/placement/pod-affinity.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { discoverKind } from '../../kube/discovery.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Selectors } from './list-in-pages.ts'
 import { listIfServed } from './list-in-pages.ts'
-import { trimClaim, trimCsiNode, trimEvent, trimNamespace, trimService, trimVolume, trimWorkload } from './trim.ts'
+import {
+  trimClaim,
+  trimCsiNode,
+  trimEvent,
+  trimNamespace,
+  trimOwner,
+  trimService,
+  trimVolume,
+  trimWebhooks,
+  trimWorkload,
+} from './trim.ts'
 
 /** How long a list stands in for a watch. */
 const MAX_AGE_MS = 15_000
@@ -46,9 +59,17 @@ interface Need {
   readonly fresh?: boolean
 }
 
+export interface SchedulingOptions {
+  /** Reads the volumes and their claims from the API server. */
+  readonly fresh: boolean
+  /** An operation holds the cluster. Until a call says otherwise, pods that it may wait for trigger a reconcile. */
+  readonly isHeld: boolean
+  /** The kinds of the owners that operations have recorded. They may have no pod at the moment. */
+  readonly ownerKinds?: readonly OwnerKind[]
+}
+
 export interface SchedulingReader {
-  /** With `fresh`, the volumes and their claims are read from the API server. */
-  all(pods: readonly TrimmedPod[], fresh: boolean): Promise<ListedFacts>
+  all(pods: readonly TrimmedPod[], options: SchedulingOptions): Promise<ListedFacts>
   workloads(): Promise<Pick<ListedFacts, 'deployments' | 'statefulSets' | 'unreadable'>>
 }
 
@@ -74,6 +95,11 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       fieldSelector: 'reason=FailedCreate,involvedObject.kind=StatefulSet',
     }),
   }
+  const unwatched = { ...sources, watch: () => () => undefined }
+  const readWebhooks = [MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS].map((type) =>
+    createReader(unwatched, type, trimWebhooks),
+  )
+  const readOwners = createOwnersReader(sources)
   const workloads: SchedulingReader['workloads'] = async () => {
     const [deployments, statefulSets] = await Promise.all([read.deployments({}), read.statefulSets({})])
     return {
@@ -82,33 +108,81 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       unreadable: problemsOf([deployments, statefulSets]),
     }
   }
-  const all: SchedulingReader['all'] = async (pods, fresh) => {
-    const [volumes, apps] = await Promise.all([read.volumes({ fresh }), workloads()])
+  const all: SchedulingReader['all'] = async (pods, { fresh, isHeld, ownerKinds = [] }) => {
+    // Only drains and their plans need webhooks and owners, and an older role would be refused them all day.
+    const isNeeded = (): boolean => isHeld || fresh
+    const [volumes, apps, ...hooks] = await Promise.all([
+      read.volumes({ fresh }),
+      workloads(),
+      ...readWebhooks.map((list) => list({ isNeeded })),
+    ])
+    const webhooks = hooks.flatMap(({ objects = [] }) => objects)
     const { objects: known = [] } = volumes
     const [claims, csiNodes, namespaces, services, replicaSets, events] = await Promise.all([
       read.claims({ fresh, isNeeded: () => known.length > 0 }),
       read.csiNodes({ isNeeded: () => known.some(({ spec }) => spec?.csi) }),
-      read.namespaces({ isNeeded: () => pods.some(selectsNamespaces) }),
+      read.namespaces({ isNeeded: () => webhooks.length > 0 || pods.some(selectsNamespaces) }),
       read.services({}),
       read.replicaSets({ isNeeded: () => pods.some(hasBareReplicaSet) }),
       read.events({ isNeeded: () => apps.statefulSets?.some(lacksPods) === true }),
     ])
+    const owners = await readOwners(() => [...ownerKinds, ...(isNeeded() ? servingKinds(pods, services.objects) : [])])
     return {
       ...apps,
+      webhooks,
+      owners: owners.objects,
       replicaSets: replicaSets.objects,
       failedCreations: events.objects,
       volumes: volumes.objects,
       claims: claims.objects,
       csiNodes: csiNodes.objects,
       namespaces: namespaces.objects,
-      hasLoadBalancer: services.objects?.some(({ spec }) => spec?.type === 'LoadBalancer'),
+      services: services.objects,
       unreadable: [
-        ...problemsOf([volumes, claims, csiNodes, namespaces, services, replicaSets, events]),
+        ...problemsOf([volumes, claims, csiNodes, namespaces, services, replicaSets, events, ...hooks]),
         ...apps.unreadable,
+        ...owners.unreadable,
       ],
     }
   }
   return { all, workloads }
+}
+
+function problemOf(resource: string, error: unknown): Unreadable {
+  if (!isKubeError(error)) throw error
+  return { resource, forbidden: error.code === 'Forbidden', message: truncate(error.message) }
+}
+
+/** Owners can be of any kind, so they are not watched. A short age, because a new generation clears what is owed. */
+const MAX_OWNERS_AGE_MS = 5_000
+
+function createOwnersReader({ client, clock }: Sources) {
+  const list = async (kinds: readonly OwnerKind[]) => {
+    const objects = new Map<string, Map<string, KubeObject>>()
+    const unreadable: Unreadable[] = []
+    for (const [key, { apiVersion, kind }] of new Map(kinds.map((one) => [kindKey(one), one]))) {
+      let resource = kind
+      try {
+        const type = await discoverKind(client, apiVersion, kind)
+        if (type === undefined) continue
+        resource = [type.plural, type.group].filter(Boolean).join('.')
+        const owners = await listIfServed(client, type, trimOwner)
+        objects.set(key, new Map(owners.map((owner) => [owner.metadata.uid, owner])))
+      } catch (error) {
+        unreadable.push(problemOf(resource, error))
+      }
+    }
+    return { objects, unreadable }
+  }
+  let last: { readonly at: number; readonly reading: ReturnType<typeof list> } | undefined
+  return (kindsOf: () => readonly OwnerKind[]) => {
+    const now = clock.monotonic()
+    if (last !== undefined && now - last.at < MAX_OWNERS_AGE_MS) return last.reading
+    const kinds = kindsOf()
+    const reading = list(kinds)
+    last = kinds.length === 0 ? undefined : { at: now, reading }
+    return reading
+  }
 }
 
 function createReader<T extends KubeObject>(
@@ -122,9 +196,7 @@ function createReader<T extends KubeObject>(
     try {
       return { objects: await listIfServed(client, type, trim, selectors) }
     } catch (error) {
-      if (!isKubeError(error)) throw error
-      const forbidden = error.code === 'Forbidden'
-      return { problem: { resource: type.plural, forbidden, message: truncate(error.message) } }
+      return { problem: problemOf(type.plural, error) }
     }
   }
   let last: { readonly at: number; readonly reading: Promise<Reading<T>> } | undefined

@@ -13,19 +13,12 @@ import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
 import type { FollowedClient } from './followed-client.ts'
-import type { SchedulingReader } from './read-scheduling.ts'
+import type { SchedulingOptions, SchedulingReader } from './read-scheduling.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimmingClient, trimNode } from './trim.ts'
 
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'
-
-interface SchedulingOptions {
-  /** Reads the volumes from the API server. */
-  readonly fresh: boolean
-  /** An operation holds the cluster. Until a call says otherwise, pods that it may wait for trigger a reconcile. */
-  readonly isHeld: boolean
-}
 
 export interface SessionCaches {
   readonly nodes: Informer<Node>
@@ -99,7 +92,7 @@ export function startSessionCaches({
     async scheduling(options) {
       isHeld = options.isHeld
       const pods = watched.pods.list()
-      const listed = await optional.read.all(pods, options.fresh)
+      const listed = await optional.read.all(pods, options)
       return { ...listed, pods, budgets: watched.budgets.list(), daemonSets: watched.daemonSets.list() }
     },
     workloads: optional.read.workloads,

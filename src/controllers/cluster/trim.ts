@@ -2,9 +2,11 @@
 
 import { LRUCache } from 'lru-cache'
 import type { KubeEvent, Service } from '../../api/builtin/core.ts'
+import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -43,11 +45,12 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     resourceVersion: true,
     deletionTimestamp: true,
     labels: true,
-    annotations: each(['kubernetes.io/config.mirror', ...DISRUPTION_ANNOTATIONS]),
+    annotations: each(['kubernetes.io/config.mirror', Annotation.waitForReady, ...DISRUPTION_ANNOTATIONS]),
     ownerReferences: true,
   },
   spec: {
     nodeName: true,
+    restartPolicy: true,
     priorityClassName: true,
     terminationGracePeriodSeconds: true,
     nodeSelector: true,
@@ -87,8 +90,12 @@ const RESTARTED_STATUS_FIELDS: Fields = {
     ...CONTAINER_STATUS,
     state: { ...CONTAINER_STATUS.state, running: true },
     lastState: { terminated: each(['exitCode', 'startedAt']) },
+    restartCount: true,
   },
 }
+
+/** A pod that is not Ready also keeps since when. */
+const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'lastTransitionTime']) }
 
 const NODE_FIELDS: Fields = {
   metadata: {
@@ -148,8 +155,19 @@ export const trimClaim = trimmer<KubeObject>({
   metadata: { ...IDENTITY, ownerReferences: true, annotations: each([SELECTED_NODE]) },
 })
 export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
-export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: { type: true } })
+export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: each(['type', 'selector']) })
 export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true } })
+
+export const trimWebhooks = trimmer<WebhookConfiguration>({
+  metadata: IDENTITY,
+  webhooks: {
+    ...each(['name', 'failurePolicy', 'rules', 'namespaceSelector', 'objectSelector', 'matchConditions']),
+    clientConfig: { service: true },
+  },
+})
+export const trimOwner = trimmer<KubeObject>({
+  metadata: { ...IDENTITY, ...each(['generation', 'deletionTimestamp']), annotations: each([Annotation.waitForReady]) },
+})
 
 export const trimEvent = trimmer<KubeEvent>({ metadata: IDENTITY, involvedObject: { uid: true }, message: true })
 
@@ -195,24 +213,30 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
     // Providers read these in full: see `ClusterApi`.
     if (labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane') return pod
     const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
-    const isDaemon = Boolean(pod.spec?.nodeName) && controllerOf(pod)?.kind === 'DaemonSet'
-    const hasRestarted = pod.status?.containerStatuses?.some(({ lastState }) => lastState?.terminated)
     return {
       metadata: select(pod.metadata, fields.metadata, share),
       spec: select(withoutRoutine(pod), fields.spec, share),
-      status: share(select(pod.status, hasRestarted || isDaemon ? RESTARTED_STATUS_FIELDS : fields.status)),
+      status: share(select(pod.status, statusFieldsOf(pod))),
     } as TrimmedPod
   }
 }
 
+function statusFieldsOf(pod: TrimmedPod): Fields {
+  if (!pod.spec?.nodeName) return PENDING_POD_FIELDS.status
+  const hasRestarted = pod.status?.containerStatuses?.some(({ lastState }) => lastState?.terminated)
+  const fields = hasRestarted || controllerOf(pod)?.kind === 'DaemonSet' ? RESTARTED_STATUS_FIELDS : POD_FIELDS.status
+  return isFinished(pod) || hasReadyCondition(pod) ? fields : { ...fields, ...UNREADY_CONDITIONS }
+}
+
 /** The spec without what nearly every pod has and nothing reads. Strings, and values that differ in each pod, cannot be shared. */
 function withoutRoutine(pod: TrimmedPod): object {
-  const { volumes, schedulerName, preemptionPolicy, affinity, nodeName } = pod.spec ?? {}
+  const { volumes, schedulerName, preemptionPolicy, affinity, nodeName, restartPolicy } = pod.spec ?? {}
   const isBoundDaemon = nodeName !== undefined && controllerOf(pod)?.kind === 'DaemonSet'
   const spread = hardSpreadOf(pod)
   return {
     ...pod.spec,
     volumes: volumes?.filter((volume) => Object.keys(volume).some((source) => source in VOLUME_SOURCES)),
+    restartPolicy: restartPolicy === 'Always' ? undefined : restartPolicy,
     schedulerName: schedulerName === DEFAULT_SCHEDULER ? undefined : schedulerName,
     preemptionPolicy: preemptionPolicy === 'Never' ? preemptionPolicy : undefined,
     affinity: isBoundDaemon ? { ...affinity, nodeAffinity: undefined } : affinity,

@@ -3,6 +3,7 @@
  * down. An operator that takes over starts with no memory of past evictions, and with the same deadlines.
  */
 
+import { hasProgressed } from '../../core/drain/memory.ts'
 import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
 import { planDrain } from '../../core/drain/plan-drain.ts'
 import { evictedClaims, unservedClaims } from '../../core/drain/successors.ts'
@@ -24,6 +25,8 @@ interface NodeDrain extends Pick<DrainObserved, 'startedAt' | 'operationDeadline
   readonly overrides: DrainNode['overrides']
   /** Claims of the pods that it has evicted. */
   readonly evicted: readonly string[]
+  /** An operator that takes over cannot know of earlier progress, and counts its own start. */
+  readonly progressAt: number
 }
 
 interface DrainContext extends NodesObserved {
@@ -80,7 +83,14 @@ export class Drains {
     const starting = actions.filter(({ node }) => !this.#drains.has(node))
     if (starting.length > 0) await this.#readVolumes(context)
     for (const { node, startedAt, deadline, overrides } of starting)
-      this.#drains.set(node, { startedAt, operationDeadline: deadline, memory: EMPTY_MEMORY, overrides, evicted: [] })
+      this.#drains.set(node, {
+        startedAt,
+        operationDeadline: deadline,
+        memory: EMPTY_MEMORY,
+        overrides,
+        evicted: [],
+        progressAt: this.#deps.clock.now(),
+      })
     const { clock, jitter: random, meter } = this.#deps
     const onAnswer = (answer: EvictionAnswer['answer']): void => meter.evicted(context.cluster.metadata.name, answer)
     const deps = { client: context.session.client, now: () => clock.now(), random, onAnswer }
@@ -91,7 +101,8 @@ export class Drains {
         const { memory, history } = await drainPass(deps, observed)
         const { node, startedAt, operationDeadline, overrides } = observed
         const evicted = [...observed.evicted, ...evictedClaims({ ...observed, memory })]
-        this.#drains.set(node.name, { startedAt, operationDeadline, memory, history, overrides, evicted })
+        const progressAt = hasProgressed(observed.memory, memory) ? clock.now() : observed.progressAt
+        this.#drains.set(node.name, { startedAt, operationDeadline, memory, history, overrides, evicted, progressAt })
       })
     await Promise.all(passes)
   }

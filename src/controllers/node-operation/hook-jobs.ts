@@ -2,14 +2,14 @@
  * The Jobs of one operation's hooks. They are listed on each pass, and only for a cluster that has hooks. What the cluster refused is
  * kept in memory: an operator that takes over asks once more.
  */
-import { JOBS } from '../../api/builtin/batch.ts'
+import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import { jobProgress } from '../../core/node-jobs/job-progress.ts'
 import { NODE_ANNOTATION, podsOf } from '../../core/node-jobs/node-pod.ts'
 import type { HookFacts, HookJob, NodesObserved } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { BATCHES_LABEL, HOOK_COMPONENT, hookNamespaces, OPERATION_LABEL } from '../../core/nodes/state/hooks.ts'
-import { PROVIDER_PATIENCE_MS } from '../../core/nodes/state/run-facts.ts'
+import { momentOf, PROVIDER_PATIENCE_MS } from '../../core/nodes/state/run-facts.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { createJob } from '../../kube/jobs.ts'
@@ -47,7 +47,12 @@ export class HookJobs {
       for (const job of lists.flatMap(({ items }) => items)) {
         const { metadata } = job
         const node = metadata.annotations?.[NODE_ANNOTATION] ?? ''
-        hookJobs.set(metadata.name, { ...jobProgress(job, pods, this.#clock.now()), node, metadata })
+        hookJobs.set(metadata.name, {
+          ...jobProgress(job, pods, this.#clock.now()),
+          node,
+          metadata,
+          timesOutAt: deadlineOf(job),
+        })
       }
       return { hookJobs }
     } catch (error) {
@@ -73,6 +78,9 @@ export class HookJobs {
     return isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound') || now - since >= PROVIDER_PATIENCE_MS
   }
 }
+
+const deadlineOf = ({ metadata, spec }: Job): number =>
+  momentOf(metadata.creationTimestamp, 0) + (spec?.activeDeadlineSeconds ?? 0) * 1000
 
 const explain = ({ code, message }: KubeError): string =>
   code === 'Forbidden'

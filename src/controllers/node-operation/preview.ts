@@ -7,6 +7,7 @@ import { type Finding, type FindingKind, previewDrain } from '../../core/drain/p
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
 import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/start-first.ts'
 import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
+import { heldFindings } from '../../core/nodes/batches/blocked-nodes.ts'
 import { workOf } from '../../core/nodes/batches/pick-batch.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
@@ -69,7 +70,8 @@ export async function previewDrains(
     clock.now(),
   )
   const unlessDead = (finding: Finding): Finding => (dead.has(finding.node) ? { ...finding, blocks: false } : finding)
-  const findings = previews.flatMap((preview) => preview.findings).map(unlessDead)
+  const held = heldFindings(facts).filter(({ node }) => nodes.includes(node))
+  const findings = [...previews.flatMap((preview) => preview.findings), ...held].map(unlessDead)
   const pods = podsToTry(previews)
   if (pods.length === 0) return { findings, notes }
   const answers = await tryAll(session.client, pods)

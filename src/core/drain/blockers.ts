@@ -50,6 +50,11 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
   return cause === 'ServerError' && isPermanent(known, pod, observed.budgets) ? 'SeveralBudgets' : cause
 }
 
+export const UNREADY_ADVICE = 'repair the pods that are not Ready, or set unhealthyPodEvictionPolicy: AlwaysAllow'
+
+const isReportedUnready = ({ status }: TrimmedPod): boolean =>
+  status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'False') === true
+
 const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'SeveralBudgets'])
 
 function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly ClassifiedPod[]): Blocker {
@@ -63,6 +68,7 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
     budgets: [...new Set(covering.map(budgetName))].toSorted(),
     attempts: Math.max(0, ...memories.map(({ attempts }) => attempts)),
     lastAnswer,
+    advice: cause === 'BudgetExhausted' && pods.some(isReportedUnready) ? UNREADY_ADVICE : undefined,
   })
 }
 
@@ -71,9 +77,10 @@ export function describeBlockers(blockers: readonly Blocker[]): string {
   return blockers.map(describe).join('; ')
 }
 
-function describe({ cause, pods, budgets, lastAnswer, attempts }: Blocker): string {
+function describe({ cause, pods, budgets, lastAnswer, attempts, advice }: Blocker): string {
   const details = [
     ...(budgets.length === 0 ? [] : [`PodDisruptionBudget ${budgets.join(', ')}`]),
+    ...(advice === undefined ? [] : [advice]),
     ...(attempts === 0 ? [] : [plural(attempts, 'attempt')]),
     ...(lastAnswer === undefined ? [] : [`last answer: ${lastAnswer}`]),
   ]

@@ -39,6 +39,13 @@ export function keepOnly(memory: DrainMemory, pods: readonly TrimmedPod[]): Drai
   return new Map([...memory].filter(([uid]) => present.has(uid)))
 }
 
+/** Whether a pass has seen an eviction accepted, or an evicted pod leave. */
+export function hasProgressed(before: DrainMemory, after: DrainMemory): boolean {
+  const accepted = (memory: DrainMemory): string =>
+    [...memory].flatMap(([uid, { last }]) => (last.answer === 'Accepted' ? uid : [])).join()
+  return accepted(before) !== accepted(after)
+}
+
 /** Never 0, so that no response causes a hot loop. */
 function waitMs(answer: EvictionAnswer, attempts: number, { policy, jitter }: RecordContext): number {
   const base = baseWaitMs(answer.answer, attempts, policy)

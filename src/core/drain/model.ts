@@ -24,6 +24,8 @@ type OnTimeout = keyof typeof ON_TIMEOUT
 export interface DrainPolicy {
   /** Default 300 s. Milliseconds. */
   readonly timeoutMs: number
+  /** Progress and grace periods extend the timeout up to this. If absent, they do not. Milliseconds. */
+  readonly maxTimeoutMs?: number | undefined
   /** Wait between two attempts for one pod. Default 5 s. Milliseconds. */
   readonly retryIntervalMs: number
   /** If negative, which is the default, each pod's own grace period applies. */
@@ -81,6 +83,8 @@ export interface DrainObserved {
   readonly policy: DrainPolicy
   /** Epoch milliseconds. Taken from the stored batch, so an operator restart does not reset the timeout. */
   readonly startedAt: number
+  /** When an eviction was last accepted or a pod last left, in epoch milliseconds. */
+  readonly progressAt?: number
   /** The operation's deadline in epoch milliseconds. The drain's deadline is never later. */
   readonly operationDeadline: number
   readonly memory: DrainMemory
@@ -173,6 +177,7 @@ export interface Blocker {
   readonly budgets: readonly string[]
   /** The server's last response for one of these pods. */
   readonly lastAnswer?: string
+  readonly advice?: string
   readonly attempts: number
 }
 

@@ -14,6 +14,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
+import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { requeueAt } from '../requeue.ts'
 import { blockersOf, type ClassifiedPod, describeBlockers } from './blockers.ts'
@@ -36,9 +37,21 @@ interface DrainState {
 }
 
 /** Returns the earlier of the drain's and the operation's deadline. With a timeout of 0, only the operation's applies. */
-function drainDeadline({ policy, startedAt, operationDeadline, successorWait }: DrainObserved): number {
-  const since = policy.onTimeout === 'Force' ? startedAt : Math.max(startedAt, successorWait?.until ?? 0)
-  return policy.timeoutMs <= 0 ? operationDeadline : Math.min(since + policy.timeoutMs, operationDeadline)
+function drainDeadline(observed: DrainObserved): number {
+  const { policy, startedAt, operationDeadline, successorWait } = observed
+  if (policy.timeoutMs <= 0) return operationDeadline
+  if (policy.onTimeout === 'Force') return Math.min(startedAt + policy.timeoutMs, operationDeadline)
+  const since = Math.max(startedAt, successorWait?.until ?? 0)
+  const extended = Math.min(worthWaitingUntil(observed), since + (policy.maxTimeoutMs ?? 0))
+  return Math.min(Math.max(since + policy.timeoutMs, extended), operationDeadline)
+}
+
+/** A kubelet needs a moment to remove a pod whose grace period is over. */
+const REMOVAL_MS = 30_000
+
+function worthWaitingUntil({ pods, policy, progressAt = 0 }: DrainObserved): number {
+  const graceEnds = pods.map(({ metadata }) => (parseTimestamp(metadata.deletionTimestamp) ?? 0) + REMOVAL_MS)
+  return Math.max(progressAt + policy.timeoutMs, ...graceEnds)
 }
 
 export function planDrain(observed: DrainObserved, now: number): DrainPlan {

@@ -1,16 +1,19 @@
 /** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
 
-import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
+import { containerStatusesOf, isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { controllerOf, isDeleting } from '../../api/resource.ts'
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
+import { UNREADY_ADVICE } from './blockers.ts'
 import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
-import { hasEmptyDir, podName, toleratesCordon } from './pod.ts'
+import { hasEmptyDir, ownerName, podName, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */
@@ -26,6 +29,10 @@ export const FINDINGS = {
   LongJob: 'LongJob',
   /** It asks not to be disrupted. */
   DoNotDisrupt: 'DoNotDisrupt',
+  /** It may take longer to stop than the drain waits. */
+  LongGracePeriod: 'LongGracePeriod',
+  /** It keeps the majority of a StatefulSet, would not be recreated, or would have to admit its own successor. */
+  MustStay: 'MustStay',
   /** No node would have room for it. */
   NoRoom: 'NoRoom',
   /** Its replacement may be scheduled on the cordoned node again. */
@@ -39,7 +46,7 @@ export const FINDINGS = {
 } as const
 export type FindingKind = keyof typeof FINDINGS
 
-type DrainFindingKind = Exclude<FindingKind, 'NoRoom'>
+type DrainFindingKind = Exclude<FindingKind, 'NoRoom' | 'MustStay'>
 
 export interface Finding {
   readonly kind: FindingKind
@@ -77,13 +84,35 @@ export interface NodePreview {
 
 export function previewDrain(input: PreviewInput, now: number): readonly NodePreview[] {
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')
-  const cluster = { ...input, now }
+  const closed = input.budgets.filter((budget) => budgetState(budget) === 'closed')
+  const covered = Map.groupBy(closed.length === 0 ? [] : input.pods, (pod) => budgetsOf(pod, closed)[0])
+  const cluster = { ...input, now, stuck: new Set(closed.filter((one) => isStuck(one, covered.get(one) ?? [], now))) }
   return input.nodes.map((node) => previewNode(cluster, node, byNode.get(node) ?? []))
+}
+
+/** The status of a budget lags behind its pods, so they are counted. */
+const isStuck = ({ status }: DisruptionBudget, pods: readonly TrimmedPod[], now: number): boolean =>
+  pods.filter(hasReadyCondition).length <= (status?.desiredHealthy ?? 0) && !pods.some((pod) => isChanging(pod, now))
+
+const STARTING_MS = 300_000
+
+/** Whether the pod is stopping, or may be about to become Ready. */
+function isChanging(pod: TrimmedPod, now: number): boolean {
+  if (isDeleting(pod)) return true
+  if (hasReadyCondition(pod) || isFinished(pod)) return false
+  const fails = containerStatusesOf(pod).some(
+    ({ state, lastState }) => lastState?.terminated ?? /BackOff|Err/.test(state?.waiting?.reason ?? ''),
+  )
+  const since =
+    pod.status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp
+  return !fails && now - (parseTimestamp(since) ?? now) < STARTING_MS
 }
 
 /** What all nodes share. */
 interface PreviewContext extends PreviewInput {
   readonly now: number
+  /** Closed budgets that nothing is about to open. */
+  readonly stuck: ReadonlySet<DisruptionBudget>
 }
 
 function previewNode(input: PreviewContext, node: string, pods: readonly TrimmedPod[]): NodePreview {
@@ -113,8 +142,19 @@ function noteEviction(found: PodsByFinding, pod: TrimmedPod, input: PreviewConte
   const blocker = budgetFinding(pod, budgetsOf(pod, input.budgets))
   if (blocker !== undefined) append(found, blocker, pod)
   if (hasEmptyDir(pod)) append(found, 'EmptyDir', pod)
+  if (mayOutlastDrain(pod, input.policy)) append(found, 'LongGracePeriod', pod)
   if (toleratesCordon(pod)) append(found, 'ToleratesCordon', pod)
 }
+
+function mayOutlastDrain(
+  { spec }: TrimmedPod,
+  { gracePeriodSeconds, timeoutMs, maxTimeoutMs = timeoutMs }: DrainPolicy,
+): boolean {
+  const seconds = gracePeriodSeconds < 0 ? (spec?.terminationGracePeriodSeconds ?? 0) : gracePeriodSeconds
+  return timeoutMs > 0 && seconds > DEFAULT_GRACE_SECONDS && seconds * 1000 > maxTimeoutMs
+}
+
+const DEFAULT_GRACE_SECONDS = 30
 
 /** Mirrors the eviction API: budgets do not apply to Pending pods, and only in part to pods that are not Ready. */
 function budgetFinding(pod: TrimmedPod, [budget, ...more]: readonly DisruptionBudget[]): DrainFindingKind | undefined {
@@ -140,16 +180,33 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
   DaemonSetUnknown: 'its DaemonSet could not be read',
   LongJob: 'the drain waits for it to finish',
   DoNotDisrupt: 'asks not to be disrupted: the drain waits until it ends or its annotation is removed',
+  LongGracePeriod:
+    'its grace period is longer than the drain waits: raise drain.timeout, or set drain.gracePeriodSeconds',
   ToleratesCordon: 'tolerates the cordon: if it is recreated on this node, it stays and goes down with the node',
   Denied: 'a dry-run eviction was denied',
   Forbidden: 'the operator may not evict it',
   ServerError: 'the API server returned an error for its eviction',
 }
 
+const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' || kind === 'ClosedBudget'
+
+/** The operators of databases and storage move such a pod, or lift its budget, when they see the cordon. */
+const hasOperator = (pod: TrimmedPod): boolean => /^(?!apps\/|batch\/).+\//.test(controllerOf(pod)?.apiVersion ?? '')
+
 function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string {
-  const isHeld = kind === 'ZeroBudget' || kind === 'ClosedBudget'
-  const own = isHeld ? budgetsOf(pod, input.budgets).find(isMemberBudget) : undefined
-  return own === undefined ? WHY[kind] : describeMemberBudget(own, input.leases ?? [])
+  const [budget] = isOfBudget(kind) ? budgetsOf(pod, input.budgets) : []
+  if (budget === undefined) return WHY[kind]
+  if (isMemberBudget(budget)) return describeMemberBudget(budget, input.leases ?? [])
+  if (hasOperator(pod))
+    return `allows no eviction now: the drain waits for the operator of ${ownerName(pod)} to move the pod or to lift the budget`
+  if (hasReadyCondition(pod)) return input.stuck.has(budget) ? `${WHY[kind]}, so repair the others` : WHY[kind]
+  return `allows no eviction now: ${UNREADY_ADVICE}`
+}
+
+function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, { policy, budgets, stuck }: PreviewContext): boolean {
+  if (policy.onTimeout === 'Force' || (kind === 'ZeroBudget' && hasOperator(pod))) return false
+  if (kind === 'ClosedBudget') return budgetsOf(pod, budgets).some((budget) => stuck.has(budget))
+  return ALWAYS_BLOCKS.has(kind) || (kind === 'EmptyDir' && !policy.deleteEmptyDirData)
 }
 
 const ALWAYS_BLOCKS: ReadonlySet<DrainFindingKind> = new Set([
@@ -166,10 +223,8 @@ function finding(
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()
   const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, input.budgets)).map(budgetName))].toSorted()
-  const { policy } = input
-  const blocks =
-    policy.onTimeout !== 'Force' && (ALWAYS_BLOCKS.has(kind) || (kind === 'EmptyDir' && !policy.deleteEmptyDirData))
-  const ofBudget = kind === 'ZeroBudget' || kind === 'ClosedBudget' || kind === 'SeveralBudgets'
+  const blocks = group.some((pod) => isBlocking(kind, pod, input))
+  const ofBudget = isOfBudget(kind) || kind === 'SeveralBudgets'
   const subject = ofBudget ? `${someOf(pods)} (PodDisruptionBudget ${names.join(', ')})` : someOf(pods)
   return { kind, node, pods, budgets: ofBudget ? names : [], blocks, message: `${subject}: ${why}` }
 }

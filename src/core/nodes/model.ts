@@ -49,6 +49,8 @@ export interface NodeGuards {
   readonly scaleDown: Cordon
   /** Epoch milliseconds: when Kobe took it out of the load balancers. */
   readonly excludedAt?: number | undefined
+  /** UIDs of the DaemonSets for which it stays out of the load balancers after its operation. */
+  readonly excludedFor?: readonly string[] | undefined
 }
 
 export interface NodeFacts {
@@ -201,6 +203,8 @@ export interface ObstacleFacts {
 export interface HookJob extends JobProgress {
   /** The node that it is for. */
   readonly node: string
+  /** Epoch milliseconds. */
+  readonly timesOutAt?: number
   /** Absent if the cluster refused to create it. */
   readonly metadata?: { readonly name: string; readonly namespace?: string; readonly uid: string }
 }

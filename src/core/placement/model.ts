@@ -1,6 +1,7 @@
 /** The objects that decide where a pod can run, with the fields that the filters read, and the verdicts. */
 import type { Deployment, ReplicaSet, StatefulSet } from '../../api/builtin/apps.ts'
-import type { KubeEvent } from '../../api/builtin/core.ts'
+import type { KubeEvent, Service } from '../../api/builtin/core.ts'
+import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { NodeConstraints, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -25,6 +26,7 @@ export interface PlacementNode extends Node {
 /** The part of a DaemonSet that decides which nodes get its pods. */
 export interface DaemonSet extends KubeObject {
   readonly spec?: { readonly template?: { readonly spec?: NodeConstraints } }
+  readonly status?: { readonly updatedNumberScheduled?: number; readonly desiredNumberScheduled?: number }
 }
 
 export interface Unreadable {
@@ -51,7 +53,10 @@ export interface SchedulingFacts {
   readonly replicaSets?: readonly ReplicaSet[] | undefined
   /** Events of StatefulSets whose pods could not be created. Their status does not say so. */
   readonly failedCreations?: readonly KubeEvent[] | undefined
-  readonly hasLoadBalancer?: boolean | undefined
+  readonly services?: readonly Service[] | undefined
+  readonly webhooks?: readonly WebhookConfiguration[] | undefined
+  /** Other controllers of pods that serve, by `apiVersion/kind` and then by UID. A kind that could not be listed is absent. */
+  readonly owners?: ReadonlyMap<string, ReadonlyMap<string, KubeObject>> | undefined
   readonly unreadable: readonly Unreadable[]
 }
 

@@ -13,7 +13,7 @@ export const timeOf = (timestamp: string | undefined): string | undefined =>
   timestamp && cloudStackTime(Date.parse(timestamp))
 
 export function clusterResponse(cluster: ManagedCluster, rows: readonly NodeRow[]): object {
-  const { metadata, status: { capacity, lastError, version } = {} } = cluster
+  const { metadata, status: { capacity, lastError, lastOperation, version } = {} } = cluster
   const machines = rows.filter(({ machine }) => machine !== undefined)
   const lock = lockOf(cluster)
   return {
@@ -27,7 +27,7 @@ export function clusterResponse(cluster: ManagedCluster, rows: readonly NodeRow[
     cpunumber: capacity && String(capacity.cpu),
     memory: capacity && String(Math.round(quantityOf(capacity.memory) / 2 ** 20)),
     ...Object.assign({}, ...NODE_TYPES.map((type) => typeFields(cluster, type, machines))),
-    lasterror: lastError,
+    lasterror: lastError ?? (lastOperation?.phase === 'Cancelled' ? `${lastOperation.name} was cancelled` : undefined),
     virtualmachines: machines.map(({ machineId, name, machine, zone, type }) => ({
       id: machineId,
       name,
@@ -47,7 +47,11 @@ function typeFields({ spec, status }: ManagedCluster, type: NodeType, machines: 
     return others.length === 0 ? value : undefined
   }
   // The status lags behind settings that were just stored, so it only counts while the provider does not answer.
-  const live = machines.map((row) => ({ type: row.type, nodes: 1, outOfDate: Math.min(row.outOfDate.length, 1) }))
+  const live = machines.map((row) => ({
+    type: row.type,
+    nodes: 1,
+    outOfDate: row.lacksOnlyVersion ? 0 : Math.min(row.outOfDate.length, 1),
+  }))
   const sum = (field: 'nodes' | 'outOfDate'): number | undefined =>
     (live.length > 0 ? live : status?.groups)
       ?.filter((one) => one.type === type)

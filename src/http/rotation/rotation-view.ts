@@ -15,6 +15,7 @@ import { array } from '../server/schema.ts'
 
 const PolicyView = object('Present in automatic mode, with `policy.restarts` and in a fleet.', {
   mode: choice(POLICY_MODES, 'Whether drift starts operations.'),
+  automaticRestarts: optional(flag('Set if nodes that request a restart get one, whatever the mode.')),
   fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
   wave: Type.Integer({ description: 'Its wave in the fleet.' }),
   reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
@@ -58,6 +59,7 @@ function policyView(cluster: ManagedCluster): Static<typeof PolicyView> {
   const { mode = 'Manual' } = spec.policy
   return omitUndefined({
     mode,
+    automaticRestarts: spec.policy.restarts?.enabled || undefined,
     fleet: fleetOf(cluster),
     wave: waveOf(cluster),
     reason,

@@ -33,6 +33,7 @@ export interface MachineRecord {
   readonly createdAt?: number
   readonly settings: MachineSettings
   readonly dedicationGroups?: readonly string[]
+  /** The offering `large` has twice the cores and memory. */
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly version?: string
@@ -67,6 +68,7 @@ export const isListed = (list: ReadonlySet<string>, name: string, { settings, zo
 
 export function machineFrom(name: string, record: MachineRecord): Machine {
   const { id, type, group, node, zone, state, settings, cpu, memoryMiB, version, failure } = record
+  const size = settings.offering === 'large' ? 2 : 1
   return omitUndefined({
     id,
     name,
@@ -77,8 +79,8 @@ export function machineFrom(name: string, record: MachineRecord): Machine {
     group,
     ...(node === undefined ? {} : { nodeName: node, providerID: `simulated:///${node}` }),
     zone,
-    cpu,
-    memoryMiB,
+    cpu: cpu && cpu * size,
+    memoryMiB: memoryMiB && memoryMiB * size,
     createdAt: record.createdAt,
     kubernetesVersion: version,
     failure,

@@ -99,7 +99,7 @@ describe('beside the real scheduler', () => {
     const pods = await listInPages(client, PODS, createPodTrimmer())
     const listed = await createSchedulingReader({ client, clock: systemClock, watch: () => () => undefined }).all(
       pods,
-      true,
+      { fresh: true, isHeld: false },
     )
     facts = { ...listed, nodes: await listInPages(client, NODES, trimNode), pods, budgets: [], daemonSets: [] }
     const onLeavingNode = (pod: TrimmedPod): TrimmedPod => ({

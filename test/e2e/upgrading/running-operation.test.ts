@@ -12,10 +12,8 @@ import { needs } from '../../support/needs.ts'
 import { kubectl, ROOT } from '../../support/run.ts'
 import { startOperatorOf } from './operator.ts'
 
-const RELEASE = 'c80f35c0'
-
-async function installRelease(cleanup: AsyncDisposableStack) {
-  const release = cleanup.adopt(openBaseline(RELEASE), (it) => it.remove())
+async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
+  const release = cleanup.adopt(openBaseline(commit), (it) => it.remove())
   const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), 'kobe-upgrade-')), (it) => rmSync(it, { recursive: true }))
   const world = cleanup.use(await startNodesWorld({ size: { control: 1, workers: 3, etcd: 0 } }))
   writeFileSync(join(dir, 'admin.yaml'), world.kubeconfig)
@@ -36,11 +34,14 @@ async function installRelease(cleanup: AsyncDisposableStack) {
   return { world, admin, startOperator, stopRelease: startOperator(release.root) }
 }
 
-test.runIf(needs('kubectl', 'git-history')).each(['Restart', 'Replace'] as const)(
-  `a rollout with strategy %s that ${RELEASE} began finishes, with that release's roles`,
-  async (strategy) => {
+test.runIf(needs('kubectl', 'git-history')).each([
+  ['Restart', '46461230'],
+  ['Replace', 'c80f35c0'],
+] as const)(
+  "a rollout with strategy %s that %s began finishes, with that release's roles",
+  async (strategy, commit) => {
     await using cleanup = new AsyncDisposableStack()
-    const { world, admin, startOperator, stopRelease } = await installRelease(cleanup)
+    const { world, admin, startOperator, stopRelease } = await installRelease(cleanup, commit)
     await world.settled()
     // These roles do not allow starting a pod first, so the last worker needs the ordinary drain.
     await admin('cordon worker-1 worker-2')

@@ -36,7 +36,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'the next batch does not wait for evicted pods',
       'batches/preflight',
-      '? recoveryProblem(facts) :',
+      '? podsProblem(facts, going) :',
       '? undefined :',
       'rotation-unknown',
     ],

@@ -3,7 +3,8 @@ import type { PlantedDefect } from './planted-defect.ts'
 import { breaking } from './pods-and-data-defects.ts'
 
 const RECOVERY = 'availability/recovery'
-const LAST = 'availability/last-replica'
+const SETS = 'availability/pod-sets'
+const KEPT = 'availability/kept-pods'
 const DAEMONS = 'availability/daemons'
 const DAMAGE = 'availability/damage'
 
@@ -24,29 +25,41 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'pendingProblem(facts) ??',
       'nodes-web-single',
     ],
+    ['the stored number falls', 'availability/records', 'Math.max(stored,', 'Math.max(0,', 'nodes-web-budget'],
     [
-      'the stored number falls',
-      'availability/records',
-      'Math.max(stored.get(uid) ?? 0,',
-      'Math.max(0,',
-      'nodes-web-budget',
+      'a scale-down is a loss',
+      'availability/workloads',
+      'Math.min(before, workload.wanted) -',
+      'before -',
+      'nodes-web-shrunk',
     ],
-    ['a scale-down is a loss', RECOVERY, 'Math.min(before, workload.wanted) -', 'before -', 'nodes-web-shrunk'],
     ['a refusal is not named', RECOVERY, 'if (refusal !== undefined)', 'if (false)', 'rotation-web-refused'],
   ]),
   ...breaking('N15', [
-    ['the last Ready pod is not kept', LAST, '? pods.slice(-1) : []', '? [] : []', 'nodes-web-slow'],
-    ['members of a StatefulSet go together', LAST, 'pods : pods.slice(1)', 'pods : []', 'rotation-web-set'],
+    ['the last Ready pod is not kept', SETS, 'workload.wanted < 2 ?', 'true ?', 'nodes-web-slow'],
+    [
+      'members of a StatefulSet go together',
+      SETS,
+      "=== 'StatefulSet') return 1",
+      "=== 'StatefulSet') return 9",
+      'rotation-web-set',
+    ],
     [
       'a batch takes all nodes that a workload fits',
-      LAST,
+      KEPT,
       'return isAtRisk ?',
       'return false ?',
       'nodes-web-pair-full',
     ],
-    ['a pinned pod is waited for', LAST, '|| waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
+    ['a pinned pod is waited for', SETS, '|| waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
     ['the wait counts as drain time', 'run/drain-overrides', 'momentOf(successorsReadyAt, 0)', '0', 'nodes-web-slow'],
-    ['the new pod is not started first', LAST, 'awaitingRestart(facts, workload) ??', '', 'nodes-web-first-unready'],
+    [
+      'the new pod is not started first',
+      KEPT,
+      '= awaitingRestart(facts, workload)',
+      '= undefined',
+      'nodes-web-first-unready',
+    ],
     ['gaps are not stored', 'availability/records', 'bounded(currentGaps(facts))', 'undefined', 'nodes-web-single'],
   ]),
   ...breaking('N16', [
@@ -59,27 +72,21 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
     [
       'a deferred operation clears the damage',
       DAMAGE,
-      ' && !isAutomatic(observed.operation)',
-      '',
+      'const earlier = remainingDamage(facts)',
+      "const earlier = phase === 'Succeeded' ? [] : remainingDamage(facts)",
       'rotation-web-damage-0',
     ],
     [
       'a new revision does not clear the damage',
       DAMAGE,
-      'revisionOf(workload) === revision &&',
+      '|| isNewRevision(revision, workload.revision)',
       '',
       'nodes-web-damage-updated',
     ],
     ['a failed daemon is no damage', DAMAGE, '() => true', '() => false', 'nodes-web-daemon-damage'],
   ]),
   ...breaking('N18', [
-    [
-      'a closed budget is not foreseen',
-      'batches/blocked-nodes',
-      'Number(undrainable.has(name))',
-      '0',
-      'nodes-web-blocked',
-    ],
+    ['a closed budget is not foreseen', 'batches/blocked-nodes', 'turns.get(name) ??', '', 'nodes-web-blocked'],
     [
       'a node without room goes first',
       'batches/pick-batch',

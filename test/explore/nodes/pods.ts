@@ -1,6 +1,6 @@
 /** Pods, guards and dead nodes under a rollout in place, and N9 to N13. Worlds without `apps` are left as they are. */
 
-import type { NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { NodeGuards, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import type { App, Place } from '../../simulate/nodes/apps.ts'
 import { bindings, evictFrom, guardsAfter, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
@@ -73,11 +73,15 @@ function checkStop(before: World, after: World, name: string): World {
   return blame(guarded, down === undefined, `N13: ${name} goes down before ${down?.name} is brought back`)
 }
 
+/** A node whose DaemonSet did not come back may stay out of the load balancers. */
+const isGuarded = (guards: NodeGuards | undefined): boolean =>
+  guards?.scaleDown === 'ours' || (guards?.loadBalancers === 'ours' && guards.excludedFor === undefined)
+
 function checkStatus(before: World, after: World): World {
   const [old, next] = [before.cluster.status?.operation, after.cluster.status?.operation]
   if (old === undefined) return after
   if (next === undefined) {
-    const left = after.members.find((one) => serves(one) && Object.values(one.node?.guards ?? {}).includes('ours'))
+    const left = after.members.find((one) => serves(one) && isGuarded(one.node?.guards))
     return blame(after, left === undefined, `N12: the operation ends and leaves a guard on ${left?.name}`)
   }
   const claimed = before.members.filter((one) => !old.batch && next.batch?.nodes.some(({ name }) => name === one.name))

@@ -26,7 +26,9 @@ export function hookInvariants(
   const when = action.kind === 'CreateJob' ? whenOf(action) : undefined
   const has = (moment: string, of = node) =>
     jobs.some((job) => job.when === moment && job.state === 'Succeeded' && (!of || job.node === of))
-  const isChange = node !== undefined && action.kind !== 'ReleaseNode' && when !== 'BeforeOperation'
+  // A resumed operation may have nothing left to do but a hook that is owed.
+  const isChange =
+    node !== undefined && action.kind !== 'ReleaseNode' && when !== 'BeforeOperation' && when !== 'AfterNode'
   const lock = action.kind === 'SetCluster' ? action.status.operation : cluster.status?.operation
   const startsBatch = lock?.batch !== undefined && cluster.status?.operation?.batch === undefined
   const member = members.find(({ name }) => name === node)

@@ -65,7 +65,15 @@ const initial = (config: Config): World => ({
 })
 
 function encode({ cluster: { status = {} }, operation, config: _fixed, ...rest }: World): string {
-  const parts = [status.state, status.operation, status.upgrade, operation.spec.cancel, operation.status?.phase, rest]
+  const parts = [
+    status.state,
+    status.operation,
+    status.upgrade,
+    status.owedHooks,
+    operation.spec.cancel,
+    operation.status?.phase,
+    rest,
+  ]
   return JSON.stringify(parts, (key, value) => (key === 'message' ? undefined : value))
 }
 

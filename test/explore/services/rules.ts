@@ -132,12 +132,17 @@ function store(scene: Scene, next: OperationLock): Effect {
   const done = up.filter((name) => was.includes(name) && !is.includes(name) && next.done !== lock.done)
   const succeeds = lock.outcome === undefined && next.outcome?.phase === 'Succeeded'
   const deferred = next.outcome?.reason === 'DamageRemains'
-  const isHeld = isAutomatic(scene) && isBelow(service, service.damage)
+  const isHeld = isBelow(service, service.damage)
+  // A person may do a node again on which a successor fails.
+  const untouched = claimed.filter(
+    (name) => isAutomatic(scene) || !service.pods.some((pod) => pod.node === name && !isReady(pod)),
+  )
   const overridable: Breach[] = [
     [claimed.length > 0 && isShort(service), `${ruleOf(service)}: a batch starts while web is short`],
     [succeeds && isShort(service), `${ruleOf(service)}: Succeeded while web is short`],
     [done.some((name) => lacksDaemon(service, name)), 'N16: a node counts as back without its daemon'],
-    [claimed.length > 0 && isHeld, 'N17: an automatic operation goes on despite the damage'],
+    [untouched.length > 0 && isHeld, 'N17: an operation goes on despite the damage'],
+    [succeeds && isHeld && !isAutomatic(scene), 'N21: a repeat succeeds despite the damage'],
   ]
   const drains = service.drains.filter((name) => is.includes(name))
   return effect({ ...service, drains, deferred, restarted: service.restarted && is.length > 0 }, [
@@ -172,7 +177,7 @@ function failureBreaches(scene: Scene, message: string | undefined): Breach[] {
 function release(scene: Scene): Effect {
   const { service, lock, operation } = scene
   const owed = Math.max(service.before ?? 0, service.damage ?? 0)
-  const isCleared = lock.outcome?.phase === 'Succeeded' && !isAutomatic(scene)
+  const isCleared = lock.outcome?.phase === 'Succeeded' && isOverridden(scene)
   const damage = !isCleared && isBelow(service, owed) ? owed : undefined
   const isReported = operation.status?.message?.includes(`Without a Ready pod: ${service.kind} default/web`)
   return effect({ ...service, damage, before: undefined, hadGap: false, drains: [], restarted: false }, [

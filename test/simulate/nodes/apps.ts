@@ -3,6 +3,7 @@
 import type { TrimmedPod } from '../../../src/api/builtin/pod.ts'
 import { workloadOf } from '../../../src/core/nodes/limits/workload.ts'
 import type { NodeGuards, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { GuardChange } from '../../../src/core/nodes/state/action.ts'
 import { localVolume, placementNode, placementPod, schedulingFacts } from '../../support/fixtures/placement.ts'
 
 /** A node fits one `large` pod and no `huge` pod. An `unmodelled` pod has its own scheduler, which never places it. */
@@ -103,7 +104,7 @@ export const NO_GUARDS: NodeGuards = { loadBalancers: 'none', scaleDown: 'none' 
 
 /** The guards of a node after a write that may set or remove some. */
 export function guardsAfter(guards: NodeGuards, write: object): NodeGuards {
-  const { add = [], remove = [] } = write as { add?: string[]; remove?: string[] }
+  const { add = [], remove = [], excludeFor } = write as GuardChange
   const changes = [...add.map((guard) => [guard, 'ours']), ...remove.map((guard) => [guard, 'none'])]
-  return { ...guards, ...Object.fromEntries(changes) }
+  return { ...guards, ...Object.fromEntries(changes), ...(excludeFor && { excludedFor: excludeFor }) }
 }

@@ -2064,6 +2064,12 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             type: integer
+                          placed:
+                            description: How many of its pods had a node. Further pods need not get one.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
                         required:
                           - uid
                     workloads:
@@ -2088,9 +2094,60 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             type: integer
+                          revision:
+                            description: Its revision before the eviction, or when it recovered.
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                          recovered:
+                            description: It has had that many since its last eviction, so a later revision holds nothing.
+                            type: boolean
+                          flapping:
+                            description: How many of its pods failed repeatedly before the first eviction.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          owner:
+                            description: Set for a controller other than a Deployment, StatefulSet or ReplicaSet.
+                            type: object
+                            properties:
+                              apiVersion:
+                                description: Its API version.
+                                minLength: 1
+                                maxLength: 317
+                                type: string
+                              kind:
+                                description: Its kind.
+                                minLength: 1
+                                maxLength: 63
+                                type: string
+                              name:
+                                description: Its kind, namespace and name.
+                                minLength: 1
+                                maxLength: 400
+                                type: string
+                            required:
+                              - apiVersion
+                              - kind
+                              - name
+                          services:
+                            description: Services that select its pods, if it has an `owner` or shares them.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 8
+                            type: array
+                            items:
+                              description: Its UID.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
                         required:
                           - uid
                           - ready
+                    recoveriesAt:
+                      description: When a workload was last stored as recovered.
+                      format: date-time
+                      type: string
                     daemons:
                       description: What must be Ready again on the nodes that were restarted or upgraded most recently.
                       type: object
@@ -2105,6 +2162,30 @@ spec:
                             minLength: 1
                             maxLength: 64
                             type: string
+                        generations:
+                          description: Their generations when the last batch began.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - uid
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: One DaemonSet.
+                            type: object
+                            properties:
+                              uid:
+                                description: Its UID.
+                                minLength: 1
+                                maxLength: 64
+                                type: string
+                              generation:
+                                description: Its generation.
+                                format: int64
+                                minimum: 0
+                                type: integer
+                            required:
+                              - uid
+                              - generation
                         nodes:
                           description: The nodes, as they were when their batch began.
                           x-kubernetes-list-type: map
@@ -2478,7 +2559,7 @@ spec:
                     maxLength: 317
                     type: string
                 damage:
-                  description: What operations left with too few Ready pods. No automatic operation starts while one of them is still short.
+                  description: What operations left with too few Ready pods. No further node goes down while one of them is still short.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - uid
@@ -2523,10 +2604,93 @@ spec:
                           minLength: 1
                           maxLength: 253
                           type: string
+                      failingOn:
+                        description: "A workload: the changed nodes on which its pods were not Ready."
+                        x-kubernetes-list-type: atomic
+                        maxItems: 500
+                        type: array
+                        items:
+                          description: Name of the node.
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                      owner:
+                        description: Set for a controller other than a Deployment, StatefulSet or ReplicaSet.
+                        type: object
+                        properties:
+                          apiVersion:
+                            description: Its API version.
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                          kind:
+                            description: Its kind.
+                            minLength: 1
+                            maxLength: 63
+                            type: string
+                          name:
+                            description: Its kind, namespace and name.
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                        required:
+                          - apiVersion
+                          - kind
+                          - name
+                      services:
+                        description: Services that select its pods, if it has an `owner` or shares them.
+                        x-kubernetes-list-type: atomic
+                        maxItems: 8
+                        type: array
+                        items:
+                          description: Its UID.
+                          minLength: 1
+                          maxLength: 64
+                          type: string
                     required:
                       - uid
                       - name
                       - revision
+                      - since
+                owedHooks:
+                  description: Nodes whose `AfterNode` hooks have failed. The next operation runs them before it takes another node down.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: One node.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      hooks:
+                        description: The hooks that have not succeeded.
+                        x-kubernetes-list-type: atomic
+                        maxItems: 16
+                        type: array
+                        items:
+                          description: Name of a hook.
+                          minLength: 1
+                          maxLength: 30
+                          type: string
+                      operation:
+                        description: UID of the operation in which they last failed.
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                      since:
+                        description: When that operation began.
+                        format: date-time
+                        type: string
+                    required:
+                      - name
+                      - hooks
+                      - operation
                       - since
                 jobWaits:
                   description: Nodes whose long jobs an automatic operation was waiting for when it ended.

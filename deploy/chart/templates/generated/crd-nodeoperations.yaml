@@ -122,6 +122,9 @@ spec:
                   description: Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.
                   type: object
                   properties:
+                    acceptDamage:
+                      description: Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+                      type: boolean
                     allowNoRoom:
                       description: Evict pods even if they fit on no node.
                       type: boolean

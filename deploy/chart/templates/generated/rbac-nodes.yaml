@@ -64,6 +64,13 @@ rules:
       - list
       - watch
   - apiGroups:
+      - admissionregistration.k8s.io
+    resources:
+      - mutatingwebhookconfigurations
+      - validatingwebhookconfigurations
+    verbs:
+      - list
+  - apiGroups:
       - storage.k8s.io
     resources:
       - volumeattachments

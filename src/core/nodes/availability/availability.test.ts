@@ -21,7 +21,7 @@ import { successorWait } from '../run/drain-overrides.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
 import { currentGaps } from './interruptions.ts'
-import { keptPods } from './last-replica.ts'
+import { keptPods } from './kept-pods.ts'
 import { recoveryProblem } from './recovery.ts'
 import { optedInWorkloads, whyNotFirst } from './start-first.ts'
 
@@ -85,7 +85,18 @@ describe('the last Ready replica', () => {
     ['goes once the successor is Ready', [], [last, pod('c', 'w2')]],
     ['goes if the successor waits for its node', [], [last, pod('c', undefined, pinned())]],
     ['goes if its sibling was broken before', [], [last, crashing(pod('c', 'w2'))], {}, { batch: ['w1'] }],
-    ['is left to a budget', [], [last], { budgets: [budget({ maxUnavailable: 2 })] }],
+    [
+      'is left to a budget that keeps it',
+      [],
+      [last],
+      { budgets: [{ ...budget({}), status: { expectedPods: 2, desiredHealthy: 1 } }] },
+    ],
+    [
+      'stays under a budget that does not',
+      ['b'],
+      [last],
+      { budgets: [{ ...budget({}), status: { expectedPods: 4, desiredHealthy: 1 } }] },
+    ],
     ['goes if the workload opts out', [], [last], OPTED_OUT],
     ['stays despite the override while the successor starts', ['b'], [last, starting(pod('c', 'w2'))], {}, allowed],
     ['goes with the override if the successor crashes', [], [last, crashing(pod('c', 'w2'))], {}, allowed],
@@ -140,6 +151,7 @@ test.each([
   ['one that was deleted', { deployments: [] }, undefined],
   ['one that opts out', OPTED_OUT, undefined],
   ['a list that failed', { deployments: undefined, unreadable: [{ resource: 'deployments' }] }, 'NoData'],
+  ['a list of Services that failed', { unreadable: [{ resource: 'services' }] }, 'NoData'],
   [
     'a missing right',
     { deployments: undefined, unreadable: [{ resource: 'deployments', forbidden: true }] },

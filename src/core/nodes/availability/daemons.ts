@@ -20,7 +20,7 @@ import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing } from '../state/run-facts.ts'
-import { failureOf, isUnready } from './pod-health.ts'
+import { failureOf, isFlapping, isUnready } from './pod-health.ts'
 import { isLive, isReadyPod, nameWithKind, podsOn } from './workloads.ts'
 
 /** Nodes of earlier batches whose daemons are still watched. */
@@ -65,12 +65,43 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
   const nodes = members.filter(isServing).map(({ name }) => {
     const pods = podsOn(facts, name).filter((pod) => belongsToNode(pod) && isReadyPod(facts, pod))
     for (const set of awaited) if (podsOfSet(pods, set).length > 0) sets.add(set.metadata.uid)
-    const unready = absentDaemons(facts, name, awaited).map(({ metadata }) => metadata.uid)
+    const isSteady = (pod: TrimmedPod): boolean => isReadyPod(facts, pod) && !isFlapping(pod, facts.now)
+    const unready = absentDaemons(facts, name, awaited, isSteady).map(({ metadata }) => metadata.uid)
     const lastStart = pods.flatMap(startsOf).sort().at(-1)
     return omitUndefined<DaemonNode>({ name, lastStart, unready: unready.length === 0 ? undefined : unready })
   })
   const earlier = daemons?.nodes.filter((one) => !members.some(({ name }) => name === one.name)) ?? []
-  return { sets: [...sets].slice(-MAX_RECORDED), nodes: [...earlier.slice(-KEPT_NODES), ...nodes] }
+  const revised = awaited.filter((set) => hasNewGeneration(facts, set)).map(({ metadata }) => metadata.uid)
+  const excused = (node: DaemonNode): DaemonNode =>
+    revised.length === 0
+      ? node
+      : { ...node, unready: [...new Set([...(node.unready ?? []), ...revised])].slice(-MAX_RECORDED) }
+  const generations = awaited
+    .filter(({ metadata }) => sets.has(metadata.uid))
+    .map((set) => provenGeneration(facts, set))
+  return {
+    sets: [...sets].slice(-MAX_RECORDED),
+    generations: generations.slice(-MAX_RECORDED),
+    nodes: [...earlier.slice(-KEPT_NODES).map(excused), ...nodes],
+  }
+}
+
+/** A DaemonSet updates the pods of restarting nodes first, so a generation stays new until it has reached every node. */
+function provenGeneration({ lock }: RunFacts, { metadata: { uid, generation = 0 }, status }: DaemonSet) {
+  const isRollingOut = (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0)
+  return (isRollingOut && lock.daemons?.generations?.find((one) => one.uid === uid)) || { uid, generation }
+}
+
+const hasNewGeneration = ({ lock }: RunFacts, { metadata }: DaemonSet): boolean =>
+  lock.daemons?.generations?.some(
+    ({ uid, generation }) => uid === metadata.uid && generation !== (metadata.generation ?? 0),
+  ) === true
+
+/** A new generation has never run on an unchanged node, so its failure proves nothing. The running batch still lets it start. */
+function isExcused(facts: RunFacts, set: DaemonSet, { name, unready }: DaemonNode): boolean {
+  if (unready?.includes(set.metadata.uid)) return true
+  if (!hasNewGeneration(facts, set)) return false
+  return !facts.entries.has(name) || podsOfSet(podsOn(facts, name), set).some((pod) => failureOf(pod, facts.now))
 }
 
 /** However a container ended with the shutdown, that was no crash. */
@@ -101,7 +132,7 @@ export function lostDaemons(
   return nodes
     .filter(({ name }) => concerns(name) && facts.byName.get(name)?.node?.ready)
     .flatMap((record) => {
-      const expected = awaited.filter(({ metadata }) => !record.unready?.includes(metadata.uid))
+      const expected = awaited.filter((set) => !isExcused(facts, set, record))
       const absent = absentDaemons(facts, record.name, expected, (pod) => isBack(facts, record, pod))
       return absent.map((set) => ({ set, node: record }))
     })

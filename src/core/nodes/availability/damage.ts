@@ -1,29 +1,42 @@
-/** No automatic operation takes a healthy node down while a workload or DaemonSet that an earlier one left short is still short. */
+/** What an operation leaves short passes to the next one, whoever starts it. No untouched node goes down until it has recovered. */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
-import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { podName } from '../../drain/pod.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
-import { isRolledBack } from '../limits/repair.ts'
+import { podsGivenUp } from '../limits/local-data.ts'
+import { isRolledBack, isUndoing } from '../limits/repair.ts'
+import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
+import { howToAccept, isAcceptedByAnnotation, overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { differs } from '../state/run-facts.ts'
 import { absentDaemons, awaitedDaemonSets, lostDaemons } from './daemons.ts'
+import { isUnready, lacksNode } from './pod-health.ts'
 import { bounded, merged } from './records.ts'
-import { describeShortage, shortfall, shortWorkloads } from './recovery.ts'
+import { describeShortage, shortWorkloads } from './recovery.ts'
+import { optsIn } from './start-first.ts'
 import type { Workload } from './workloads.ts'
-import { findWorkload, nameWithKind, unreadableWorkloads } from './workloads.ts'
-
-function revisionOf(workload: Workload): string {
-  if (workload.kind === 'StatefulSet') return workload.object.status?.updateRevision ?? 'unknown'
-  return workload.object.metadata.annotations?.[Annotation.deploymentRevision] ?? 'unknown'
-}
+import {
+  findWorkload,
+  isNewRevision,
+  nameWithKind,
+  nodeNameOf,
+  readyPods,
+  shortfall,
+  UNKNOWN_REVISION,
+  unreadableWorkloads,
+  workloadRecords,
+} from './workloads.ts'
 
 const generationOf = ({ metadata }: DaemonSet): string => String(metadata.generation ?? 0)
 
@@ -35,33 +48,63 @@ function describeDamage(facts: RunFacts, { uid, name, revision, ready = 0, nodes
     return lacking.length === 0 ? undefined : `${name} is not Ready on ${named(lacking)}`
   }
   const workload = findWorkload(facts, uid)
-  const isShort = workload !== undefined && revisionOf(workload) === revision && shortfall(facts, workload, ready) > 0
-  return isShort ? describeShortage(facts, workload, ready) : undefined
+  if (workload === undefined || isNewRevision(revision, workload.revision)) return undefined
+  const isGivenUp = (pod: TrimmedPod): boolean =>
+    (overridesOf(facts.observed).allowNoRoom === true && lacksNode(pod)) ||
+    podsGivenUp(facts.observed).has(podName(pod))
+  return shortfall(facts, workload, ready, isGivenUp) > 0 ? describeShortage(facts, workload, ready) : undefined
+}
+
+/** The records of earlier operations that still apply. */
+export const remainingDamage = memoize((facts: RunFacts): Damage[] => {
+  const { cluster, scheduling } = facts.observed
+  const { acceptDamage, allowPendingPods } = overridesOf(facts.observed)
+  const isUnknown = scheduling === undefined || unreadableWorkloads(facts) !== undefined
+  return (acceptDamage || allowPendingPods ? [] : (cluster.status?.damage ?? [])).filter(
+    (one) => !isAcceptedByAnnotation(cluster, one) && (isUnknown || describeDamage(facts, one) !== undefined),
+  )
+})
+
+function damageTo(facts: RunFacts, workload: Workload, ready: number): Damage {
+  const { uid, name, pods } = workload
+  const { owner, services, revision } = workloadRecords(facts.lock).get(uid) ?? {}
+  const changed = pods
+    .filter((pod) => isUnready(pod, facts.now))
+    .flatMap((pod) => facts.byName.get(nodeNameOf(pod)) ?? [])
+  return omitUndefined<Damage>({
+    ...{ uid, name, ready, owner, services },
+    // Starting the new pod first is a revision that the operation has made itself.
+    revision: (optsIn(facts, workload) ? undefined : revision) ?? workload.revision ?? UNKNOWN_REVISION,
+    since: facts.lock.startedAt,
+    failingOn: bounded([...new Set(changed.filter((member) => !isWork(facts, member)).map((member) => member.name))]),
+  })
 }
 
 /** Returns `status.damage` for the write that releases the cluster. */
 export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | undefined {
   const { observed, lock } = facts
-  if (phase === 'Succeeded' && !isAutomatic(observed.operation)) return undefined
-  const { damage: earlier } = observed.cluster.status ?? {}
-  if (observed.scheduling === undefined) return earlier
-  const since = lock.startedAt
+  const earlier = remainingDamage(facts)
+  // What is short after a success was set aside by an override.
+  if (observed.scheduling === undefined || (phase === 'Succeeded' && !isAutomatic(observed.operation)))
+    return bounded(earlier)
   const daemons = Map.groupBy(
     lostDaemons(facts, () => true),
     ({ set }) => set,
   )
   const damage: Damage[] = [
-    ...shortWorkloads(facts).map(({ workload, ready }) => {
-      return { uid: workload.uid, name: workload.name, revision: revisionOf(workload), since, ready }
-    }),
+    ...shortWorkloads(facts).map(({ workload, ready }) => damageTo(facts, workload, ready)),
     ...[...daemons].map(([set, lost]) => {
-      const nodes = lost.map(({ node }) => node.name)
-      return { uid: set.metadata.uid, name: nameWithKind('DaemonSet', set), revision: generationOf(set), since, nodes }
+      const identity = { uid: set.metadata.uid, name: nameWithKind('DaemonSet', set) }
+      return {
+        ...identity,
+        revision: generationOf(set),
+        since: lock.startedAt,
+        nodes: lost.map(({ node }) => node.name),
+      }
     }),
-    // An earlier record comes last and wins, because this operation may have started from the lower number.
-    ...(earlier ?? []).filter((one) => unreadableWorkloads(facts) ?? describeDamage(facts, one)),
   ]
-  return bounded(merged(damage))
+  // An earlier record comes last and wins, because this operation may have started from the lower number.
+  return bounded(merged(damage, earlier))
 }
 
 /** Whether the member returns to settings that worked: the previous image, or a new target that other nodes of its group have kept. */
@@ -72,14 +115,30 @@ function isReverted(facts: RunFacts, member: ClusterNode, { since }: Damage): bo
   return targetSince > since && differs(facts, member) && siblings.some((other) => !differs(facts, other))
 }
 
-/** Why an automatic operation must leave these nodes alone. Repairs and rollbacks are never held. */
-export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
-  const { observed } = facts
-  const healthy = going.filter((member) => notInService(observed, member) === undefined)
-  const remaining = (observed.cluster.status?.damage ?? [])
-    .filter((damage) => healthy.some((member) => !isReverted(facts, member, damage)))
-    .flatMap((damage) => describeDamage(facts, damage) ?? [])
+/** Whether a person's operation may mend the damage by doing this node again, without taking another pod from the workload. */
+export const isDamaged = (facts: RunFacts, { name }: ClusterNode): boolean =>
+  !isAutomatic(facts.observed.operation) &&
+  remainingDamage(facts).some(({ uid, nodes, failingOn }) => {
+    if (!(nodes ?? failingOn)?.includes(name)) return false
+    const workload = findWorkload(facts, uid)
+    return workload === undefined || !readyPods(facts, workload).some((pod) => nodeNameOf(pod) === name)
+  })
+
+function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefined {
+  const remaining = damage.flatMap((one) => describeDamage(facts, one) ?? [])
   if (remaining.length === 0) return undefined
-  const message = `since an earlier operation, ${someOf(remaining)}: repair it, or start an operation yourself`
+  const message = `since an earlier operation, ${someOf(remaining)}: repair it, or ${howToAccept(damage)}`
   return { reason: NodeReason.DamageRemains, message }
 }
+
+/** Why these nodes must be left alone. Repairs and rollbacks are never held. */
+export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
+  const isUntouched = (member: ClusterNode): boolean =>
+    notInService(facts.observed, member) === undefined && member.node?.mark === undefined && !isDamaged(facts, member)
+  const holds = (damage: Damage): boolean => going.some((one) => isUntouched(one) && !isReverted(facts, one, damage))
+  return problemOf(facts, remainingDamage(facts).filter(holds))
+}
+
+/** Why a person's operation that has no node left has not succeeded yet. */
+export const unsettledDamage = (facts: RunFacts): Problem | undefined =>
+  isAutomatic(facts.observed.operation) || isUndoing(facts) ? undefined : problemOf(facts, remainingDamage(facts))

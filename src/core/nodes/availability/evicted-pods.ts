@@ -18,7 +18,8 @@ import { podsGivenUp } from '../limits/local-data.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
-import { failureOf, hasCrashedBefore, isUnready, lacksNode } from './pod-health.ts'
+import { failureOf, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
+import { findWorkload, isLive, isRevised, podsByController, shortfall, storedNumber } from './workloads.ts'
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
@@ -39,27 +40,54 @@ const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly Trimmed
 const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
   Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)
 
-/** Returns what to store about these controllers before their first eviction. */
+const placedCount = ({ observed: { scheduling } }: RunFacts, uid: string): number =>
+  (scheduling && podsByController(scheduling.pods).get(uid))?.filter((pod) => isLive(pod) && !lacksNode(pod)).length ??
+  0
+
+function belongsToRevised(facts: RunFacts, uid: string): boolean {
+  const workload = findWorkload(facts, uid)
+  return workload !== undefined && isRevised(facts, workload)
+}
+
+/** Returns what to store about these controllers before an eviction. */
 export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evicted[] {
   const known = new Map(facts.lock.evicted?.map((record) => [record.uid, record]))
   const waiting = byController(facts, lacksNode)
-  const unready = byController(facts, (pod) => isUnready(pod, facts.now))
-  return uids.map(
-    (uid) =>
-      known.get(uid) ??
-      omitUndefined<Evicted>({ uid, pending: waiting.get(uid)?.length, unready: unready.get(uid)?.length }),
-  )
+  const unready = byController(facts, (pod) => isUnready(pod, facts.now) || (isLive(pod) && isFlapping(pod, facts.now)))
+  return uids.map((uid) => {
+    const [record, placed] = [known.get(uid), placedCount(facts, uid)]
+    if (record === undefined || belongsToRevised(facts, uid))
+      return omitUndefined<Evicted>({
+        uid,
+        pending: waiting.get(uid)?.length,
+        unready: unready.get(uid)?.length,
+        placed,
+      })
+    return record.placed === undefined ? record : { ...record, placed: Math.max(record.placed, placed) }
+  })
 }
 
-/** Pods are counted, not matched by age: an older pod of the same controller may take the place that a successor needs. */
-export const displacedPods = memoize((facts: RunFacts): TrimmedPod[] => {
+/**
+ * The pods that have lacked a node only since the eviction. They are `displaced` up to the number that had one, and the rest is `surplus`.
+ * Pods are counted, not matched by age: an older pod of the same controller may take the place that a successor needs.
+ */
+const podsWithoutNode = memoize((facts: RunFacts): { displaced: TrimmedPod[]; surplus: TrimmedPod[] }[] => {
   const { evicted = [] } = facts.lock
   if (evicted.length === 0) return []
   const waiting = byController(facts, lacksNode)
   const newestLast = (a: TrimmedPod, b: TrimmedPod): number =>
     (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
-  return evicted.flatMap(({ uid, pending = 0 }) => (waiting.get(uid) ?? []).toSorted(newestLast).slice(pending))
+  return evicted.flatMap(({ uid, pending = 0, placed = Number.POSITIVE_INFINITY }) => {
+    const pods = (waiting.get(uid) ?? []).toSorted(newestLast).slice(pending)
+    if (pods.length === 0 || belongsToRevised(facts, uid)) return []
+    const lost = Math.max(0, placed - placedCount(facts, uid))
+    return { displaced: pods.slice(0, lost), surplus: pods.slice(lost) }
+  })
 })
+
+export const displacedPods = memoize((facts: RunFacts) => podsWithoutNode(facts).flatMap(({ displaced }) => displaced))
+
+export const surplusPods = (facts: RunFacts): TrimmedPod[] => podsWithoutNode(facts).flatMap(({ surplus }) => surplus)
 
 /** Only the end of the running batch can give these pods a node again. */
 export const hasDisplacedPods = (facts: RunFacts): boolean =>
@@ -83,6 +111,12 @@ function isBehindForeignCordon(scheduling: SchedulingFacts, uncordoned: Readonly
   )
 }
 
+/** A workload that has its stored number is owed nothing, whatever its further pods do. */
+function mayBeOwed(facts: RunFacts, uid: string): boolean {
+  const workload = findWorkload(facts, uid)
+  return workload === undefined || workload.optsOut || shortfall(facts, workload, storedNumber(facts, workload)) > 0
+}
+
 /** A bad node image often shows only in pods that are scheduled and then crash. What was broken before does not count. */
 export function failingProblem(facts: RunFacts): Problem | undefined {
   const { evicted = [] } = facts.lock
@@ -92,7 +126,9 @@ export function failingProblem(facts: RunFacts): Problem | undefined {
     facts,
     (pod) => isUnready(pod, facts.now) && failureOf(pod, facts.now) !== undefined && !givenUp.has(podName(pod)),
   )
-  const pods = evicted.flatMap(({ uid, pending = 0, unready = 0 }) => (failing.get(uid) ?? []).slice(pending + unready))
+  const pods = evicted.flatMap(({ uid, pending = 0, unready = 0 }) =>
+    failing.has(uid) && mayBeOwed(facts, uid) ? (failing.get(uid) ?? []).slice(pending + unready) : [],
+  )
   if (pods[0] === undefined) return undefined
   const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0], facts.now)})`
   return { reason: NodeReason.PodsFailing, message }

@@ -11,8 +11,20 @@ import { ownerName } from '../../drain/pod.ts'
 import { someOf } from '../../some-of.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced, momentOf } from '../state/run-facts.ts'
+import { surplusPods } from './evicted-pods.ts'
 import { jobDeadline } from './long-jobs.ts'
-import { findWorkload, isLive, isReadyPod, leavingNodes } from './workloads.ts'
+import { majorityOf } from './pod-sets.ts'
+import {
+  findWorkload,
+  isLive,
+  isReadyPod,
+  isRevised,
+  leavingNodes,
+  readyPods,
+  storedNumber,
+  type Workload,
+  workloadRecords,
+} from './workloads.ts'
 
 type Interrupted = NonNullable<OperationLock['interrupted']>
 
@@ -45,32 +57,73 @@ export const unfinishedJobs = (facts: RunFacts): Interrupted =>
 const secondsOf = ({ since, seconds }: Gap, now: number): number =>
   seconds + Math.max(0, Math.floor((now - momentOf(since, now)) / 1000))
 
-/** Opens a gap for each recorded workload without a Ready pod, and closes those that are over. */
+/** Appended to the UID of a StatefulSet for the gap in its majority. */
+const MAJORITY = '/majority'
+
+/** Opens a gap for each recorded workload without a Ready pod, or without the majority that it had, and closes those that are over. */
 export function currentGaps(facts: RunFacts): Gap[] {
   const { lock, now } = facts
   const gaps = new Map(lock.gaps?.map((gap) => [gap.uid, gap]))
-  for (const { uid } of [...(lock.gaps ?? []), ...(lock.workloads ?? [])]) {
-    const workload = findWorkload(facts, uid)
-    const gap = gaps.get(uid)
-    if (workload?.wanted && !workload.pods.some((pod) => isReadyPod(facts, pod)))
-      gaps.set(uid, { uid, name: workload.name, seconds: 0, since: formatTimestamp(now), ...gap })
-    else if (gap !== undefined) gaps.set(uid, { uid, name: gap.name, seconds: secondsOf(gap, now) })
+  const open = new Set<string>()
+  for (const { uid: key } of [...(lock.gaps ?? []), ...(lock.workloads ?? [])]) {
+    const workload = findWorkload(facts, key.replace(MAJORITY, ''))
+    for (const uid of workload ? missingOf(facts, workload) : []) {
+      gaps.set(uid, { uid, name: workload?.name ?? '', seconds: 0, since: formatTimestamp(now), ...gaps.get(uid) })
+      open.add(uid)
+    }
   }
-  return [...gaps.values()]
+  return [...gaps.values()].flatMap((gap) => {
+    if (open.has(gap.uid) || gap.since === undefined) return gap
+    const workload = findWorkload(facts, gap.uid.replace(MAJORITY, ''))
+    // A Deployment with the strategy Recreate stops its pods before its revision changes.
+    const isOwnDoing = workload !== undefined && isRevised(facts, workload)
+    if (isOwnDoing && gap.seconds === 0) return []
+    return { uid: gap.uid, name: gap.name, seconds: isOwnDoing ? gap.seconds : secondsOf(gap, now) }
+  })
+}
+
+/** The keys of the gaps that the workload has now. */
+function missingOf(facts: RunFacts, workload: Workload): string[] {
+  const { uid, wanted } = workload
+  // The record of a workload may have been dropped while its gap is open.
+  const before = workloadRecords(facts.lock).has(uid) ? storedNumber(facts, workload) : 1
+  const ready = readyPods(facts, workload).length
+  if (ready >= Math.min(before, wanted)) return []
+  const majority = majorityOf(facts, workload)
+  return ready === 0 ? [uid] : ready < majority && before >= majority ? [`${uid}${MAJORITY}`] : []
+}
+
+/** What is short for reasons of its own, and has therefore held nothing. */
+function notAwaited(facts: RunFacts): string[] {
+  const workloads = (facts.lock.workloads ?? []).flatMap(({ uid, flapping, ready }) => {
+    const workload = findWorkload(facts, uid)
+    if (workload !== undefined && flapping) return `${workload.name} (its pods failed repeatedly before their eviction)`
+    const isShort =
+      workload !== undefined &&
+      // Only a new revision lowers the number to 0.
+      (isRevised(facts, workload) || ready === 0) &&
+      workload.pods.some((pod) => isLive(pod) && !isReadyPod(facts, pod))
+    return isShort ? `${workload.name} (its new revision is not Ready)` : []
+  })
+  const grown = surplusPods(facts).map((pod) => `${ownerName(pod)} (its additional pods have no node)`)
+  return [...workloads, ...new Set(grown)]
 }
 
 /** The sentences for the result of an operation. */
 export function describeInterruptions(facts: RunFacts): string[] {
   const { lock, now } = facts
-  const gaps = (lock.gaps ?? [])
-    .toSorted((a, b) => secondsOf(b, now) - secondsOf(a, now))
-    .map(
-      (gap) =>
-        `${gap.name} for ${formatDuration(Math.max(1, secondsOf(gap, now)) * 1000)}${gap.since ? ' so far' : ''}`,
-    )
-  const jobs = [...new Set(interruptedExcept(facts, isLive).map(({ name }) => name))]
-  return [
-    ...(gaps.length === 0 ? [] : [`Without a Ready pod: ${someOf(gaps, MOST_NAMED)}`]),
-    ...(jobs.length === 0 ? [] : [`Ended while running: ${someOf(jobs, MOST_NAMED)}`]),
-  ]
+  const gaps = (ofMajority: boolean): string[] =>
+    (lock.gaps ?? [])
+      .filter(({ uid }) => uid.endsWith(MAJORITY) === ofMajority)
+      .toSorted((a, b) => secondsOf(b, now) - secondsOf(a, now))
+      .map(
+        (gap) =>
+          `${gap.name} for ${formatDuration(Math.max(1, secondsOf(gap, now)) * 1000)}${gap.since ? ' so far' : ''}`,
+      )
+  return Object.entries({
+    'Without a Ready pod': gaps(false),
+    'Without a majority': gaps(true),
+    'Ended while running': [...new Set(interruptedExcept(facts, isLive).map(({ name }) => name))],
+    'Not waited for': notAwaited(facts),
+  }).flatMap(([title, names]) => (names.length === 0 ? [] : `${title}: ${someOf(names, MOST_NAMED)}`))
 }

@@ -35,6 +35,16 @@ export const hasCrashedBefore = ({ lastState }: Container): boolean =>
 const isRecovering = (container: Container, now: number): boolean =>
   hasCrashedBefore(container) && now - (parseTimestamp(container.state?.running?.startedAt) ?? 0) < RECOVERY_MS
 
+const FLAPPING_MS = 15 * 60_000
+
+/** Whether a container has failed at least twice lately: the run that failed last was itself a restart. */
+export const isFlapping = (pod: TrimmedPod, now: number): boolean =>
+  containerStatusesOf(pod).some((container) => {
+    const { restartCount = 0, state, lastState } = container
+    const startedAt = parseTimestamp(lastState?.terminated?.startedAt) ?? 0
+    return hasCrashedBefore(container) && restartCount >= (state?.running ? 2 : 1) && now - startedAt <= FLAPPING_MS
+  })
+
 /** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */
 function containerFailure(container: Container, now: number): string | undefined {
   const { ready, state, lastState } = container

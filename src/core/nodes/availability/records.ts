@@ -1,7 +1,13 @@
 /** Keeps the claim's records of workloads current. They are stored before the step that relies on them, so a crash loses nothing. */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { MAX_EVICTED, MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
+import {
+  MAX_EVICTED,
+  MAX_RECORDED,
+  MAX_SERVICES,
+  type WorkloadRecord,
+} from '../../../api/v1alpha1/availability-status.ts'
 import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { sameStatus } from '../../status-equality.ts'
@@ -10,15 +16,32 @@ import type { ClusterNode } from '../model.ts'
 import { setLock } from '../state/held-cluster.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
-import type { Step } from '../state/step.ts'
+import { POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { daemonsWith } from './daemons.ts'
 import { controllerRecords } from './evicted-pods.ts'
 import { currentGaps, jobsToEnd, unfinishedJobs } from './interruptions.ts'
-import { keptPods } from './last-replica.ts'
+import { awaitsSuccessors } from './kept-pods.ts'
+import { isFlapping } from './pod-health.ts'
+import { workloadsBehind } from './pod-sets.ts'
 import { soakProblem, strandedProblem } from './recovery.ts'
+import { servicesOf } from './services.ts'
 import { newRestarts, restartActions, restartNotes } from './start-first.ts'
-import { leavingControllers, leavingNodes, leavingWorkloads, readyPods, unreadableWorkloads } from './workloads.ts'
+import {
+  findWorkload,
+  isLive,
+  isRevised,
+  leavingControllers,
+  leavingNodes,
+  leavingWorkloads,
+  nodeNameOf,
+  readyPods,
+  shortfall,
+  storedNumber,
+  unreadableWorkloads,
+  type Workload,
+  workloadRecords,
+} from './workloads.ts'
 
 /** Returns the write that updates the records, if they have changed, and otherwise the step. */
 export function withRecords(facts: RunFacts, step: Step): Step {
@@ -26,7 +49,7 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   if (lock.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
   const { actions = [], notes = [], wakeAt = [] } = step
   const evicts = actions.some(({ kind }) => kind === 'DrainNode')
-  const updated = currentRecords(facts, evicts)
+  const updated = withRecoveries(facts, currentRecords(facts, evicts))
   if (!sameStatus(lock, updated)) {
     // The notes of a write that has to wait would announce it too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
@@ -70,23 +93,72 @@ function withLatest<T extends { uid: string }>(stored: T[] | undefined, records:
   return [...known.values(), ...latest].slice(-MAX_EVICTED)
 }
 
-/** A workload's number never falls, and it rises if the workload has grown since an earlier eviction. */
+/** The number falls only with a new revision, or with what an owner has since it recovered. It rises if the workload has grown. */
+function baselineOf(facts: RunFacts, workload: Workload): WorkloadRecord | undefined {
+  const { uid, wanted, pods, kind } = workload
+  const known = workloadRecords(facts.lock).get(uid)
+  const record = isRevised(facts, workload) ? undefined : known
+  // Pods that begin to fail later may be failing through the operation.
+  const flapping = record
+    ? (record.flapping ?? 0)
+    : pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now)).length
+  const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
+  const ready = Math.max(stored, Math.min(readyPods(facts, workload).length, wanted - flapping))
+  if (ready + flapping === 0 && known === undefined) return undefined
+  const revision = record?.revision ?? workload.revision
+  return omitUndefined({ uid, ready, revision, flapping: flapping || undefined, ...identityOf(facts, workload) })
+}
+
+function identityOf(facts: RunFacts, workload: Workload): Pick<WorkloadRecord, 'owner' | 'services'> {
+  const { scheduling } = facts.observed
+  const owner = workload.kind === 'Other' ? workload.owner : undefined
+  const services = [...new Set(workload.pods.flatMap((pod) => servicesOf(pod, scheduling?.services)))]
+    .filter((service) => owner ?? (scheduling && workloadsBehind(facts, scheduling, service).length > 1))
+    .map(({ metadata }) => metadata.uid)
+  return omitUndefined({ owner, services: bounded(services.sort(), MAX_SERVICES) })
+}
+
+function hasPodsToEvict(facts: RunFacts, { pods }: Workload): boolean {
+  const isDraining = (pod: TrimmedPod): boolean =>
+    (leavingNodes(facts).get(nodeNameOf(pod))?.node?.cordon ?? 'none') !== 'none'
+  return pods.some((pod) => isLive(pod) && isDraining(pod))
+}
+
 function baselines(facts: RunFacts) {
   const { evicted, workloads } = facts.lock
-  const stored = new Map(workloads?.map(({ uid, ready }) => [uid, ready]))
-  const numbers = leavingWorkloads(facts).flatMap((workload) => {
-    const { uid, wanted } = workload
-    const ready = Math.max(stored.get(uid) ?? 0, Math.min(readyPods(facts, workload).length, wanted))
-    return ready === 0 ? [] : { uid, ready }
-  })
+  const due = leavingWorkloads(facts).filter((workload) => hasPodsToEvict(facts, workload))
   return {
     evicted: withLatest(evicted, controllerRecords(facts, leavingControllers(facts))),
-    workloads: withLatest(workloads, numbers),
+    workloads: withLatest(
+      workloads,
+      due.flatMap((workload) => baselineOf(facts, workload) ?? []),
+    ),
   }
 }
 
+/** Until the last one is back, recoveries are stored together every few seconds, so that a full node costs few writes. */
+function withRecoveries(facts: RunFacts, lock: OperationLock): OperationLock {
+  const open = (lock.workloads ?? []).flatMap((record) =>
+    record.recovered ? [] : (findWorkload(facts, record.uid) ?? []),
+  )
+  const back = open.filter(
+    (one) => !hasPodsToEvict(facts, one) && shortfall(facts, one, storedNumber(facts, one)) === 0,
+  )
+  const isDue = back.length === open.length || facts.now >= momentOf(lock.recoveriesAt, 0) + POLL_MS
+  if (back.length === 0 || !isDue) return lock
+  const revisions = new Map(
+    back.filter((one) => !isRevised(facts, one)).map(({ uid, revision }) => [uid, { revision }]),
+  )
+  const workloads = lock.workloads?.map((record) =>
+    back.some(({ uid }) => uid === record.uid)
+      ? omitUndefined<WorkloadRecord>({ ...record, ...revisions.get(record.uid), recovered: true })
+      : record,
+  )
+  return omitUndefined({ ...lock, workloads, recoveriesAt: formatTimestamp(facts.now) })
+}
+
 function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
-  const waits = (evicts || batch.awaitsSuccessors) && keptPods(facts).size > 0
+  const waits = (evicts || batch.awaitsSuccessors) && awaitsSuccessors(facts)
   return omitUndefined<Batch>({
     ...batch,
     awaitsSuccessors: waits || undefined,

@@ -6,7 +6,6 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
-import { optsOut } from '../../drain/do-not-disrupt.ts'
 import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { someOf } from '../../some-of.ts'
@@ -19,7 +18,17 @@ import { daemonsProblem } from './daemons.ts'
 import { displacedPods, excusedPods, failingProblem, pendingProblem } from './evicted-pods.ts'
 import { failureOf } from './pod-health.ts'
 import type { Workload } from './workloads.ts'
-import { creationRefusal, findWorkload, isLive, isReadyPod, readyPods, unreadableWorkloads } from './workloads.ts'
+import {
+  availableCount,
+  creationRefusal,
+  findWorkload,
+  isLive,
+  isReadyPod,
+  readyPods,
+  shortfall,
+  storedNumber,
+  unreadableWorkloads,
+} from './workloads.ts'
 
 export function recoveryProblem(facts: RunFacts, excused = excusedPods(facts)): Problem | undefined {
   if (overridesOf(facts.observed).allowPendingPods) return undefined
@@ -42,28 +51,12 @@ export function soakProblem({ lock: { soakUntil }, now }: RunFacts): Problem | u
   return { reason: NodeReason.Baking, message: `the pods of the first batch must stay Ready until ${soakUntil}` }
 }
 
-/** How many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
-export function shortfall(
-  facts: RunFacts,
-  workload: Workload,
-  before: number,
-  isExcused: (pod: TrimmedPod) => boolean = () => false,
-): number {
-  if (optsOut(workload.object)) return 0
-  if (isWarmingUp(facts, workload, before)) return 1
-  const live = workload.pods.filter(isLive)
-  const unready = live.filter((pod) => !isReadyPod(facts, pod))
-  const excused = unready.filter(isExcused).length
-  // A StatefulSet creates no further member while an earlier one is not Ready.
-  const queued = workload.kind === 'StatefulSet' && excused > 0 ? Math.max(0, workload.wanted - live.length) : 0
-  return Math.max(0, Math.min(before, workload.wanted) - (live.length - unready.length) - excused - queued)
-}
-
 export function shortWorkloads(facts: RunFacts, excused = excusedPods(facts)): { workload: Workload; ready: number }[] {
   const givenUp = podsGivenUp(facts.observed)
   const isExcused = (pod: TrimmedPod): boolean => excused.has(pod) || givenUp.has(podName(pod))
-  return (facts.lock.workloads ?? []).flatMap(({ uid, ready }) => {
+  return (facts.lock.workloads ?? []).flatMap(({ uid }) => {
     const workload = findWorkload(facts, uid)
+    const ready = workload === undefined ? 0 : storedNumber(facts, workload)
     return workload !== undefined && shortfall(facts, workload, ready, isExcused) > 0 ? { workload, ready } : []
   })
 }
@@ -83,7 +76,8 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   const live = workload.pods.filter(isLive)
   const unready = live.filter((pod) => !isReadyPod(facts, pod))
   const notReady = (message: string): Problem => ({ reason: NodeReason.PodsNotReady, message })
-  if (isWarmingUp(facts, workload, workload.wanted)) return notReady('its minReadySeconds have not passed')
+  if (availableCount(facts, workload) < Math.min(live.length - unready.length, workload.wanted))
+    return notReady('its minReadySeconds have not passed')
   const refusal = unready.length === 0 || live.length < workload.wanted ? creationRefusal(facts, workload) : undefined
   if (refusal !== undefined) return notReady(`its pods cannot be created: ${refusal}`)
   for (const pod of unready) {
@@ -95,11 +89,4 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   return notReady(
     unready.length === 0 ? 'a successor has yet to be created' : `not Ready: ${someOf(unready.map(podName))}`,
   )
-}
-
-/** Whether a Ready pod has yet to stay so for the workload's `minReadySeconds`, which load balancers often need to add it. */
-export function isWarmingUp(facts: RunFacts, workload: Workload, needed: number): boolean {
-  const { spec, status } = workload.object
-  const ready = Math.min(needed, workload.wanted, spec.minReadySeconds ? readyPods(facts, workload).length : 0)
-  return (status?.availableReplicas ?? 0) < ready
 }

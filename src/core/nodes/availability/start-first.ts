@@ -27,20 +27,21 @@ import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
   creationRefusal,
-  findWorkload,
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
   readyPods,
   selectsObject,
+  workloadOfPod,
 } from './workloads.ts'
 
 export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
 
 /** Two pods of a pool member would be two clusters. */
 export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
+  if (workload.kind !== 'Deployment') return false
   const { annotations, labels } = workload.object.metadata
-  if (workload.kind !== 'Deployment' || labels?.[Label.managedBy] === OPERATOR_NAME) return false
+  if (labels?.[Label.managedBy] === OPERATOR_NAME) return false
   const own = annotations?.[Annotation.startFirst]
   if (own !== undefined) return own.toLowerCase() === 'true'
   return spec.policy.startFirst !== undefined && selectsObject(spec.policy.startFirst, workload.object)
@@ -99,7 +100,7 @@ function roomObstacle(facts: RunFacts, pod: TrimmedPod, nodes: readonly string[]
 const recordOf = ({ batch }: RunFacts, { uid }: Workload): StartFirst | undefined =>
   batch?.startedFirst?.find((one) => one.uid === uid)
 
-const isRestarted = ({ object }: Workload, { restartedAt }: StartFirst): boolean =>
+const isRestarted = ({ object }: DeploymentWorkload, { restartedAt }: StartFirst): boolean =>
   object.spec.template.metadata?.annotations?.[Annotation.restartedAt] === restartedAt
 
 function isRollingOut({ object: { metadata, status = {} } }: DeploymentWorkload): boolean {
@@ -190,7 +191,7 @@ export const restartNotes = (facts: RunFacts): Note[] =>
 
 /** Whether a drain of the pod's node would restart its Deployment, so that its budget is no obstacle. */
 export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
-  const workload = findWorkload(facts, controllerOf(pod)?.uid)
+  const workload = workloadOfPod(facts, pod)
   if (workload === undefined || !optsIn(facts, workload)) return false
   const node = nodeNameOf(pod)
   return readyPods(facts, workload).every((one) => nodeNameOf(one) === node) && !whyNotFirst(facts, workload, [node])

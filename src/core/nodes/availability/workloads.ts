@@ -1,4 +1,4 @@
-/** Workloads: the top controllers of pods, as far as Kobe can read how many pods they want. */
+/** Workloads: Deployments, StatefulSets, ReplicaSets, and any other controller of pods that serve. */
 
 import type { Deployment, ReplicaSet, StatefulSet } from '../../../api/builtin/apps.ts'
 import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -6,9 +6,13 @@ import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { labelsMatch } from '../../../api/label-selector.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource.ts'
+import type { WorkloadRecord } from '../../../api/v1alpha1/availability-status.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { budgetsOf } from '../../drain/budgets.ts'
+import { optsOut } from '../../drain/do-not-disrupt.ts'
 import { ownerName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
@@ -17,6 +21,7 @@ import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing } from '../state/run-facts.ts'
 import { isUnready } from './pod-health.ts'
+import { kindKey, servesForOtherOwner } from './services.ts'
 
 export type Workload = {
   readonly uid: string
@@ -24,10 +29,15 @@ export type Workload = {
   readonly name: string
   readonly wanted: number
   readonly pods: readonly TrimmedPod[]
+  /** Undefined if it cannot be read. */
+  readonly revision: string | undefined
+  /** Operations need not wait for its pods to be Ready. */
+  readonly optsOut: boolean
 } & (
   | { readonly kind: 'Deployment'; readonly object: Deployment }
   | { readonly kind: 'StatefulSet'; readonly object: StatefulSet }
   | { readonly kind: 'ReplicaSet'; readonly object: ReplicaSet }
+  | { readonly kind: 'Other'; readonly object?: undefined; readonly owner: NonNullable<WorkloadRecord['owner']> }
 )
 
 export const nameWithKind = (kind: string, { metadata }: KubeObject): string =>
@@ -55,6 +65,11 @@ const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSet
       uid: metadata.uid,
       name,
       wanted: spec.replicas ?? 1,
+      revision:
+        one.kind === 'StatefulSet'
+          ? one.object.status?.updateRevision
+          : metadata.annotations?.[Annotation.deploymentRevision],
+      optsOut: optsOut(one.object),
       pods: own.flatMap(([, all]) => all),
     }
     for (const uid of [metadata.uid, ...own.map(([controller]) => controller)]) index.set(uid, workload)
@@ -62,12 +77,75 @@ const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSet
   return index
 })
 
-/** `uid` is that of the workload or of one of its ReplicaSets. Returns undefined for other owners, and after a deletion. */
-export const findWorkload = ({ observed: { scheduling } }: RunFacts, uid: string | undefined): Workload | undefined =>
-  scheduling && indexOf(scheduling).get(uid)
+export const workloadRecords = memoize(
+  (lock: OperationLock): ReadonlyMap<string, WorkloadRecord> => new Map(lock.workloads?.map((one) => [one.uid, one])),
+)
 
+/** Such an owner does not say how many pods it wants. It wants those that it has, and one for each that is owed to it. */
+function otherWorkload({ observed, lock }: RunFacts, scheduling: SchedulingFacts, uid: string): Workload | undefined {
+  const pods = podsByController(scheduling.pods).get(uid) ?? []
+  const record: Partial<WorkloadRecord> | undefined =
+    workloadRecords(lock).get(uid) ?? observed.cluster.status?.damage?.find((one) => one.uid === uid)
+  const owner = record?.owner ?? ownerOf(pods.find((pod) => servesForOtherOwner(pod, scheduling.services)))
+  if (owner === undefined) return undefined
+  const all = scheduling.owners?.get(kindKey(owner))
+  const object = all?.get(uid)
+  const live = pods.filter(isLive).length
+  if (object ? isDeleting(object) : live === 0 && (all !== undefined || !hasService(scheduling, record)))
+    return undefined
+  const revision = object?.metadata.generation?.toString()
+  const wanted = Math.max(live, stillOwed(record, revision))
+  const isOptedOut = [...pods, object ?? []].flat().some(optsOut)
+  return { kind: 'Other', uid, name: owner.name, owner, pods, wanted, revision, optsOut: isOptedOut }
+}
+
+const stillOwed = ({ ready = 0, ...record }: Partial<WorkloadRecord> = {}, revision?: string): number =>
+  record.recovered || isNewRevision(record.revision, revision) ? 0 : ready
+
+/** Without the right to read an owner, its Services show whether it still exists. */
+const hasService = ({ services = [] }: SchedulingFacts, record: Partial<WorkloadRecord> | undefined): boolean =>
+  services.some(({ metadata }) => record?.services?.includes(metadata.uid))
+
+function ownerOf(pod: TrimmedPod | undefined): WorkloadRecord['owner'] {
+  const reference = pod && controllerOf(pod)
+  return reference && { apiVersion: reference.apiVersion, kind: reference.kind, name: ownerName(pod) }
+}
+
+/** How a revision that could not be read is stored where one is required. */
+export const UNKNOWN_REVISION = 'unknown'
+
+export const isNewRevision = (before: string | undefined, now: string | undefined): boolean =>
+  before !== undefined && before !== UNKNOWN_REVISION && now !== undefined && before !== now
+
+const otherWorkloads = memoize((_facts: RunFacts) => new Map<string, Workload | undefined>())
+
+/** `uid` is that of the workload or of one of its ReplicaSets. Returns undefined for pods that are no workload, and after a deletion. */
+export function findWorkload(facts: RunFacts, uid: string | undefined): Workload | undefined {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined || uid === undefined) return undefined
+  const builtIn = indexOf(scheduling).get(uid)
+  if (builtIn !== undefined) return builtIn
+  const others = otherWorkloads(facts)
+  if (!others.has(uid)) others.set(uid, otherWorkload(facts, scheduling, uid))
+  return others.get(uid)
+}
+
+export const workloadOfPod = (facts: RunFacts, pod: TrimmedPod): Workload | undefined =>
+  findWorkload(facts, controllerOf(pod)?.uid)
+
+/** Only those that say how many pods they want. */
 export const allWorkloads = ({ observed: { scheduling } }: RunFacts): Workload[] =>
   scheduling === undefined ? [] : [...new Set(indexOf(scheduling).values())]
+
+/** A revision that was made after the workload had recovered is its owner's doing, so the stored number no longer applies. */
+export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload): boolean {
+  const record = workloadRecords(lock).get(uid)
+  return (record?.recovered === true || kind === 'Other') && isNewRevision(record?.revision, revision)
+}
+
+/** How many Ready pods the operation has to give back to the workload. */
+export const storedNumber = (facts: RunFacts, workload: Workload): number =>
+  isRevised(facts, workload) ? 0 : (workloadRecords(facts.lock).get(workload.uid)?.ready ?? 0)
 
 export const podsOn = ({ observed: { scheduling } }: RunFacts, node: string): TrimmedPod[] =>
   (scheduling &&
@@ -92,12 +170,19 @@ export function isReadyPod({ byName, entries, now }: RunFacts, pod: TrimmedPod):
 export const readyPods = (facts: RunFacts, { pods }: Workload): TrimmedPod[] =>
   pods.filter((pod) => isReadyPod(facts, pod))
 
+/** Ready pods that have also stayed so for `minReadySeconds`, which load balancers often need to add them. */
+export function availableCount(facts: RunFacts, workload: Workload): number {
+  const { spec, status } = workload.object ?? {}
+  const ready = readyPods(facts, workload).length
+  return spec?.minReadySeconds ? Math.min(ready, status?.availableReplicas ?? 0) : ready
+}
+
 export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): readonly DisruptionBudget[] =>
   budgetsOf(pod, scheduling?.budgets ?? [])
 
 /** The API server's reason for not creating the workload's pods, if it is known. */
 export function creationRefusal({ observed }: RunFacts, { uid, object }: Workload): string | undefined {
-  const failure = object.status?.conditions?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
+  const failure = object?.status?.conditions?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
   const event = observed.scheduling?.failedCreations?.findLast(({ involvedObject }) => involvedObject.uid === uid)
   return (failure ?? event)?.message
 }
@@ -131,7 +216,23 @@ export const selectsObject = ({ namespaces, matchLabels }: WorkloadSelector, { m
 /** A list that failed must not pass for deleted workloads. A missing permission lasts, so the plan names it instead. */
 export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined {
   const failed = observed.scheduling?.unreadable.find(
-    ({ resource, forbidden }) => !forbidden && ['deployments', 'statefulsets', 'replicasets'].includes(resource),
+    ({ resource, forbidden }) =>
+      !forbidden && /^(deployments|statefulsets|replicasets|services|\w+webhookconfigurations)$/.test(resource),
   )
   return failed && { reason: NodeReason.NoData, message: `${failed.resource} could not be listed: ${failed.message}` }
+}
+
+/** How many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
+export function shortfall(
+  facts: RunFacts,
+  workload: Workload,
+  before: number,
+  isExcused: (pod: TrimmedPod) => boolean = () => false,
+): number {
+  if (workload.optsOut) return 0
+  const live = workload.pods.filter(isLive)
+  const excused = live.filter((pod) => !isReadyPod(facts, pod) && isExcused(pod)).length
+  // A StatefulSet creates no further member while an earlier one is not Ready.
+  const queued = workload.kind === 'StatefulSet' && excused > 0 ? Math.max(0, workload.wanted - live.length) : 0
+  return Math.max(0, Math.min(before, workload.wanted) - availableCount(facts, workload) - excused - queued)
 }

@@ -1,14 +1,18 @@
-/** Workers that are known to be blocked. They go last, so that they keep no other node from being done. */
+/** Workers that are known to be blocked go last, so that they keep no other node from being done. Those that may mend a workload go first. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
-import { budgetState } from '../../drain/budgets.ts'
+import { budgetName, budgetState } from '../../drain/budgets.ts'
 import { belongsToNode, hasEmptyDir, podName } from '../../drain/pod.ts'
-import { previewDrain } from '../../drain/preview.ts'
+import { type Finding, previewDrain } from '../../drain/preview.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { irreplaceableMembers } from '../availability/last-replica.ts'
+import { isDamaged } from '../availability/damage.ts'
+import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
+import { isUnready } from '../availability/pod-health.ts'
+import { majorityOf } from '../availability/pod-sets.ts'
+import { gatekeepers, podsByService } from '../availability/services.ts'
 import { startsFirst } from '../availability/start-first.ts'
-import { allWorkloads, budgetsCovering, nodeNameOf, podsByController } from '../availability/workloads.ts'
+import { allWorkloads, budgetsCovering, isReadyPod, nodeNameOf, podsByController } from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
@@ -19,55 +23,110 @@ import { isForced } from '../state/run-facts.ts'
 const MOST_WITHOUT_ROOM = 50
 
 interface Findings {
-  undrainable?: ReadonlyMap<string, string>
+  drains?: readonly Finding[]
+  /** Nodes that run a broken member of a StatefulSet with a majority to keep. */
+  mending?: ReadonlySet<string>
   readonly withoutRoom: Set<string>
 }
 
 /** A plan asks again for each of its batches, so the answers are kept with the observation. */
 const findingsOf = memoize((_observation: SchedulingFacts): Findings => ({ withoutRoom: new Set() }))
 
-/** By node: why its drain would fail, unless a budget is lifted meanwhile. */
-export function undrainableNodes(facts: RunFacts): ReadonlyMap<string, string> {
+const NO_FINDINGS: readonly Finding[] = []
+
+/** What makes drains fail, or may do so. */
+function drainFindings(facts: RunFacts): readonly Finding[] {
   const { scheduling } = facts.observed
-  if (scheduling === undefined || isForced(facts)) return new Map()
+  if (scheduling === undefined || isForced(facts)) return NO_FINDINGS
   const findings = findingsOf(scheduling)
-  findings.undrainable ??= findUndrainable(facts, scheduling)
-  return findings.undrainable
+  findings.drains ??= [...heldFindings(facts), ...refusedEvictions(facts, scheduling)]
+  return findings.drains
 }
 
-function findUndrainable(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Map<string, string> {
+/** By node: why its drain would fail, unless a budget is lifted meanwhile. */
+export const undrainableNodes = (facts: RunFacts): ReadonlyMap<string, string> =>
+  new Map(drainFindings(facts).flatMap(({ node, blocks, message }) => (blocks ? [[node, message]] : [])))
+
+function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Finding[] {
   const policy = drainPolicyOf(facts.observed.cluster)
   // Replicas are alike, so one pod of each controller shows whether the others are worth a look.
   const isSuspect = (pod: TrimmedPod): boolean => {
     const covering = budgetsCovering(facts, pod)
     const losesData = !policy.deleteEmptyDirData && hasEmptyDir(pod)
-    return (
-      !belongsToNode(pod) && (losesData || covering.length > 1 || covering.some((one) => budgetState(one) === 'never'))
-    )
+    const isClosed = covering.some((one) => ['never', 'closed'].includes(budgetState(one)))
+    return !belongsToNode(pod) && (losesData || covering.length > 1 || isClosed)
   }
   const pods = [...podsByController(all)].flatMap(([uid, own]) => (!uid || own.slice(0, 1).some(isSuspect) ? own : []))
   const nodes = [...new Set(pods.map(nodeNameOf))]
   const input = { nodes, pods, budgets, policy, daemonSets: undefined }
   const previews = previewDrain({ ...input, startsFirst: (pod) => startsFirst(facts, pod) }, facts.now)
-  const blocking = previews.flatMap(({ findings }) => findings.filter(({ blocks }) => blocks))
-  const members = allWorkloads(facts)
-    .flatMap((workload) => irreplaceableMembers(facts, workload))
-    .map((pod) => ({
-      node: nodeNameOf(pod),
-      message: `${podName(pod)} is not recreated while an earlier member is not Ready`,
-    }))
-  return new Map([...members, ...blocking].map(({ node, message }) => [node, message]))
+  // The status of a budget lags behind a pod that has just become Ready.
+  const isShort = (name: string): boolean =>
+    pods.some((pod) => isUnready(pod, facts.now) && budgetsCovering(facts, pod).some((one) => budgetName(one) === name))
+  const mayBlock = ({ kind, budgets: names }: Finding): boolean =>
+    kind === 'ZeroBudget' || (kind === 'ClosedBudget' && names.some(isShort))
+  return previews.flatMap(({ findings }) => findings.filter((one) => one.blocks || mayBlock(one)))
 }
 
-/** 0 if nothing is known against the node, 1 if its drain is expected to fail, 2 if it has failed, and 3 if it cannot even begin. */
+/** The pods that Kobe itself would not evict. */
+export function heldFindings(facts: RunFacts): Finding[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined || isForced(facts)) return []
+  const sets = allWorkloads(facts).filter(
+    ({ kind, pods, wanted }) =>
+      kind === 'StatefulSet' && (pods.length < wanted || pods.some((pod) => !isReadyPod(facts, pod))),
+  )
+  const webhooks = (scheduling.services ?? [])
+    .filter(({ metadata }) => gatekeepers(scheduling).has(`${metadata.namespace}/${metadata.name}`))
+    .flatMap((service) => podsByService(scheduling).get(service) ?? [])
+  const irreplaceable = new Set(sets.flatMap((workload) => irreplaceableMembers(facts, workload)))
+  return [...new Set([...sets.flatMap(({ pods }) => pods), ...webhooks])].flatMap((pod) => {
+    const message = irreplaceable.has(pod)
+      ? `${podName(pod)} is not recreated while an earlier member is not Ready: repair that one`
+      : whyHeld(facts, pod)?.message
+    return message
+      ? { kind: 'MustStay', node: nodeNameOf(pod), pods: [podName(pod)], budgets: [], blocks: true, message }
+      : []
+  })
+}
+
+function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
+  const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
+  if (findings === undefined) return undefined
+  findings.mending ??= new Set(
+    allWorkloads(facts).flatMap((workload) => {
+      const broken = workload.kind === 'StatefulSet' ? workload.pods.filter((pod) => isUnready(pod, facts.now)) : []
+      return broken.length > 0 && majorityOf(facts, workload) > 0 ? broken.map(nodeNameOf) : []
+    }),
+  )
+  return findings.mending
+}
+
+/** Nodes go in this order. */
+const Turn = { Damaged: 0, Mending: 1, Free: 2, Doubtful: 3, Undrainable: 4, Failed: 5, WithoutRoom: 6 } as const
+
+const turnsByFindings = memoize(
+  (findings: readonly Finding[]) =>
+    new Map(
+      [...Map.groupBy(findings, ({ node }) => node)].map(([node, own]) => [
+        node,
+        own.some(({ blocks }) => blocks) ? Turn.Undrainable : Turn.Doubtful,
+      ]),
+    ),
+)
+
+/** Returns the turn of each node: lower numbers go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
-  const undrainable = undrainableNodes(facts)
+  const [turns, mending] = [turnsByFindings(drainFindings(facts)), mendingNodes(facts)]
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
-  return ({ name }) => {
-    if (withoutRoom?.has(name)) return 3
-    return failed.has(name) ? 2 : Number(undrainable.has(name))
+  return (member) => {
+    const { name } = member
+    if (withoutRoom?.has(name)) return Turn.WithoutRoom
+    if (cluster.status?.damage && isDamaged(facts, member)) return Turn.Damaged
+    if (failed.has(name)) return Turn.Failed
+    return turns.get(name) ?? (mending?.has(name) ? Turn.Mending : Turn.Free)
   }
 }
 

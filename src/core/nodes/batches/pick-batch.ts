@@ -5,7 +5,7 @@
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
-import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/last-replica.ts'
+import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/kept-pods.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
 import { copiesAtRisk } from '../limits/local-data.ts'
@@ -84,7 +84,7 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   const [first] = queue
   if (first === undefined) return undefined
   if (first.tier === undefined || !first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
-  const stages = queue.filter(({ tier }) => tier === first.tier)
+  const stages = queue.filter(({ tier, candidates }) => tier === first.tier && candidates.every(isServing))
   const blockage = blockageOf(facts)
   for (;;) {
     const least = Math.min(...stages.flatMap(({ candidates }) => candidates.map(blockage)))

@@ -6,17 +6,20 @@
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { damageProblem } from '../availability/damage.ts'
 import { hasDisplacedPods, isEvicting } from '../availability/evicted-pods.ts'
+import { heldProblem } from '../availability/kept-pods.ts'
 import { recoveryProblem } from '../availability/recovery.ts'
 import { unreadableWorkloads } from '../availability/workloads.ts'
 import { budgetOf } from '../limits/budget.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { dataProblem } from '../limits/local-data.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from '../limits/quorum.ts'
-import { isRepair } from '../limits/repair.ts'
+import { isDead, isRepair } from '../limits/repair.ts'
 import { roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
+import { isAutomatic } from '../state/operation.ts'
 import { overridesOf } from '../state/overrides.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
@@ -45,7 +48,7 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Probl
   return [
     ...(repairs ? CONTROL_PLANE_CHECKS : CHECKS).map((check) => check(question)),
     dataProblem(facts.observed, going),
-    awaitsEvictedPods(facts, going) ? recoveryProblem(facts) : undefined,
+    awaitsEvictedPods(facts, going) ? podsProblem(facts, going) : undefined,
     facts.batch === undefined || repairs ? undefined : unreadableWorkloads(facts),
     roomProblem(facts, going),
   ].filter((problem) => problem !== undefined)
@@ -54,6 +57,12 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Probl
 /** Only between batches. Nodes that are out of service go regardless: they may be why the pods have no place. */
 const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly ClusterNode[]): boolean =>
   batch === undefined && going.some((member) => notInService(observed, member) === undefined)
+
+/** Earlier damage ends an automatic operation instead of holding it. */
+const podsProblem = (facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined =>
+  recoveryProblem(facts) ??
+  (isAutomatic(facts.observed.operation) ? undefined : damageProblem(facts, going)) ??
+  heldProblem(facts, going)
 
 type Check = (question: PreflightInput) => Problem | undefined
 
@@ -90,12 +99,21 @@ const CHECKS: readonly Check[] = [
     const all = others.filter((member) => isRunning(member) && hasNode(member) && !member.node?.ready)
     const notReady = facts.spec.repair?.unreadyWorkers === 'CountInGroup' ? beyondBudget(facts, going, all) : all
     if (notReady.length === 0) return undefined
-    const message = `${plural(notReady.length, 'other node is', 'other nodes are')} not Ready: ${named(notReady)}`
+    const hint = notReady.some((member) => isDead(facts, member)) ? unreadyHint(facts, notReady) : ''
+    const message = `${plural(notReady.length, 'other node is', 'other nodes are')} not Ready: ${named(notReady)}${hint}`
     return { reason: NodeReason.PreflightFailed, message }
   },
   ...CONTROL_PLANE_CHECKS,
   ({ facts }) => failingCheck(facts),
 ]
+
+/** Names the setting with which an operation would go on beside these nodes. */
+export const unreadyHint = ({ spec, lock }: RunFacts, unready: readonly ClusterNode[]): string =>
+  spec.repair?.unreadyWorkers !== 'CountInGroup' &&
+  lock.type === 'Rollout' &&
+  unready.every(({ type }) => type === 'worker')
+    ? ' (with repair.unreadyWorkers: CountInGroup, the other workers go on within maxUnavailable)'
+    : ''
 
 export function failingCheck(facts: RunFacts): Problem | undefined {
   const { consecutive } = facts.spec.pace

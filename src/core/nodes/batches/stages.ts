@@ -1,15 +1,16 @@
 /**
  * Splits the work into stages; a batch never spans two. Nodes that are down go first, across the groups. Each group goes by
  * service tier. Nodes with long jobs follow the other groups of their type. A rotation also alternates between zones, and ends
- * with the operator's node.
+ * with the operator's node. A restart ends with the workers that are not Ready, if `repair.unreadyWorkers` lets others go beside them.
  */
 
 import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
 import { isPostponed } from '../availability/long-jobs.ts'
+import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { isServing } from '../state/run-facts.ts'
+import { isRunning, isServing } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
 export interface Stage {
@@ -29,8 +30,8 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   const stages = groups.flatMap(({ group, candidates }, index) => {
     const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
     const positionOf = (member: ClusterNode): number => {
-      if (downGoFirst && !isServing(member)) return index - groups.length
       if (goesLast(facts, member)) return groups.length
+      if (downGoFirst && !isServing(member)) return index - groups.length
       return isPostponed(facts, member) ? endOfType : index
     }
     return [...Map.groupBy(candidates, positionOf)].flatMap(([position, members]) =>
@@ -54,11 +55,21 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
     }))
 }
 
+/** A restart may well not bring such a worker back, and would then keep all others from being done. */
+function isPutOff(facts: RunFacts, member: ClusterNode): boolean {
+  const { type, group, node } = member
+  if (facts.spec.repair?.unreadyWorkers !== 'CountInGroup' || facts.lock.type !== 'Rollout') return false
+  const isSilent = type === 'worker' && isRunning(member) && node?.ready === false && node.mark === undefined
+  return isSilent && unavailableIn(facts, group).length < budgetOf(facts, group)
+}
+
 const orderOf = ({ spec }: RunFacts, { name, type }: NodeGroup): number =>
   spec.order.findIndex((entry) => entry === name || entry === type)
 
 const goesLast = (facts: RunFacts, member: ClusterNode): boolean =>
-  isReplace(facts.observed) && member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
+  isReplace(facts.observed)
+    ? member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
+    : isPutOff(facts, member)
 
 function tierOf({ observed }: RunFacts, member: ClusterNode): number {
   if (isReplace(observed) && notInService(observed, member) !== undefined) return DOWN

@@ -1,14 +1,22 @@
 /** The drain policy of a cluster, as the planner takes it. */
+
 import { parseDuration } from '../../../api/duration.ts'
+import { DRAIN_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
+import { nodeTimeoutMs } from '../state/run-facts.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 
 export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
   const { retryInterval, gracePeriodSeconds, deleteEmptyDirData, force, onTimeout } = spec.drain
+  const timeoutMs = parseDuration(drainTimeoutOf(spec)) ?? DEFAULT_DRAIN_POLICY.timeoutMs
+  // Whoever has chosen a timeout means it.
+  const isChosen =
+    timeoutMs !== DEFAULT_DRAIN_POLICY.timeoutMs || spec.provider.cloudstack?.configuration?.[DRAIN_TIMEOUT_SETTING]
   return {
-    timeoutMs: parseDuration(drainTimeoutOf(spec)) ?? DEFAULT_DRAIN_POLICY.timeoutMs,
+    timeoutMs,
+    maxTimeoutMs: isChosen || onTimeout === 'Force' ? undefined : Math.max(timeoutMs, nodeTimeoutMs({ spec }) / 2),
     retryIntervalMs: parseDuration(retryInterval) ?? DEFAULT_DRAIN_POLICY.retryIntervalMs,
     gracePeriodSeconds,
     deleteEmptyDirData,

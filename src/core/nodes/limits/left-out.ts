@@ -53,7 +53,9 @@ function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'>
 export function disruptionVeto({ node, workload }: ClusterNode, dead = node?.ready === false): string | undefined {
   if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
   const pods = dead ? [] : (workload?.protectedPods ?? [])
-  return pods.length === 0 ? undefined : `runs pods that are annotated do-not-disrupt: ${someOf(pods)}`
+  return pods.length === 0
+    ? undefined
+    : `runs pods that are annotated do-not-disrupt or safe-to-evict=false: ${someOf(pods)}`
 }
 
 function providerLimit(facts: RunFacts, member: ClusterNode): string | undefined {

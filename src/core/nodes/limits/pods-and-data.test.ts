@@ -207,7 +207,9 @@ describe('evicted pods', () => {
   test('record those that were not Ready before the eviction', () => {
     const pods = [placementPod('app-1', 'w1', { owner: 'app' }), ...waitingFor('CrashLoopBackOff').pods]
     const members = [taken('w1', 'InProgress'), ...workers.slice(1)]
-    expect(pass(held({ pods }, { batch: ['w1'] }, members)).lock?.evicted).toEqual([{ uid: 'app', unready: 1 }])
+    expect(pass(held({ pods }, { batch: ['w1'] }, members)).lock?.evicted).toEqual([
+      { uid: 'app', unready: 1, placed: 2 },
+    ])
   })
 
   test('fail a restart after nodeTimeout, also after its last batch, with the reason of the scheduler', () => {

@@ -93,3 +93,11 @@ export function tooManyDead(facts: RunFacts): Problem | undefined {
 
 /** Whether the operation has taken down a node that was not dead. Only then does its success depend on the rest of the cluster. */
 export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): boolean => batches > repairs
+
+/** Whether the operation has only repaired dead nodes, or returns a group to its previous image. */
+export function isUndoing(facts: RunFacts): boolean {
+  const { imageChanges = [] } = facts.observed.cluster.status ?? {}
+  const isRollback =
+    isReplace(facts.observed) && imageChanges.some(({ group, from }) => facts.wanted.get(group)?.image === from)
+  return isRollback || (facts.lock.repairs !== undefined && !hasDisrupted(facts))
+}

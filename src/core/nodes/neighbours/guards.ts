@@ -1,15 +1,20 @@
 /**
  * The labels and annotations with which Kobe keeps other controllers away from a node that it works on:
  *
- *   loadBalancers   send it no traffic; from the cordon until the node is released
+ *   loadBalancers   send it no traffic; from the cordon until the node is released, and its DaemonSets are back
  *   scaleDown       do not remove it, although it is empty; until the operation ends
  *
  * A guard is set only where it is absent, and in one write with the annotation that makes it ours. Only ours are taken off.
  */
+
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { DEFAULT_LOAD_BALANCER_DELAY } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { DaemonSet } from '../../placement/model.ts'
+import { absentDaemons, awaitedDaemonSets, lostDaemons } from '../availability/daemons.ts'
 import type { ClusterNode, Cordon, NodeFacts, NodeGuards } from '../model.ts'
 import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../state/action.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -29,11 +34,12 @@ export function guardsOf(labels: Entries<string> = {}, annotations: Entries<stri
     loadBalancers: owner(labels[Label.excludeFromLoadBalancers], RECORDS.loadBalancers),
     scaleDown: owner(annotations[Annotation.scaleDownDisabled], RECORDS.scaleDown),
     excludedAt: parseTimestamp(annotations[Annotation.excludedAt]),
+    excludedFor: annotations[Annotation.excludedFor]?.split(','),
   }
 }
 
 /** The labels and annotations of a merge patch. */
-export function renderGuards({ add = [], remove = [] }: GuardChange, now: number) {
+export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange, now: number) {
   const entry = (guard: Guard, key: string, value: string): Entries<string | null> => {
     if (add.includes(guard)) return { [key]: value }
     return remove.includes(guard) ? { [key]: null } : {}
@@ -43,6 +49,8 @@ export function renderGuards({ add = [], remove = [] }: GuardChange, now: number
     annotations: {
       // With milliseconds, or the delay could end up to a second early.
       ...entry('loadBalancers', Annotation.excludedAt, new Date(now).toISOString()),
+      ...(remove.includes('loadBalancers') && { [Annotation.excludedFor]: null }),
+      ...(excludeFor && { [Annotation.excludedFor]: excludeFor.join() }),
       ...entry('scaleDown', Annotation.scaleDownDisabled, 'true'),
       ...entry('scaleDown', Annotation.scaleDownDisabledBy, OPERATOR_NAME),
     },
@@ -61,17 +69,47 @@ export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefin
 }
 
 /** Also removes the record of a guard that was removed by hand. Otherwise Kobe would claim the next guard that someone else sets. */
-export function unguardNode(node: NodeFacts): NodeWrite | undefined {
+export function unguardNode(node: NodeFacts, guards = GUARDS): NodeWrite | undefined {
   const isRecorded = (guard: Guard): boolean => node.annotations?.[RECORDS[guard]] !== undefined
-  const remove = GUARDS.filter((guard) => node.guards?.[guard] === 'ours' || isRecorded(guard))
+  const remove = guards.filter((guard) => node.guards?.[guard] === 'ours' || isRecorded(guard))
   return remove.length === 0 ? undefined : { kind: 'GuardNode', ...nodeFence(node), remove }
+}
+
+/** A node whose DaemonSets did not come back takes pods again, but would drop the traffic of load balancers. */
+export function excludeForDaemons(
+  facts: RunFacts,
+  { failed }: BatchNode,
+  node: NodeFacts | undefined,
+): NodeWrite | undefined {
+  if (
+    failed?.reason !== NodeReason.DaemonSetsNotReady ||
+    node?.guards?.loadBalancers !== 'ours' ||
+    node.guards.excludedFor
+  )
+    return undefined
+  const excludeFor = lostDaemons(facts, (name) => name === node.name).map(({ set }) => set.metadata.uid)
+  return excludeFor.length === 0 ? undefined : { kind: 'GuardNode', ...nodeFence(node), excludeFor }
+}
+
+/** The DaemonSets for which the node still has to stay out of the load balancers. */
+export function excludingDaemons(facts: RunFacts, { name, node }: ClusterNode): DaemonSet[] {
+  const uids = node?.guards?.excludedFor
+  return uids
+    ? absentDaemons(
+        facts,
+        name,
+        awaitedDaemonSets(facts).filter(({ metadata }) => uids.includes(metadata.uid)),
+      )
+    : []
 }
 
 /** What a drained node still waits for; undefined once the load balancers have had their time. A node that is down gets no traffic anyway. */
 export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: ClusterNode): string | undefined {
   const { loadBalancers, excludedAt } = node?.guards ?? {}
   if (!node?.ready || loadBalancers !== 'ours' || excludedAt === undefined) return undefined
-  const byDefault = observed.scheduling?.hasLoadBalancer ? DEFAULT_LOAD_BALANCER_DELAY : '0s'
+  const byDefault = observed.scheduling?.services?.some((one) => one.spec?.type === 'LoadBalancer')
+    ? DEFAULT_LOAD_BALANCER_DELAY
+    : '0s'
   const delayMs = parseDuration(spec.drain.loadBalancerDelay ?? byDefault) ?? 0
   if (delayMs === 0 || now >= excludedAt + delayMs) return undefined
   return `load balancers get ${formatDuration(delayMs)} from the cordon to take it out (drain.loadBalancerDelay)`

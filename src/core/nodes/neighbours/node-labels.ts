@@ -75,7 +75,10 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
 
 /** Runs at the end of every operation, so that the taints and guards of a force-deleted rotation are removed too. */
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
-  forNodes(facts, (node, member) => unguardNode(node) ?? unmark(facts, node, member))
+  forNodes(
+    facts,
+    (node, member) => unguardNode(node, node.guards?.excludedFor && ['scaleDown']) ?? unmark(facts, node, member),
+  )
 
 function unmark(facts: RunFacts, node: NodeFacts, member: ClusterNode): NodeAction | undefined {
   if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)

@@ -90,11 +90,11 @@ test('a released volume that was retained is named where its machine would be te
 
 test('what cannot be judged is named', () => {
   const volumes = [boundVolume('old-data', 'data', { hostPath: { path: '/data' } })]
-  const unreadable = [{ resource: 'services', forbidden: false, message: 'timeout' }]
+  const unreadable = [{ resource: 'csinodes', forbidden: false, message: 'timeout' }]
   expect(notesOf(plan({ pods: [placementPod('a', 'w1', { schedulerName: 'other' })], volumes, unreadable }))).toEqual([
     expect.stringMatching(/^how many pods these owners want is unknown.*: ReplicaSet default\/a$/),
     expect.stringMatching(/is unknown.*: default\/a$/),
     expect.stringMatching(/is not protected: old-data$/),
-    expect.stringMatching(/^services could not be listed \(timeout\): /),
+    expect.stringMatching(/^csinodes could not be listed \(timeout\): /),
   ])
 })

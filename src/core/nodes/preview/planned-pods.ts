@@ -1,6 +1,6 @@
 /** What a plan says about pods and volumes: where pods go, which have no place, and what could not be judged. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { PodPlacement, SchedulingFacts, Verdict } from '../../placement/model.ts'
+import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
@@ -33,6 +33,8 @@ export function withPods(
   }
 }
 
+const OWN_SUCCESSOR = 'the last pod of a webhook may be evicted although it has to admit its own successor'
+
 const WITHOUT: Readonly<Record<string, string>> = {
   persistentvolumes: 'no machine is terminated, and the place of pods with volumes is unknown',
   persistentvolumeclaims: 'the data on a node is judged from the volumes and pods alone',
@@ -42,8 +44,17 @@ const WITHOUT: Readonly<Record<string, string>> = {
   statefulsets: 'the operation does not wait for the pods of StatefulSets to be Ready, and may evict the last one',
   replicasets: 'the operation does not wait for the pods of ReplicaSets that have no Deployment to be Ready',
   events: 'it is unknown why the pods of a StatefulSet are not created',
-  services: 'it is unknown whether a load balancer needs time to let go of a node',
+  services:
+    'it is unknown whether a load balancer needs time to let go of a node, and which pods serve: the last endpoint of a Service may be evicted',
+  mutatingwebhookconfigurations: OWN_SUCCESSOR,
+  validatingwebhookconfigurations: OWN_SUCCESSOR,
 }
+
+/** For the kind of an operator's resource. */
+const WITHOUT_OWNERS =
+  'their pods get one Ready successor for each that is evicted, even if the owner is scaled down meanwhile'
+
+export const consequenceOf = ({ resource }: Unreadable): string => WITHOUT[resource] ?? WITHOUT_OWNERS
 
 /** `placements` are those of all batches, in order. */
 export function placementNotes(scheduling: SchedulingFacts | undefined, placements: readonly PodPlacement[]): Note[] {
@@ -57,11 +68,12 @@ export function placementNotes(scheduling: SchedulingFacts | undefined, placemen
     ...about(NodeReason.NoRoom, podsWith(placements, 'DoesNotFit'), 'without a place at the end', 'Warning'),
     ...about(NodeReason.DrainPreview, podsWith(placements, 'Unknown'), unknown, 'Info'),
     ...about(NodeReason.LocalData, unlocatedVolumes(scheduling), unlocated, 'Warning'),
-    ...scheduling.unreadable.map(({ resource, forbidden, message }) => {
+    ...scheduling.unreadable.map((unreadable) => {
+      const { resource, forbidden, message } = unreadable
       const why = forbidden
         ? `the operator lacks the permission to list ${resource} (see the ClusterRole kobe-nodes)`
         : `${resource} could not be listed (${message})`
-      return note(NodeReason.NoData, `${why}: ${WITHOUT[resource]}`, 'Warning')
+      return note(NodeReason.NoData, `${why}: ${consequenceOf(unreadable)}`, resource in WITHOUT ? 'Warning' : 'Info')
     }),
   ]
 }

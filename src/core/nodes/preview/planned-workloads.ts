@@ -4,8 +4,6 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { budgetName } from '../../drain/budgets.ts'
-import { optsOut } from '../../drain/do-not-disrupt.ts'
 import { DRAIN_LABELS, isLongJob, needsNewPlace } from '../../drain/filters.ts'
 import { ownerName, podName } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
@@ -13,7 +11,9 @@ import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
 import { awaitedDaemonSets } from '../availability/daemons.ts'
 import { MOST_NAMED } from '../availability/interruptions.ts'
-import { irreplaceableMembers } from '../availability/last-replica.ts'
+import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
+import { isFlapping } from '../availability/pod-health.ts'
+import { majorityOf } from '../availability/pod-sets.ts'
 import { optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
 import type { Workload } from '../availability/workloads.ts'
 import {
@@ -27,6 +27,7 @@ import {
   podsByController,
   podsOn,
   readyPods,
+  workloadOfPod,
 } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
 import type { ClusterNode } from '../model.ts'
@@ -43,23 +44,50 @@ interface DrainedTogether {
 const listing = (reason: NodeReason, what: string, names: readonly string[], level?: Note['level']): Note[] =>
   names.length === 0 ? [] : [note(reason, `${what}: ${someOf([...new Set(names)], MOST_NAMED)}`, level)]
 
-export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {
-  if (batches.every(({ members }) => members.length === 0)) return []
+export interface ForeseenGap {
+  /** `Kind namespace/name`. */
+  readonly workload: string
+  /** What it will be without. */
+  readonly loses: 'EveryPod' | 'Majority'
+  readonly cause: string
+  /** The change that would avoid it. */
+  readonly fix: string
+}
+
+type Cause = Pick<ForeseenGap, 'cause' | 'fix'>
+
+const gapOf = (workload: string, cause: Cause): ForeseenGap => ({ workload, loses: 'EveryPod', ...cause })
+
+export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
+
+/** What the tenants of the cluster will notice of these batches. */
+export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
   const forecasts = batches.flatMap((batch) => forecast(facts, batch))
-  const starts = new Map(forecasts.flatMap(({ start }) => (start ? [[start.message, start]] : [])))
   const members = batches.flatMap((batch) => batch.members)
   const pods = members.filter(isServing).flatMap(({ name }) => podsOn(facts, name))
   const isLong = (pod: TrimmedPod): boolean => isLongJob(pod, facts.spec.drain.waitCompleted?.matchLabels)
-  const jobs = pods.filter((pod) => isRunningJob(pod) && !isLong(pod)).map(ownerName)
-  const others = pods
-    .filter(
-      (pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !findWorkload(facts, controllerOf(pod)?.uid),
-    )
-    .map(ownerName)
   const gaps = [...forecasts.flatMap(({ gap }) => gap ?? []), ...undrained(facts, pods), ...soleDaemons(facts, pods)]
+  return {
+    pods,
+    gaps: [...new Map(gaps.map((gap) => [JSON.stringify(gap), gap])).values()],
+    jobs: [...new Set(pods.filter((pod) => isRunningJob(pod) && !isLong(pod)).map(ownerName))],
+    starts: [...new Map(forecasts.flatMap(({ start }) => (start ? [[start.message, start]] : []))).values()],
+  }
+}
+
+export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {
+  if (batches.every(({ members }) => members.length === 0)) return []
+  const { pods, gaps, jobs, starts } = foresee(facts, batches)
+  const without = (what: ForeseenGap['loses']): string[] =>
+    gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
+  const others = pods.filter(
+    (pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !workloadOfPod(facts, pod),
+  )
+  const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
   const { Interruption, DrainPreview } = NodeReason
   return [
-    ...listing(Interruption, 'these workloads will be without a Ready pod for a while', gaps, 'Warning'),
+    ...listing(Interruption, 'these workloads will be without a Ready pod for a while', without('EveryPod'), 'Warning'),
+    ...listing(Interruption, 'these workloads will be without a majority for a while', without('Majority'), 'Warning'),
     ...listing(
       Interruption,
       `these will be ended while running, and fail if they have no retry left, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
@@ -69,79 +97,107 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
     ...listing(
       Interruption,
       'evicted pods of these workloads would not come back, which stops the operation',
-      unrecoverable(facts, pods),
+      unrecoverable(facts, pods).map(({ workload, cause }) => `${workload} (${cause})`),
       'Warning',
     ),
-    ...[...starts.values()].sort((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
+    ...starts.sort((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
     ...listing(DrainPreview, 'the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
     ...listing(
       DrainPreview,
+      'the operation does not wait for pods that have failed repeatedly',
+      flapping.map(ownerName),
+    ),
+    ...listing(
+      DrainPreview,
       'how many pods these owners want is unknown, so their successors only have to be scheduled and not crash',
-      others,
+      others.map(ownerName),
     ),
   ]
 }
 
-/** Judges the workloads whose Ready pods are all in this batch. */
+/** Judges the workloads whose Ready pods, or whose majority, are in this batch. */
 function forecast(
   facts: RunFacts,
   { members, placements }: DrainedTogether,
-): { gap?: string | undefined; start?: Note | undefined }[] {
+): { gap?: ForeseenGap | undefined; start?: Note | undefined }[] {
   const nodes = members.map(({ name }) => name)
   return [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
     ([workload, own]) => {
-      const ready = workload === undefined ? [] : readyPods(facts, workload)
+      if (workload === undefined) return []
+      const ready = readyPods(facts, workload)
       const moved = new Set(own.map(({ pod }) => pod))
-      if (workload === undefined || ready.length === 0 || !ready.every((pod) => moved.has(podName(pod)))) return []
+      if (ready.length === 0 || !ready.every((pod) => moved.has(podName(pod))))
+        return { gap: lostMajority(facts, workload, own) }
       const why = causeOfGap(facts, workload, own)
-      const gap = why && `${workload.name} (${why})`
+      const gap = why && gapOf(workload.name, why)
       if (!optsIn(facts, workload)) return { gap, start: misplacedOptIn(workload) }
       const obstacle = whyNotFirst(facts, workload, nodes)
-      return { gap: obstacle && gap, start: startFirstNote(workload, obstacle) }
+      return { gap: obstacle ? gap : undefined, start: startFirstNote(workload, obstacle) }
     },
   )
 }
 
+const hasNoOtherNode = ({ verdict }: PodPlacement): boolean => verdict === 'Waits' || verdict === 'DoesNotFit'
+const PINNED: Cause = {
+  cause: 'its pods fit on no other node',
+  fix: 'make room for them, or let them run on other nodes',
+}
+
+function lostMajority(facts: RunFacts, workload: Workload, own: readonly PodPlacement[]): ForeseenGap | undefined {
+  const majority = majorityOf(facts, workload)
+  const ready = majority && readyPods(facts, workload).length
+  const isLost = ready > majority && ready - own.filter(hasNoOtherNode).length < majority
+  return isLost ? { ...gapOf(workload.name, PINNED), loses: 'Majority' } : undefined
+}
+
 const misplacedOptIn = (workload: Workload): Note | undefined => {
-  const { metadata, spec } = workload.object
-  const isSet = (annotations: Readonly<Record<string, string>> = {}): boolean =>
-    annotations[Annotation.startFirst]?.toLowerCase() === 'true'
-  if (workload.kind === 'Deployment' ? !isSet(spec.template.metadata?.annotations) : !isSet(metadata.annotations))
-    return undefined
+  const { metadata, spec } = workload.object ?? {}
+  const { annotations } = (workload.kind === 'Deployment' ? spec?.template.metadata : metadata) ?? {}
+  if (annotations?.[Annotation.startFirst]?.toLowerCase() !== 'true') return undefined
   return startFirstNote(workload, `${Annotation.startFirst} takes effect only in the metadata of a Deployment itself`)
 }
 
-function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): string | undefined {
-  const ready = readyPods(facts, workload)
+/** A pod that is never evicted has no gap: its node is blocked. */
+function isKeptForGood(facts: RunFacts, ready: readonly TrimmedPod[]): boolean {
   const [budget] = ready.flatMap((pod) => budgetsCovering(facts, pod))
   const { expectedPods = 0, desiredHealthy = 0 } = budget?.status ?? {}
-  if (budget !== undefined && expectedPods - desiredHealthy < ready.length && !isForced(facts)) return undefined
-  if (workload.wanted === 1) return 'one replica'
-  if (ready.length === 1) return 'its other pods are not Ready'
-  if (placements.every(({ verdict }) => verdict === 'Waits' || verdict === 'DoesNotFit'))
-    return 'its pods fit on no other node'
-  if (budget !== undefined) return `PodDisruptionBudget ${budgetName(budget)} does not prevent it`
-  return optsOut(workload.object) ? `it is annotated ${Annotation.waitForReady}=false` : undefined
+  const isBudgeted = budget !== undefined && expectedPods - desiredHealthy < ready.length
+  return !isForced(facts) && (isBudgeted || ready.some((pod) => whyHeld(facts, pod)))
+}
+
+function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause | undefined {
+  const ready = readyPods(facts, workload)
+  if (isKeptForGood(facts, ready)) return undefined
+  if (workload.wanted === 1) {
+    const first = workload.kind === 'Deployment' ? `, or annotate it with ${Annotation.startFirst}=true` : ''
+    return { cause: 'one replica', fix: `run two replicas${first}` }
+  }
+  if (ready.length === 1) return { cause: 'its other pods are not Ready', fix: 'repair them' }
+  if (placements.every(hasNoOtherNode)) return PINNED
+  const cause = `it is annotated ${Annotation.waitForReady}=false`
+  return workload.optsOut ? { cause, fix: 'remove the annotation' } : undefined
 }
 
 /** Pods that the drain does not move go down with their node. */
-function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): string[] {
+function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
+  const why = { cause: 'the drain does not move its pods', fix: `remove their label ${DRAIN_LABELS[0]}` }
   return drained
     .filter((pod) => !needsNewPlace(pod) && isReadyPod(facts, pod))
     .flatMap((pod) => {
-      const workload = findWorkload(facts, controllerOf(pod)?.uid)
+      const workload = workloadOfPod(facts, pod)
       const isAlone = workload && readyPods(facts, workload).every((one) => one.spec?.nodeName === pod.spec?.nodeName)
-      return isAlone ? `${workload.name} (the drain does not move its pods)` : []
+      return isAlone ? gapOf(workload.name, why) : []
     })
 }
 
-function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]): string[] {
-  return [...Map.groupBy(drained, (pod) => findWorkload(facts, controllerOf(pod)?.uid))].flatMap(([workload, pods]) => {
+/** The workloads whose evicted pods would not be recreated. `pods` are those that a drain would evict all the same. */
+export function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]) {
+  return [...Map.groupBy(drained, (pod) => workloadOfPod(facts, pod))].flatMap(([workload, pods]) => {
     if (workload === undefined) return []
     if (irreplaceableMembers(facts, workload).some((pod) => pods.includes(pod)))
-      return `${workload.name} (an earlier member is not Ready)`
-    const refusal = workload.pods.filter(isLive).length < workload.wanted && creationRefusal(facts, workload)
-    return refusal ? `${workload.name} (${refusal})` : []
+      return { workload: workload.name, cause: 'an earlier member is not Ready', pods: [] }
+    const cause = workload.pods.filter(isLive).length < workload.wanted && creationRefusal(facts, workload)
+    return cause ? { workload: workload.name, cause, pods } : []
   })
 }
 
@@ -157,11 +213,11 @@ function daemonPods(facts: RunFacts): { name: string; all: number; ready: Trimme
 }
 
 /** With surge, the daemon runs on the replacement before its node goes. */
-function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): string[] {
+function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
   if (isReplace(facts.observed) && allowsSurge(facts.observed.operation.spec)) return []
   return daemonPods(facts)
     .filter(({ ready }) => ready.length === 1 && ready.every((pod) => drained.includes(pod)))
-    .map(({ name }) => `${name} (it is Ready on one node)`)
+    .map(({ name }) => gapOf(name, { cause: 'it is Ready on one node', fix: 'run it on a second node' }))
 }
 
 function alreadyShort(facts: RunFacts): string[] {

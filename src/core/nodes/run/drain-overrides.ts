@@ -4,7 +4,7 @@ import { parseDuration } from '../../../api/duration.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
-import { keptPods } from '../availability/last-replica.ts'
+import { awaitsSuccessors, keptPods } from '../availability/kept-pods.ts'
 import { jobDeadline } from '../availability/long-jobs.ts'
 import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
@@ -28,9 +28,12 @@ const isRetry = ({ lock, observed }: RunFacts, { name }: ClusterNode): boolean =
 
 /** Returns what the drains of the batch keep for now, and how that affects their timeout. */
 export function successorWait(facts: RunFacts): SuccessorWait {
-  const { awaitsSuccessors, successorsReadyAt } = facts.batch ?? {}
+  const { awaitsSuccessors: isStored, successorsReadyAt } = facts.batch ?? {}
   const kept = new Set(keptPods(facts).keys())
-  return { kept, until: awaitsSuccessors || kept.size > 0 ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0) }
+  return {
+    kept,
+    until: isStored || awaitsSuccessors(facts) ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0),
+  }
 }
 
 /** Without surge, a successor may have nowhere to run until this node is replaced. An override accepts that it never has. */

@@ -5,6 +5,7 @@
  *
  * Progress is read from the Jobs, whose names follow from the operation, the batch, the node and the hook.
  */
+import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
@@ -14,6 +15,7 @@ import { type JobSettings, renderNodeJob } from '../../node-jobs/render-job.ts'
 import type { ClusterNode, HookJob } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import {
+  afterNodeHooks,
   BATCHES_LABEL,
   HOOK_COMPONENT,
   hooksOf,
@@ -30,6 +32,8 @@ export interface Task {
   /** Name of its Job. */
   readonly name: string
   readonly title: string
+  /** Name of its hook. Absent for a pull. */
+  readonly hook?: string
   readonly settings: JobSettings
   /** The node that it is for. */
   readonly node: string
@@ -42,11 +46,24 @@ export const hooksFor = (facts: RunFacts, when: Hook['when'], group: string): Ho
 /** A node may have several turns in one rotation. */
 const turnOf = ({ lock }: RunFacts): string => `${lock.uid}/${lock.batches ?? 0}/${lock.batch === undefined}`
 
-export function hookTask(facts: RunFacts, hook: Hook, node: string): Task {
+export function hookTask(facts: RunFacts, hook: Hook, node: string, turn = turnOf(facts)): Task {
   const { name, when } = hook
-  const identity = when === 'BeforeOperation' ? facts.lock.uid : `${turnOf(facts)}/${node}`
-  return { name: jobName('hook', name, `${identity}/${when}`), title: `hook ${name}`, settings: hook, node, when }
+  const identity = when === 'BeforeOperation' ? facts.lock.uid : `${turn}/${node}`
+  return {
+    name: jobName('hook', name, `${identity}/${when}`),
+    title: `hook ${name}`,
+    hook: name,
+    settings: hook,
+    node,
+    when,
+  }
 }
+
+/** Each operation tries a failed hook once more, and so does each resumption of a rotation. */
+export const retryTasks = (facts: RunFacts, { name, hooks }: OwedHooks): Task[] =>
+  afterNodeHooks(facts, hooks).map((hook) =>
+    hookTask(facts, hook, name, `${turnOf(facts)}/retry/${facts.lock.resumes ?? 0}`),
+  )
 
 /** The pod is that of the later Job but for its command, so a policy that denies it, or a Secret that is missing, shows as well. */
 function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] {
@@ -72,6 +89,9 @@ export const canRunJobs = ({ node, machine }: ClusterNode): boolean =>
 /** An image need not have the program `true`: a container that could not run it has been pulled all the same. */
 const isDone = ({ when }: Task, job: HookJob | undefined): boolean =>
   job?.state === 'Succeeded' || (when === 'Pull' && job?.exitCode !== undefined)
+
+export const openHooks = ({ observed }: RunFacts, tasks: readonly Task[]): string[] =>
+  tasks.flatMap((task) => (isDone(task, observed.hookJobs?.get(task.name)) ? [] : (task.hook ?? [])))
 
 export type TaskProgress = { readonly failure: Problem } | { readonly action: NodeAction; readonly waits: string }
 

@@ -20,7 +20,7 @@ import { displacedPods } from '../availability/evicted-pods.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import { guardNode, missingGuards } from '../neighbours/guards.ts'
+import { excludeForDaemons, guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
@@ -162,8 +162,7 @@ function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextSte
 export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): NextStep | undefined {
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
-  if (facts.now >= batchDeadline(facts))
-    return timedOut(facts, { ...problem, message: `${problem.message}; the node takes pods and traffic again` })
+  if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
   const waiting = { step: 'Verifying', waits: problem.message, forPods: true } as const
   if (node?.cordon !== 'ours' || !displacedPods(facts).some(schedulingFailureOf)) return waiting
   // A daemon may depend on a pod that waits for this node. The node stays out of the load balancers meanwhile.
@@ -188,7 +187,8 @@ function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefi
   // A failure ends the run, which releases the node later. A skipped node has to be released now.
   if (unreadable !== undefined && (!facts.observed.nodesKnown || (step === 'Skipped' && !isProviderLost(facts))))
     return { step, waits: unreadable.message }
-  return { step, ...releaseIfUp(facts, entry, member) }
+  const action = excludeForDaemons(facts, entry, member?.node)
+  return { step, ...(action ? { action } : releaseIfUp(facts, entry, member)) }
 }
 
 function releaseIfUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): Omit<NextStep, 'step'> {

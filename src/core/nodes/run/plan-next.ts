@@ -11,7 +11,7 @@ import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import { damageProblem } from '../availability/damage.ts'
+import { damageProblem, unsettledDamage } from '../availability/damage.ts'
 import { pendingProblem } from '../availability/evicted-pods.ts'
 import { awaitJobs, isCordonedForJobs } from '../availability/long-jobs.ts'
 import { beforeBatch } from '../availability/records.ts'
@@ -178,7 +178,8 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
     const message = `${plural(waiting.length, 'node of an earlier run is', 'nodes of an earlier run are')} not back yet: ${named(waiting)}`
     return wait(facts, [{ reason: NodeReason.PreflightFailed, message }])
   }
-  const pending = strandedProblem(facts) ?? (hasDisrupted(facts) ? failingCheck(facts) : undefined)
+  const pending =
+    strandedProblem(facts) ?? unsettledDamage(facts) ?? (hasDisrupted(facts) ? failingCheck(facts) : undefined)
   if (pending !== undefined) return wait(facts, [pending])
   const done = facts.lock.done ?? 0
   const message = successMessage(facts, notes.length)

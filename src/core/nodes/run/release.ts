@@ -17,16 +17,22 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { damageAfter } from '../availability/damage.ts'
 import { describeInterruptions } from '../availability/interruptions.ts'
 import { jobWaitsAfter } from '../availability/long-jobs.ts'
+import { bounded } from '../availability/records.ts'
+import { nameWithKind } from '../availability/workloads.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
+import { unreadyHint } from '../batches/preflight.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
+import { excludingDaemons } from '../neighbours/guards.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
 import { type NodeAction, releaseNode } from '../state/action.ts'
 import { endState } from '../state/cluster-state.ts'
 import { setCluster, stateOf } from '../state/held-cluster.ts'
+import { owedHooks } from '../state/hooks.ts'
 import { describeLedger, type Ledger, settledLedger } from '../state/ledger.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
+import { isAutomatic } from '../state/operation.ts'
 import { missingData, named } from '../state/problem.ts'
 import { restartIdOf } from '../state/restart.ts'
 import { isProviderLost, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
@@ -113,7 +119,11 @@ function remainingFailure(facts: RunFacts): string[] {
 
 function finalMessage(facts: RunFacts, outcome: Outcome): string {
   const restartId = restartIdOf(facts)
-  const isResumable = restartId !== undefined && outcome.phase !== 'Succeeded' && facts.lock.done !== undefined
+  const isResumable =
+    restartId !== undefined &&
+    !isAutomatic(facts.observed.operation) &&
+    outcome.phase !== 'Succeeded' &&
+    facts.lock.done !== undefined
   return [
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
@@ -166,6 +176,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     daemonSets: (ledger.replacements ?? ledger.surges) && status.daemonSets,
     failedNodes: failedNodesAfter(facts),
     damage: damageAfter(facts, outcome),
+    owedHooks: bounded(owedHooks(facts)),
     jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
     state: endOf(facts, facts.lock, outcome),
     rotation: 'Freeze',
@@ -225,14 +236,14 @@ function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefin
 /** The failure, the skipped nodes and those that need attention; undefined if there are none. */
 function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
-    ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),
+    ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
     ...list('left out', leftOut(facts, outcome)),
     ...list('blocked too', outcome.phase === 'Failed' ? alsoBlocked(facts) : []),
     ...list(
       isDeleted(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
     ),
-    ...list('needs attention', leftBehind(facts)),
+    ...list('needs attention', [...leftBehind(facts), ...excludedNodes(facts)]),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
 }
@@ -248,6 +259,23 @@ function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
     ...unlisted.map(({ name }) => `${name}: the provider does not list its machine`),
   ]
 }
+
+/** For a restart that began with a dead worker, and never got to the others. */
+function failedRepairHint(facts: RunFacts): string {
+  const dead = [...facts.entries.keys()]
+    .flatMap((name) => facts.byName.get(name) ?? [])
+    .filter((one) => !isServing(one))
+  const isFirst = facts.lock.repairs === (facts.lock.batches ?? 0) + 1 && !isReplace(facts.observed)
+  return isFirst && dead.length > 0 ? unreadyHint(facts, dead) : ''
+}
+
+const excludedNodes = (facts: RunFacts): string[] =>
+  facts.observed.members.flatMap((member) =>
+    excludingDaemons(facts, member).map(
+      (set) =>
+        `${member.name}: it takes pods, but stays out of the load balancers until ${nameWithKind('DaemonSet', set)} is Ready on it`,
+    ),
+  )
 
 function alsoBlocked(facts: RunFacts): string[] {
   const undrainable = undrainableNodes(facts)

@@ -3,34 +3,48 @@
  *
  *   the first change of the operation       -> BeforeOperation runs first
  *   a batch is over, or the operation is    -> Jobs that are left end, then AfterNode runs for the nodes that are owed it
+ *   an untouched node is next, or success   -> the AfterNode hooks that have failed earlier run again
  *   the first change to a node              -> store that it is owed AfterNode, so that no crash loses the hook
  *
  * No node is given back while a hook runs for it.
  */
 
-import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { BatchNode, ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isOver } from '../../node-jobs/job-progress.ts'
+import { bounded } from '../availability/records.ts'
+import { isRolledBack, isUndoing } from '../limits/repair.ts'
 import type { HookJob } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { setLock } from '../state/held-cluster.ts'
-import { hookNamespaces, hooksOf, isForGroup } from '../state/hooks.ts'
+import { setCluster, setLock } from '../state/held-cluster.ts'
+import { hookNamespaces, hooksOf, hooksToRetry, isForGroup, owedHooks } from '../state/hooks.ts'
+import { notInService } from '../state/ledger.ts'
+import { isAutomatic } from '../state/operation.ts'
 import { fail, fitStatus } from '../state/outcome.ts'
+import { howToAccept } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note, report, type Step } from '../state/step.ts'
+import { truncate } from '../state/step-view.ts'
 import { isReplace } from '../state/strategy.ts'
 import { withFailure } from './auto-freeze.ts'
-import { canRunJobs, hooksFor, hookTask, nextTask, tasksOf } from './hook-steps.ts'
+import { canRunJobs, hooksFor, hookTask, nextTask, openHooks, retryTasks, type Task, tasksOf } from './hook-steps.ts'
 
 /** Jobs are not watched. */
 const JOB_POLL_MS = 1_000
 
 export function withHooks(facts: RunFacts, planned: Step): Step {
   if (hookNamespaces(facts).length === 0 && facts.lock.afterNode === undefined) return planned
-  const step = beforeOperation(facts, planned) ?? afterBatch(facts, planned) ?? owe(facts, planned) ?? planned
+  const step =
+    beforeOperation(facts, planned) ??
+    afterBatch(facts, planned) ??
+    retryFailed(facts, planned) ??
+    owe(facts, planned) ??
+    awaitingJobs(facts, planned)
   const { actions = [], wakeAt = [] } = step
   const due = actions.flatMap((action) => dueFor(facts, action))
   const waits = step.reason === NodeReason.RunningHook || actions.some((action) => !due.includes(action))
@@ -44,6 +58,22 @@ function dueFor(facts: RunFacts, action: NodeAction): NodeAction[] {
   if (hookJobs === undefined && hookJobsError === undefined) return []
   const busy = unfinishedJobs(facts).filter(({ node }) => node === action.node)
   return busy.length === 0 ? [action] : withdraw(busy)
+}
+
+const describeWait = ({ node, message, timesOutAt, metadata }: HookJob): string =>
+  `${node}: a hook ${message}${timesOutAt && metadata ? `; it is waited for until ${formatTimestamp(timesOutAt)}, or until you run \`kubectl delete job -n ${metadata.namespace} ${metadata.name}\`` : ''}`
+
+/** Says why a node is not given back yet. */
+function awaitingJobs(facts: RunFacts, step: Step): Step {
+  const isReleased = ({ node }: HookJob): boolean =>
+    step.actions?.some((one) => one.kind === 'ReleaseNode' && one.node === node) === true
+  const job = unfinishedJobs(facts).find(
+    (one) => one.state === 'Running' && facts.entries.has(one.node) && isReleased(one),
+  )
+  if (job === undefined) return step
+  const message = describeWait(job)
+  const nodes = step.nodes?.map((node) => (node.name === job.node ? { ...node, message: truncate(message) } : node))
+  return { ...step, ...report(NodeReason.RunningHook, message), ...(nodes && { nodes }) }
 }
 
 const unfinishedJobs = ({ observed }: RunFacts): HookJob[] =>
@@ -99,41 +129,96 @@ function afterBatch(facts: RunFacts, planned: Step): Step | undefined {
   return { ...planned, actions: step.actions ?? [], wakeAt: [facts.now + JOB_POLL_MS] }
 }
 
+interface NodeTasks {
+  readonly node: string
+  readonly tasks: readonly Task[]
+}
+
+const failedEarlier = (facts: RunFacts): NodeTasks[] =>
+  hooksToRetry(facts).map((owed) => ({ node: owed.name, tasks: retryTasks(facts, owed) }))
+
 function afterNodes(facts: RunFacts): Step | undefined {
   const { lock, observed } = facts
-  const owed = (lock.afterNode ?? []).map((node) => ({ node, tasks: tasksOf(facts, 'AfterNode', node) }))
+  const owed = (lock.afterNode ?? []).map((node) => ({ node: node.name, tasks: tasksOf(facts, 'AfterNode', node) }))
   if (hookNamespaces(facts).length > 0 && (observed.hookJobs ?? observed.hookJobsError) === undefined)
     return running('waiting to read the Jobs of the hooks', [])
-  const own = new Set(owed.flatMap(({ tasks }) => tasks.map(({ name }) => name)))
+  const due = [...owed, ...(lock.outcome === undefined ? failedEarlier(facts) : [])]
+  const own = new Set(due.flatMap(({ tasks }) => tasks.map(({ name }) => name)))
   const earlier = unfinishedJobs(facts).filter(({ metadata }) => !own.has(metadata?.name ?? ''))
-  if (earlier[0] !== undefined) return running(`${earlier[0].node}: a hook ${earlier[0].message}`, withdraw(earlier))
-  if (owed.length === 0) return undefined
-  const open = owed.flatMap(({ node, tasks }) => {
-    const next = nextTask(facts, tasks)
-    return next === undefined ? [] : { node, ...next }
+  if (earlier[0] !== undefined) return running(describeWait(earlier[0]), withdraw(earlier))
+  return owed.length === 0 ? undefined : runAll(facts, owed)
+}
+
+/** Repairs and rollbacks do not wait for them, nor does a node whose own hooks are about to run again. */
+function retryFailed(facts: RunFacts, { actions = [] }: Step): Step | undefined {
+  const { lock, observed, byName } = facts
+  const owed = failedEarlier(facts)
+  const next = actions.find((action) => action.kind === 'SetCluster')?.status.operation
+  if (owed.length === 0 || next === undefined || (lock.batch ?? lock.outcome ?? lock.freeze) !== undefined)
+    return undefined
+  const isUntouched = ({ name }: BatchNode): boolean => {
+    const member = byName.get(name)
+    if (member === undefined || owed.some(({ node }) => node === name)) return false
+    return (
+      notInService(observed, member) === undefined && member.node?.mark === undefined && !isRolledBack(facts, member)
+    )
+  }
+  const succeeds = next.outcome?.phase === 'Succeeded' && !isAutomatic(observed.operation) && !isUndoing(facts)
+  return succeeds || next.batch?.nodes.some(isUntouched) ? runAll(facts, owed) : undefined
+}
+
+function runAll(facts: RunFacts, nodes: readonly NodeTasks[]): Step {
+  const open = nodes.flatMap((one) => {
+    const next = nextTask(facts, one.tasks)
+    return next === undefined ? [] : { ...one, ...next }
   })
   const waiting = open.filter((one) => 'action' in one)
-  if (waiting[0] !== undefined)
-    return running(
-      `${waiting[0].node.name}: ${waiting[0].waits}`,
-      waiting.map(({ action }) => action),
+  if (waiting[0] === undefined)
+    return settle(
+      facts,
+      nodes,
+      open.filter((one) => 'failure' in one),
     )
-  return settle(
-    facts,
-    open.flatMap((one) => ('failure' in one ? onNode(one.node.name, one.failure) : [])),
+  const job = isCancelled(facts.observed) ? unfinishedJobs(facts).find(({ state }) => state === 'Running') : undefined
+  return running(
+    job ? describeWait(job) : `${waiting[0].node}: ${waiting[0].waits}`,
+    waiting.map(({ action }) => action),
   )
 }
 
-function settle(facts: RunFacts, failures: readonly Problem[]): Step {
+/** Failed hooks stay owed in the status of the cluster, so that they outlast the operation. */
+function settle(
+  facts: RunFacts,
+  nodes: readonly NodeTasks[],
+  failures: readonly (NodeTasks & { failure: Problem })[],
+): Step {
   const { afterNode: _settled, ...lock } = facts.lock
   const { cluster } = facts.observed
-  if (failures.length === 0) return running('the hooks of the batch have succeeded', [setLock(cluster, lock)])
-  const problem = {
-    reason: NodeReason.HookFailed,
-    message: fitStatus(failures.map(({ message }) => message).join('; ')),
+  const owed = [
+    ...owedHooks(facts).filter(({ name }) => !nodes.some(({ node }) => node === name)),
+    ...failures.map(({ node, tasks }) => ({
+      name: node,
+      hooks: openHooks(facts, tasks),
+      operation: lock.uid,
+      since: lock.startedAt,
+    })),
+  ]
+  const store = (operation: OperationLock): NodeAction[] => [
+    setCluster(
+      cluster,
+      omitUndefined<ManagedClusterStatus>({ ...cluster.status, owedHooks: bounded(owed), operation }),
+    ),
+  ]
+  if (failures.length === 0) return running('the hooks of the batch have succeeded', store(lock))
+  const causes = failures.map(({ node, failure }) => onNode(node, failure).message).join('; ')
+  const isRepeated = facts.lock.afterNode === undefined
+  const message = fitStatus(isRepeated ? `${causes}; it has failed before: repair it, or ${howToAccept(owed)}` : causes)
+  const problem = { reason: NodeReason.HookFailed, message }
+  return {
+    ...problem,
+    actions: store(stopped({ ...facts, lock }, problem)),
+    notes: [note(problem.reason, message, 'Warning')],
   }
-  const actions = [setLock(cluster, stopped({ ...facts, lock }, problem))]
-  return { ...problem, actions, notes: [note(problem.reason, problem.message, 'Warning')] }
 }
 
 /** An earlier failure remains the cause. */

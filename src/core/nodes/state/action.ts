@@ -33,6 +33,8 @@ export type Guard = 'loadBalancers' | 'scaleDown'
 export interface GuardChange {
   readonly add?: readonly Guard[]
   readonly remove?: readonly Guard[]
+  /** Keeps the node out of the load balancers until these DaemonSets are Ready on it. */
+  readonly excludeFor?: readonly string[]
 }
 
 export type NodeAction =
@@ -143,7 +145,8 @@ export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => 
 
 /** A node that came back after its operation gave up has completed that restart all the same. */
 export function releaseNode(node: NodeFacts): Extract<NodeAction, { kind: 'ReleaseNode' }> {
-  const guards: GuardChange = node.guards?.loadBalancers === 'ours' ? { remove: ['loadBalancers'] } : {}
+  const guards: GuardChange =
+    node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor ? { remove: ['loadBalancers'] } : {}
   const release = { kind: 'ReleaseNode', ...nodeFence(node), uncordon: node.cordon === 'ours', ...guards } as const
   const restartId = node.mark === node.bootId ? undefined : node.markRestartId
   return restartId === undefined ? release : { ...release, restartId }

@@ -101,6 +101,8 @@ export interface NodeRow {
   readonly marked?: boolean
   /** How it differs from the settings of its group. */
   readonly outOfDate: readonly string[]
+  /** It has the settings of its group, but not the version of an unfinished upgrade. */
+  readonly lacksOnlyVersion?: boolean
   /** How it requests a restart; absent if it does not. */
   readonly restartRequired?: string
 }

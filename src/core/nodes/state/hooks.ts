@@ -1,9 +1,11 @@
 /** Which hooks an operation runs, and how their Jobs are found. */
+import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { ManagedClusterSpec, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { type JobSettings, upgradeSettings } from '../../node-jobs/render-job.ts'
 import type { NodesObserved } from '../model.ts'
+import { isAcceptedByAnnotation } from './overrides.ts'
 import { isReplace } from './strategy.ts'
 import { withLeadingV } from './version.ts'
 
@@ -29,6 +31,23 @@ export function hooksOf(run: Run): Hook[] {
   return kind === undefined ? [] : hooks.filter(({ operations }) => operations?.includes(kind) ?? true)
 }
 
+export const afterNodeHooks = ({ observed }: Run, names: readonly string[]): Hook[] =>
+  observed.cluster.spec.hooks?.filter(({ name, when }) => when === 'AfterNode' && names.includes(name)) ?? []
+
+/** The failed hooks that still exist and that nobody has accepted. The override does not cover the operation's own. */
+export function owedHooks(run: Run): OwedHooks[] {
+  const { cluster, operation } = run.observed
+  const isAccepted = (owed: OwedHooks): boolean =>
+    isAcceptedByAnnotation(cluster, owed) ||
+    (operation.spec.overrides?.acceptDamage === true && owed.operation !== run.lock.uid)
+  return (
+    cluster.status?.owedHooks?.filter((owed) => !isAccepted(owed) && afterNodeHooks(run, owed.hooks).length > 0) ?? []
+  )
+}
+
+/** Those that the operation has to run. One that drains no node is exempt. */
+export const hooksToRetry = (run: Run): OwedHooks[] => (kindOf(run) === undefined ? [] : owedHooks(run))
+
 export function isForGroup({ nodeGroups }: ManagedClusterSpec, { groups }: Hook, group: string): boolean {
   const type = nodeGroups.find(({ name }) => name === group)?.type ?? ''
   return groups === undefined || groups.includes(group) || groups.includes(type)
@@ -48,5 +67,11 @@ export function upgradeJobOf(run: Run): JobSettings[] {
 
 /** Where the operation runs hooks or pulls images. Empty if it does neither. */
 export const hookNamespaces = (run: Run): string[] => [
-  ...new Set([...hooksOf(run), ...upgradeJobOf(run)].map(({ namespace }) => namespace)),
+  ...new Set(
+    [
+      ...hooksOf(run),
+      ...hooksToRetry(run).flatMap(({ hooks }) => afterNodeHooks(run, hooks)),
+      ...upgradeJobOf(run),
+    ].map(({ namespace }) => namespace),
+  ),
 ]

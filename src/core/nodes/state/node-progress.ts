@@ -18,4 +18,6 @@ export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Cluster
   (isRestart(facts) || facts.lock.type !== 'Rollout' || differs(facts, member))
 
 export const isHeld = (node: NodeFacts): boolean =>
-  node.mark !== undefined || node.cordon === 'ours' || node.guards?.loadBalancers === 'ours'
+  node.mark !== undefined ||
+  node.cordon === 'ours' ||
+  (node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor)

@@ -1,4 +1,7 @@
 /** The safety rules that an operation sets aside. */
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
 import type { Note } from '../../plan.ts'
@@ -8,10 +11,27 @@ import { note } from './step.ts'
 
 export const overridesOf = ({ operation }: NodesObserved): Overrides => operation.spec.overrides ?? {}
 
+interface Leftover {
+  readonly since: string
+}
+
+/** Triggers, automatic operations and CloudStack's callers have no overrides. The time keeps the annotation from covering later failures. */
+export const isAcceptedByAnnotation = ({ metadata }: ManagedCluster, { since }: Leftover): boolean =>
+  (parseTimestamp(since) ?? 0) <= (parseTimestamp(metadata.annotations?.[Annotation.acceptDamage]) ?? -1)
+
+export function howToAccept(leftovers: readonly Leftover[]): string {
+  const latest = leftovers
+    .map(({ since }) => since)
+    .sort()
+    .at(-1)
+  return `go on with --accept-damage, or annotate the ManagedCluster with ${Annotation.acceptDamage}=${latest}`
+}
+
 /** One warning for each override, for the plan and for the Events of the operation. */
 export function overrideNotes(observed: NodesObserved): Note[] {
-  const { allowNoRoom, allowPendingPods, discardVolumes, skipHealthChecks } = overridesOf(observed)
+  const { acceptDamage, allowNoRoom, allowPendingPods, discardVolumes, skipHealthChecks } = overridesOf(observed)
   return [
+    acceptDamage && 'acceptDamage: short workloads and failed hooks of earlier operations are not waited for',
     allowNoRoom && 'allowNoRoom: pods are evicted even if they fit on no node',
     allowPendingPods &&
       'allowPendingPods: the operation continues while evicted pods are unschedulable or fail, and does not wait until workloads and DaemonSets are Ready',

@@ -11,6 +11,7 @@ import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { preflight } from '../batches/preflight.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
+import { excludeForDaemons } from '../neighbours/guards.ts'
 import { drainStep, giveBack } from '../run/drain-step.ts'
 import { beforeCordon } from '../run/hook-steps.ts'
 import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
@@ -33,7 +34,10 @@ export function upgradeStepOf(facts: RunFacts, entry: BatchNode): StepView {
   const { machine, node } = member
   const version = withLeadingV(facts.observed.operation.spec.version ?? '')
   if (entry.failed !== undefined || entry.skipped !== undefined)
-    return releaseAfterFailure(entry, member, version) ?? stepOf(facts, entry)
+    return (
+      (excludeForDaemons(facts, entry, node) ? undefined : releaseAfterFailure(entry, member, version)) ??
+      stepOf(facts, entry)
+    )
   if (node === undefined || machine.state !== 'Running') return { entry, member, ...whileAbsent(facts, entry, member) }
   return { entry, member, ...nextStep(facts, entry, { member, machine, node, version }) }
 }

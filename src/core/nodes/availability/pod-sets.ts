@@ -1,0 +1,183 @@
+/**
+ * The model that drains, batches and plans share: a set of pods, how many of them must stay Ready, and how many Kobe still owes it.
+ *
+ *   set                                 stays while a successor can become Ready elsewhere    stays in any case
+ *   a workload under a budget           its last pod
+ *   a StatefulSet                       all but one                                           the majority of three or more
+ *   any other workload                  all but what a rolling update takes
+ *   a Service over several workloads    its last endpoint
+ *   the Service of a webhook                                                                  the pod that must admit its own successor
+ */
+
+import type { Service } from '../../../api/builtin/core.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { resolveIntOrPercent } from '../../../api/quantity.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
+import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { overridesOf } from '../state/overrides.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { drainStart } from '../state/run-facts.ts'
+import { displacedPods, excusedPods } from './evicted-pods.ts'
+import { failureOf, isUnready } from './pod-health.ts'
+import { ownGatekeeper, podsByService, servicesOf } from './services.ts'
+import type { Workload } from './workloads.ts'
+import {
+  availableCount,
+  budgetsCovering,
+  creationRefusal,
+  findWorkload,
+  isReadyPod,
+  leavingNodes,
+  nameWithKind,
+  nodeNameOf,
+  readyPods,
+  shortfall,
+  storedNumber,
+  workloadOfPod,
+} from './workloads.ts'
+
+export interface PodSet {
+  /** `Kind namespace/name`. */
+  readonly name: string
+  readonly ready: readonly TrimmedPod[]
+  /** How many of those count, after `minReadySeconds`. */
+  readonly available: number
+  /** Evicted pods whose successors are worth waiting for. */
+  readonly owed: number
+  /** A workload that such pods are owed to. */
+  readonly awaited: Workload | undefined
+  /** It yields if nothing is owed, because waiting would then change nothing. */
+  readonly mustStay: number
+  /** It never yields: a node whose drain would go below it is blocked. `why` follows the name of a pod. */
+  readonly floor?: { readonly count: number; readonly why: string } | undefined
+}
+
+const cacheOf = memoize((_facts: RunFacts) => new Map<Workload | Service, PodSet>())
+
+function cached(facts: RunFacts, key: Workload | Service, compute: () => PodSet): PodSet {
+  const set = cacheOf(facts).get(key) ?? compute()
+  cacheOf(facts).set(key, set)
+  return set
+}
+
+/** The set of the pod's workload, and those of its Services. */
+export function setsOf(facts: RunFacts, pod: TrimmedPod): PodSet[] {
+  const { scheduling } = facts.observed
+  const workload = workloadOfPod(facts, pod)
+  if (scheduling === undefined || workload === undefined || workload.optsOut) return []
+  const services = servicesOf(pod, scheduling.services)
+  return [workloadSet(facts, workload), ...services.map((service) => serviceSet(facts, scheduling, service))]
+}
+
+export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
+  cached(facts, workload, () => {
+    const [ready, available] = [readyPods(facts, workload), availableCount(facts, workload)]
+    const owed = owedTo(facts, workload)
+    return {
+      ...{ name: workload.name, ready, available, owed },
+      awaited: owed > 0 ? workload : undefined,
+      mustStay: workload.wanted < 2 ? 0 : mustStayOf(facts, workload, available + owed),
+      floor: majorityFloor(facts, workload, available + owed),
+    }
+  })
+
+const budgetOfWorkload = (facts: RunFacts, workload: Workload) =>
+  readyPods(facts, workload)
+    .slice(0, 1)
+    .flatMap((pod) => budgetsCovering(facts, pod))[0]
+
+export const isUnbudgetedStatefulSet = (facts: RunFacts, workload: Workload): boolean =>
+  workload.kind === 'StatefulSet' && budgetOfWorkload(facts, workload) === undefined
+
+/** `whole` is the number of Ready pods once nothing is owed. */
+function mustStayOf(facts: RunFacts, workload: Workload, whole: number): number {
+  const budget = budgetOfWorkload(facts, workload)
+  if (budget === undefined) return Math.max(1, whole - evictedAtOnce(workload))
+  // A budget that keeps a pod by itself is left to do so, because its refusals say more.
+  const { expectedPods = Number.POSITIVE_INFINITY, desiredHealthy = 0 } = budget.status ?? {}
+  return expectedPods - desiredHealthy < whole ? 0 : 1
+}
+
+function evictedAtOnce(workload: Workload): number {
+  if (workload.kind === 'StatefulSet') return 1
+  const { type, rollingUpdate } = (workload.kind === 'Deployment' && workload.object.spec.strategy) || {}
+  if (type === 'Recreate') return workload.wanted
+  return Math.max(1, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? '25%', workload.wanted, 'down'))
+}
+
+/** 0 for a workload that has no majority to keep. */
+export const majorityOf = (facts: RunFacts, workload: Workload): number =>
+  workload.wanted >= 3 && !workload.optsOut && isUnbudgetedStatefulSet(facts, workload)
+    ? Math.floor(workload.wanted / 2) + 1
+    : 0
+
+/** Members that wait for their own node count as Ready here: a majority that is pinned to one node has a gap, and blocks nothing. */
+function majorityFloor(facts: RunFacts, workload: Workload, whole: number): PodSet['floor'] {
+  const majority = majorityOf(facts, workload)
+  if (majority === 0 || overridesOf(facts.observed).allowPendingPods) return undefined
+  const waiting = Math.max(0, Math.min(storedNumber(facts, workload), workload.wanted) - whole)
+  if (whole + waiting < majority) return undefined
+  const why = `keeps the majority of ${workload.name}: repair its other members, or give it a PodDisruptionBudget`
+  return { count: majority - waiting, why }
+}
+
+/** The workloads behind a Service, including those that are waiting for their only pod to be recreated. */
+export function workloadsBehind(facts: RunFacts, scheduling: SchedulingFacts, service: Service): Workload[] {
+  const recorded = facts.lock.workloads?.filter(({ services }) => services?.includes(service.metadata.uid)) ?? []
+  const present = (podsByService(scheduling).get(service) ?? []).map((pod) => workloadOfPod(facts, pod))
+  return [...new Set([...present, ...recorded.map(({ uid }) => findWorkload(facts, uid))])].flatMap((one) => one ?? [])
+}
+
+const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): PodSet =>
+  cached(facts, service, () => {
+    const ready = (podsByService(scheduling).get(service) ?? []).filter((pod) => isReadyPod(facts, pod))
+    const parts = workloadsBehind(facts, scheduling, service).map((workload) => workloadSet(facts, workload))
+    const sum = (of: (part: PodSet) => number): number => parts.reduce((total, part) => total + of(part), 0)
+    const webhook = overridesOf(facts.observed).allowPendingPods
+      ? undefined
+      : ready[0] && ownGatekeeper(scheduling, service, ready[0])
+    const why = `is the last pod of the webhook ${webhook}, which would have to admit its successor: run two replicas, or exempt its own pods from the webhook`
+    return {
+      name: nameWithKind('Service', service),
+      ready,
+      available: ready.length - sum((part) => part.ready.length - part.available),
+      owed: sum(({ owed }) => owed),
+      awaited: parts.find(({ awaited }) => awaited)?.awaited,
+      mustStay: parts.length > 1 ? 1 : 0,
+      floor: webhook === undefined ? undefined : { count: 1, why },
+    }
+  })
+
+/** With `allowPendingPods`, this is how long a successor may take to be created and scheduled. */
+const SCHEDULING_MS = 30_000
+
+function owedTo(facts: RunFacts, workload: Workload): number {
+  const before = storedNumber(facts, workload)
+  const owed = before && shortfall(facts, workload, before, (pod) => cannotTakeOver(facts, pod))
+  if (owed === 0 || !overridesOf(facts.observed).allowPendingPods) return owed
+  if (workload.pods.some((pod) => isDeleting(pod) || (isUnready(pod, facts.now) && !failureOf(pod, facts.now))))
+    return owed
+  return creationRefusal(facts, workload) === undefined && facts.now < drainStart(facts) + SCHEDULING_MS ? owed : 0
+}
+
+/** Whether waiting for this pod is pointless, because it cannot become Ready while the batch's nodes are cordoned. */
+function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
+  const { allowNoRoom, allowPendingPods } = overridesOf(facts.observed)
+  const staysOnLeavingNode = leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)
+  if (staysOnLeavingNode || excusedPods(facts).has(pod)) return true
+  if (allowPendingPods && failureOf(pod, facts.now) !== undefined) return true
+  if (schedulingFailureOf(pod) === undefined || !displacedPods(facts).includes(pod)) return false
+  return allowNoRoom || allowPendingPods || waitsForBatch(facts, pod)
+}
+
+/** After a scale-down or a replacement with surge, no node comes back that the pod could wait for. */
+function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
+  if (scheduling === undefined || lock.type === 'Scale' || batch?.surge) return false
+  return (
+    judgePod(scheduling, pod).verdict !== 'Fits' &&
+    judgePod(scheduling, pod, { uncordoned: new Set(entries.keys()) }).verdict !== 'DoesNotFit'
+  )
+}

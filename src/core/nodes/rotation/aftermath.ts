@@ -1,0 +1,34 @@
+/** What failed operations have left, and what of it is over. It is judged all the time, so that a recovery counts even if it does not last. */
+
+import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
+import { remainingDamage } from '../availability/damage.ts'
+import { bounded } from '../availability/records.ts'
+import type { ManagedClusterObserved, NodesObserved } from '../model.ts'
+import { excludingDaemons, unguardNode } from '../neighbours/guards.ts'
+import { dryRun } from '../preview/dry-run.ts'
+import type { NodeWrite } from '../state/action.ts'
+import { lockOf } from '../state/held-cluster.ts'
+
+/** Whether `planAftermath` has anything to judge. It needs the pods, which an idle cluster is otherwise spared. */
+export const hasAftermath = ({ cluster, members }: ManagedClusterObserved): boolean =>
+  (lockOf(cluster) === undefined && cluster.status?.damage !== undefined) ||
+  members.some(({ node }) => node?.guards?.excludedFor)
+
+interface Aftermath {
+  readonly damage: Damage[] | undefined
+  /** They return nodes to the load balancers. */
+  readonly writes: readonly NodeWrite[]
+}
+
+export function planAftermath(observed: Omit<NodesObserved, 'operation'>, now: number): Aftermath {
+  const { cluster, members, scheduling } = observed
+  const lock = lockOf(cluster)
+  const facts = dryRun(observed, { type: 'Rollout' }, now)
+  const writes = members.flatMap((member) => {
+    const { name, node } = member
+    const isIdle = scheduling !== undefined && !lock?.batch?.nodes.some((entry) => entry.name === name)
+    const isBack = isIdle && node?.ready && node.guards?.excludedFor && excludingDaemons(facts, member).length === 0
+    return (isBack && unguardNode(node, ['loadBalancers'])) || []
+  })
+  return { damage: lock === undefined ? bounded(remainingDamage(facts)) : cluster.status?.damage, writes }
+}

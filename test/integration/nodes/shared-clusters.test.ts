@@ -1,0 +1,196 @@
+/** Operations among other people's workloads, on a virtual clock. The observer of the generated clusters judges each run too. */
+import { expect, test } from 'vitest'
+import { JOBS } from '../../../src/api/builtin/batch.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import type { Stored } from '../../explore/clusters/api-server.ts'
+import { CLUSTER, inWorld, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
+import { type App, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
+import { DATABASES } from '../../explore/clusters/tenants.ts'
+
+const web = (app: Partial<App>): App => ({ name: 'web', kind: 'Deployment', replicas: 3, on: 1, ...app })
+const statusOf = ({ api }: MessyWorld): Stored => api.get(MANAGED_CLUSTERS, CLUSTER).status
+const setSpec = ({ api }: MessyWorld, spec: object): Stored => api.patch(MANAGED_CLUSTERS, CLUSTER, { spec })
+
+/** A failure comes after two minutes instead of thirty. */
+const impatiently = (scenario: Scenario, act: (world: MessyWorld) => Promise<void>): Promise<void> =>
+  inWorld(scenario, async (world) => {
+    setSpec(world, { nodeTimeout: '2m' })
+    await act(world)
+  })
+
+test.for<[string, App[], RegExp]>([
+  ['pods of an operator', [web({ kind: 'Custom', script: { 'ready-delay': '30s' } })], /^5 nodes restarted$/],
+  [
+    'two single replicas behind one Service',
+    ['a', 'b'].map((name) => web({ name, replicas: 1, service: 'shop', script: { 'ready-delay': '9s' } })),
+    /Without a Ready pod: Deployment default\/[ab]/,
+  ],
+  ['a budget that allows all to go', [web({ budget: { name: 'web', spec: { maxUnavailable: 3 } } })], /restarted$/],
+  [
+    'a typo after the recovery',
+    [web({ later: 'typo', spec: { strategy: { type: 'Recreate' } } })],
+    /restarted. Not waited for: .*new revision/,
+  ],
+  [
+    'a pod that fails every minute',
+    [web({ replicas: 1, script: { 'crash-after': '60s' }, flaps: true })],
+    /failed repeatedly/,
+  ],
+  [
+    'a pod that needs its long grace period',
+    [web({ replicas: 1, script: { 'stop-delay': '400s' }, pod: { terminationGracePeriodSeconds: 600 } })],
+    /^5 nodes/,
+  ],
+  [
+    'slow successors under a budget',
+    [web({ replicas: 5, script: { 'ready-delay': '100s' }, budget: { name: 'web', spec: { maxUnavailable: 1 } } })],
+    /^5 nodes/,
+  ],
+  [
+    'a majority that is pinned to one node',
+    [web({ kind: 'StatefulSet', isPinned: true, pod: { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } } })],
+    /Without a majority: StatefulSet default\/web/,
+  ],
+])('a restart succeeds with %s', ([, apps, message]) =>
+  inWorld(restartOf({ apps }), async ({ operate, verdicts }) => {
+    expect(await operate()).toEqual({ phase: 'Succeeded', message: expect.stringMatching(message), undone: [] })
+    expect(verdicts).toEqual([])
+  }),
+)
+
+test.for<[string, Partial<App>, string]>([
+  [
+    'a webhook that admits its own pod',
+    { replicas: 1, isWebhook: true },
+    'is the last pod of the webhook web.example.com',
+  ],
+  [
+    'crashing pods under a budget',
+    {
+      script: { 'crash-after': '1s', 'never-ready': 'true' },
+      flaps: true,
+      budget: { name: 'web', spec: { maxUnavailable: 1 } },
+    },
+    'unhealthyPodEvictionPolicy',
+  ],
+  [
+    'the majority of a StatefulSet',
+    { kind: 'StatefulSet', spec: { podManagementPolicy: 'Parallel' }, brokenPod: 'web-1' },
+    'keeps the majority',
+  ],
+])('a node that is blocked by %s goes last, and the result says why', ([, app, words]) =>
+  impatiently(restartOf({ apps: [web({ ...app, blocks: 'all' })] }), async ({ operate, verdicts }) => {
+    expect(await operate()).toEqual({ phase: 'Failed', message: expect.stringContaining(words), undone: ['worker-1'] })
+    expect(verdicts).toEqual([])
+  }),
+)
+
+test.for([
+  ['Deployment', 'an override'],
+  ['Custom', 'the annotation'],
+] as const)('a repeat takes no further pod of a %s, until %s accepts the loss', ([kind, way]) =>
+  impatiently(restartOf({ apps: [web({ kind, trouble: 'quota' })] }), async (world) => {
+    const { api, operate, verdicts } = world
+    await operate()
+    const { phase, message } = await operate()
+    expect([phase, verdicts, api.all(PODS).length]).toEqual(['Failed', [], 2])
+    const [, since] = /default\/web has 2 of 3 pods Ready.*--accept-damage.*accept-damage=(\S+Z)/.exec(message)!
+    if (way === 'the annotation')
+      api.patch(MANAGED_CLUSTERS, CLUSTER, { metadata: { annotations: { [Annotation.acceptDamage]: since } } })
+    const overrides = way === 'an override' ? { acceptDamage: true } : undefined
+    await operate({ overrides })
+    expect(api.all(PODS)).toHaveLength(1)
+    expect(statusOf(world).damage).toMatchObject([{ ready: 2 }])
+  }),
+)
+
+test('a recovery clears the damage without an operation', () =>
+  impatiently(restartOf({ apps: [web({ trouble: 'unready' })] }), async (world) => {
+    await world.operate()
+    expect(statusOf(world).damage).toHaveLength(1)
+    world.tenants.mend()
+    await world.clock.advance(MINUTE_MS)
+    expect(statusOf(world)).not.toHaveProperty('damage')
+  }))
+
+test('a new generation of an owner that Kobe may read clears what is owed to it', () =>
+  impatiently(
+    restartOf({ apps: [web({ kind: 'Custom', trouble: 'quota' })] }, { readsOwners: true }),
+    async (world) => {
+      await world.operate()
+      expect(statusOf(world).damage).toHaveLength(1)
+      world.api.patch(DATABASES, { name: 'web', namespace: 'default' }, { spec: { replicas: 2 } })
+      await world.clock.advance(MINUTE_MS)
+      expect(statusOf(world)).not.toHaveProperty('damage')
+    },
+  ))
+
+test('a failed hook stays owed, holds further nodes, and runs first once it is repaired', () =>
+  inWorld(restartOf({ hook: 'fails' }), async (world) => {
+    await world.operate()
+    const repeat = await world.operate()
+    expect(repeat).toMatchObject({
+      phase: 'Failed',
+      message: expect.stringMatching(/worker-1: hook check.*--accept-damage/),
+    })
+    expect(repeat.undone).toHaveLength(4)
+    expect((await world.operate({ selector: { names: ['worker-1'] } })).phase).toBe('Failed')
+    world.tenants.mend()
+    expect(await world.operate()).toMatchObject({ phase: 'Succeeded', undone: [] })
+    expect(world.verdicts).toEqual([])
+    expect(statusOf(world)).not.toHaveProperty('owedHooks')
+  }))
+
+test('a cancellation that waits for a hook names it, its deadline and the way out', () =>
+  inWorld(restartOf({}), async (world) => {
+    const { api, clock } = world
+    const annotations = { [POD_ANNOTATIONS.runFor]: '1h' }
+    setSpec(world, {
+      hooks: [{ name: 'flush', when: 'AfterDrain', image: 'a', namespace: 'kube-system', timeout: '10m', annotations }],
+    })
+    api.listeners.push(({ type, object: { metadata } }) => {
+      if (type === 'ADDED' && metadata.name.includes('pull') && metadata.ownerReferences)
+        api.patch(PODS, metadata, { metadata: { annotations: { [POD_ANNOTATIONS.runFor]: null } } })
+    })
+    const operation = (): Stored => api.all(NODE_OPERATIONS)[0]
+    let message = ''
+    clock.setTimer(20_000, () => api.patch(NODE_OPERATIONS, operation().metadata, { spec: { cancel: true } }))
+    clock.setTimer(90_000, () => {
+      message = operation().status.nodes[0].message
+      api.delete(JOBS, api.all(JOBS).at(-1).metadata)
+    })
+    expect((await world.operate()).phase).toBe('Cancelled')
+    expect(message).toMatch(/hook is running.* until 20\d\d-.*kubectl delete job -n kube-system \S*flush/)
+  }))
+
+test('a dead worker goes last with CountInGroup, and the failure names that setting without it', () =>
+  impatiently(restartOf({ dead: 1, cordoned: 1 }, { maxUnavailable: 3 }), async (world) => {
+    setSpec(world, { repair: null })
+    expect((await world.operate()).message).toContain('repair.unreadyWorkers: CountInGroup')
+    setSpec(world, { repair: { unreadyWorkers: 'CountInGroup' } })
+    expect((await world.operate()).undone.filter((name) => name !== 'worker-1')).toEqual([])
+  }))
+
+test('a node whose DaemonSet does not come back stays out of the load balancers until it does', () =>
+  impatiently(restartOf({ apps: [{ name: 'agent', kind: 'DaemonSet', replicas: 0 }] }), async (world) => {
+    const { api, clock } = world
+    const node = (): Stored => api.get(NODES, { name: 'worker-1' })
+    const { metadata } = api.all(PODS).find(({ spec }) => spec.nodeName === 'worker-1')
+    const breakDaemon = (value: string | null): Stored =>
+      api.patch(PODS, metadata, { metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } } })
+    clock.setTimer(10_000, () => breakDaemon('true'))
+    await world.operate()
+    await clock.advance(MINUTE_MS)
+    expect(statusOf(world).lastError).toContain('worker-1: it takes pods, but stays out of the load balancers')
+    expect([node().spec.unschedulable, node().metadata.labels[Label.excludeFromLoadBalancers]]).toEqual([
+      undefined,
+      'true',
+    ])
+    breakDaemon(null)
+    await clock.advance(MINUTE_MS)
+    expect(JSON.stringify(node().metadata)).not.toContain('exclude')
+  }))

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { inWorld, runScenario } from '../../explore/clusters/run-scenario.ts'
+import { generateScenario, restartOf } from '../../explore/clusters/scenario.ts'
+
+const SEEDS = 12
+
+/** `npm run explore -- clusters --seed N --seeds 1` shrinks a failure, and `--trace` shows it. */
+test.for(Array.from({ length: SEEDS }, (_, index) => index + 1))(
+  'the cluster of seed %i gets no verdict',
+  async (seed) => {
+    expect(await runScenario(generateScenario(seed))).toEqual([])
+  },
+)
+
+test('the observer finds harm and an untrue success where an override causes them', async () => {
+  const scenario = restartOf({ apps: [{ name: 'web', kind: 'Deployment', replicas: 2, on: 1, trouble: 'quota' }] })
+  await inWorld(scenario, async ({ operate, verdicts }) => {
+    await operate({ overrides: { allowPendingPods: true } })
+    expect(new Set(verdicts.map(({ kind }) => kind))).toEqual(new Set(['Harm', 'Untruth']))
+  })
+})
+
+test('the observer finds a node that is left undone for a reason that it does not know', async () => {
+  await inWorld(restartOf({}), async ({ api, operate, verdicts }) => {
+    api.patch(NODES, { name: 'worker-3' }, { metadata: { annotations: { [Annotation.doNotDisrupt]: 'true' } } })
+    await operate()
+    expect(verdicts).toEqual([{ kind: 'Needless stop', message: expect.stringContaining('[worker-3] undone') }])
+  })
+})
