@@ -1,5 +1,6 @@
 import { defineCommand } from '../define-command.ts'
 import { cancelCommand } from './node/cancel.ts'
+import { checkNodesCommand } from './node/check.ts'
 import { explainOperationCommand } from './node/explain.ts'
 import { freezeCommand, unfreezeCommand } from './node/freeze.ts'
 import { planRolloutCommand } from './node/plan.ts'
@@ -18,6 +19,11 @@ export const nodeCommand = defineCommand({
     ['kobe node status prod-1 --follow', 'follow the running operation'],
   ],
   subcommands: [
+    {
+      name: 'check',
+      summary: 'Show what a restart would do to any cluster, without a running Kobe',
+      load: async () => checkNodesCommand,
+    },
     { name: 'plan', summary: 'Show what a rollout would do now', load: async () => planRolloutCommand },
     { name: 'rollout', summary: 'Apply settings to the nodes, or restart them', load: async () => rolloutCommand },
     {

@@ -14,6 +14,7 @@ import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { ignoreNotFound } from '../../../src/kube/get-if-present.ts'
 import { SkippingClock } from '../fakes/skipping-clock.ts'
+import { EMBEDDED_HOST } from './host-under-test.ts'
 import { startRotationWorld } from './rotation-world.ts'
 
 export const WORKERS = ['worker-1', 'worker-2', 'worker-3']
@@ -47,9 +48,13 @@ function renderApp(name: string, { kind = 'Deployment', replicas = 1, annotation
   return { metadata: { name, namespace, annotations, labels: { app: name } }, spec: { template, ...own, ...app.spec } }
 }
 
-export async function startServicesWorld(through?: (client: KubeClient) => KubeClient) {
+export async function startServicesWorld(through?: (client: KubeClient) => KubeClient, host = EMBEDDED_HOST) {
   const clock = new SkippingClock()
-  const world = await startRotationWorld({ cloudClock: clock, size: { control: 0, workers: WORKERS.length, etcd: 0 } })
+  const world = await startRotationWorld({
+    host,
+    cloudClock: clock,
+    size: { control: 0, workers: WORKERS.length, etcd: 0 },
+  })
   const { client } = world
   for (const type of [DEPLOYMENTS, STATEFUL_SETS, DAEMON_SETS, DISRUPTION_BUDGETS] as ResourceType[])
     for (const object of (await client.list(type)).items) await client.delete(type, refOf(object))

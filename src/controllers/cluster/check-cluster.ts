@@ -1,0 +1,65 @@
+/** Observes a cluster for `kobe node check`. It only lists objects, and needs neither a ManagedCluster nor a provider. */
+import { DAEMON_SETS } from '../../api/builtin/apps.ts'
+import { NODES } from '../../api/builtin/node.ts'
+import { PODS } from '../../api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
+import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
+import { workloadOf } from '../../core/nodes/limits/workload.ts'
+import { type ClusterCheck, checkCluster } from '../../core/nodes/preview/cluster-check.ts'
+import type { MachineFacts } from '../../core/nodes/provider-facts.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { listInPages } from './list-in-pages.ts'
+import { groupMembers } from './members.ts'
+import { createSchedulingReader } from './read-scheduling.ts'
+import { createPodTrimmer, trimNode } from './trim.ts'
+
+/** @throws KubeError if the nodes, pods, budgets or DaemonSets cannot be listed */
+export async function checkWorkers(client: KubeClient, clock: Clock): Promise<ClusterCheck> {
+  const [nodes, pods, budgets, daemonSets] = await Promise.all([
+    listInPages(client, NODES, trimNode),
+    listInPages(client, PODS, createPodTrimmer()),
+    listInPages(client, DISRUPTION_BUDGETS, (budget) => budget),
+    listInPages(client, DAEMON_SETS, (set) => set),
+  ])
+  const reader = createSchedulingReader({ client, clock, watch: () => () => undefined })
+  const listed = await reader.all(pods, { fresh: true, isHeld: false })
+  const cluster = withManagedClusterDefaults({
+    metadata: { name: 'check', uid: 'check' },
+    spec: {
+      connection: { inCluster: true },
+      provider: { type: 'reboot' },
+      nodeGroups: [{ name: 'workers', type: 'worker' }],
+    },
+  })
+  // A Node with a role of the control plane overrules its machine, and then belongs to no group.
+  const machines = nodes.map(
+    ({ metadata: { name } }): MachineFacts => ({
+      id: name,
+      name,
+      nodeName: name,
+      type: 'worker',
+      state: 'Running',
+      settings: {},
+    }),
+  )
+  const podsByNode = Map.groupBy(pods, ({ spec }) => spec?.nodeName)
+  const runsEtcd = (node: string): boolean =>
+    podsByNode.get(node)?.some(({ metadata }) => metadata.name === `etcd-${node}`) === true
+  const now = clock.now()
+  const { members, ungrouped } = groupMembers(cluster, { machines, nodes, runsEtcd, now })
+  return checkCluster(
+    {
+      ...{ cluster, ungrouped, nodesKnown: true, machinesKnown: true, etcd: undefined, health: [], freezes: [] },
+      members: members.map((one) => ({
+        ...one,
+        workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], false),
+      })),
+      serving: new Set(),
+      capabilities: { restart: false, reboot: true, replace: false, changes: new Set() },
+      scheduling: { ...listed, nodes, pods, budgets, daemonSets },
+    },
+    // Nodes that have joined after the start of a restart are skipped, and their clock may be ahead.
+    Math.max(now, ...nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') || 0)),
+  )
+}

@@ -1,0 +1,134 @@
+/** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
+
+import { ownerName } from '../../drain/pod.ts'
+import { type Finding, previewDrain } from '../../drain/preview.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
+import { someOf } from '../../some-of.ts'
+import { allWebhooks, intercepts, servicesOf } from '../availability/services.ts'
+import { startsFirst } from '../availability/start-first.ts'
+import { nodeNameOf } from '../availability/workloads.ts'
+import { heldFindings } from '../batches/blocked-nodes.ts'
+import { workOf } from '../batches/pick-batch.ts'
+import { drainPolicyOf } from '../limits/drain-policy.ts'
+import type { NodesObserved } from '../model.ts'
+import { isServing, type RunFacts } from '../state/run-facts.ts'
+import { dryRun } from './dry-run.ts'
+import { consequenceOf, MOST_PREVIEWED_NODES } from './planned-pods.ts'
+import { type ForeseenGap, foresee, JOB_FIX, unrecoverable } from './planned-workloads.ts'
+import { type PredictedBatch, predictBatches } from './predict-batches.ts'
+
+interface NodeFinding {
+  readonly node: string
+  /** A stable code. */
+  readonly reason: string
+  /** The cause, and the change that mends it. */
+  readonly message: string
+}
+
+export interface ClusterCheck {
+  /** In the order in which they would be restarted. */
+  readonly workers: readonly string[]
+  readonly blocked: readonly NodeFinding[]
+  /** What may delay a drain or make it fail. */
+  readonly warnings: readonly NodeFinding[]
+  /** `services` select the workload's pods, as `namespace/name`. */
+  readonly gaps: readonly (ForeseenGap & { readonly services: readonly string[] })[]
+  readonly jobs: readonly { readonly job: string; readonly fix: string }[]
+  /** The kinds that could not be listed. */
+  readonly unreadable: readonly string[]
+  readonly notChecked: readonly string[]
+}
+
+type Observed = Omit<NodesObserved, 'operation'> & { readonly scheduling: SchedulingFacts }
+
+export function checkCluster(observed: Observed, now: number): ClusterCheck {
+  const { scheduling, members } = observed
+  const facts = dryRun(observed, { type: 'Rollout', strategy: 'Restart', restart: {} }, now)
+  const work = workOf(facts)
+  const batches = predictBatches(facts, work)
+  const workers = batches.flatMap((batch) => batch.members.map(({ name }) => name))
+  const findings = drainFindings(facts, scheduling, workers)
+  const stops = [
+    ...members.filter((member) => !isServing(member)).map(({ name }) => ({ node: name, ...NOT_READY })),
+    ...findings.filter(({ blocks }) => blocks).map(asNodeFinding),
+    ...batches.flatMap(withoutRoom),
+    ...work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message: `it is left out: ${message}` })),
+  ]
+  const { gaps, jobs, pods } = foresee(facts, batches)
+  const refused = unrecoverable(facts, pods).flatMap(({ workload, cause, pods: own }) =>
+    [...new Set(own.map(nodeNameOf))].map((node) => ({
+      node,
+      reason: 'PodsRefused',
+      message: `the pods of ${workload} would not come back until this is mended: ${cause}`,
+    })),
+  )
+  const podsOf = Map.groupBy(pods, ownerName)
+  const servicesOfWorkload = (name: string): string[] => [
+    ...new Set(
+      podsOf
+        .get(name)
+        ?.flatMap((pod) => servicesOf(pod, scheduling.services))
+        .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+    ),
+  ]
+  return {
+    workers,
+    blocked: [...stops, ...refused],
+    warnings: findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
+    gaps: gaps.map((gap) => ({ ...gap, services: servicesOfWorkload(gap.workload) })),
+    jobs: jobs.map((job) => ({ job, fix: JOB_FIX })),
+    unreadable: scheduling.unreadable.map(({ resource }) => resource),
+    notChecked: notChecked(scheduling, batches),
+  }
+}
+
+const NOT_READY = {
+  reason: 'NotReady',
+  message:
+    'it is not Ready, which holds all others unless its restart repairs it: repair or remove it, or set repair.unreadyWorkers: CountInGroup',
+}
+
+function drainFindings(facts: RunFacts, { pods, budgets, daemonSets }: SchedulingFacts, nodes: readonly string[]) {
+  const input = { nodes, pods, budgets, policy: drainPolicyOf(facts.observed.cluster) }
+  const names = new Set(daemonSets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`))
+  const previews = previewDrain(
+    { ...input, daemonSets: names, startsFirst: (pod) => startsFirst(facts, pod) },
+    facts.now,
+  )
+  return [
+    ...previews.flatMap(({ findings }) => findings),
+    ...heldFindings(facts).filter(({ node }) => nodes.includes(node)),
+  ]
+}
+
+const asNodeFinding = ({ node, kind, message }: Finding): NodeFinding => ({ node, reason: kind, message })
+
+const withoutRoom = ({ members, waitsFor }: PredictedBatch): NodeFinding[] =>
+  waitsFor
+    .filter(({ reason }) => reason === 'NoRoom')
+    .flatMap((problem) => members.map(({ name }) => ({ node: name, ...problem })))
+
+function notChecked(scheduling: SchedulingFacts, batches: readonly PredictedBatch[]): string[] {
+  const webhooks = allWebhooks(scheduling)
+  const unknown = batches.flatMap(({ placements }) => placements).filter(({ verdict }) => verdict === 'Unknown')
+  const about = (what: string, names: readonly string[]): string[] =>
+    names.length === 0 ? [] : [`${what}: ${someOf([...new Set(names)])}`]
+  const evictionHooks = webhooks.filter((one) => intercepts(one, 'pods/eviction')).map(({ name }) => name)
+  return [
+    `whether eviction webhooks or admission policies would refuse an eviction, because none was tried${evictionHooks.length === 0 ? '' : `; these webhooks see evictions: ${someOf(evictionHooks)}`}`,
+    'whether quotas and admission rules would admit new pods, whether those become Ready, and whether the nodes boot',
+    ...about(
+      'whether these webhooks have to admit their own pods, because they have match conditions',
+      webhooks.filter((one) => one.matchConditions?.length && intercepts(one, 'pods')).map(({ name }) => name),
+    ),
+    ...about(
+      'whether these pods fit on another node',
+      unknown.map(({ pod }) => pod),
+    ),
+    ...(batches.length > MOST_PREVIEWED_NODES ? [`room and gaps after the first ${MOST_PREVIEWED_NODES} workers`] : []),
+    ...scheduling.unreadable.map(
+      (one) =>
+        `${one.resource} could not be listed (${one.forbidden ? 'forbidden' : one.message}); in an operation without that right, ${consequenceOf(one)}`,
+    ),
+  ]
+}
