@@ -14,6 +14,7 @@ import {
   deployServices,
   FIRST_WORKERS,
   FIVE_SERVICES,
+  OTHER_OWNERS,
   registerWithDefaults,
   restartCommand,
   startServiceNodes,
@@ -152,14 +153,14 @@ describe.runIf(needs('kubectl', 'cluster'))('services on real workers', { timeou
     expect(old.filter(world.machines.runs)).toEqual([])
   }
 
-  describe('five services without a budget', () => {
+  describe('seven services without a budget', () => {
     beforeAll(async () => {
-      services = await deployServices(world, FIVE_SERVICES)
+      services = await deployServices(world, [...FIVE_SERVICES, ...OTHER_OWNERS])
       return () => services[Symbol.asyncDispose]()
     }, PATIENCE_MS)
 
     test('no request fails while every worker is restarted and the operator is killed', async () => {
-      expect(services.nodesOf('together')).toHaveLength(1)
+      for (const name of ['together', 'operated', 'shared']) expect(services.nodesOf(name), name).toHaveLength(1)
       const addresses = workers().map(world.machines.macAddress)
       await expectNoFailedRequest(async () => {
         await restart()

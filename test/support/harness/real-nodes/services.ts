@@ -1,9 +1,12 @@
 /** Services without disruption budgets on real kubelets, and what their users experience. */
+
 import { join } from 'node:path'
 import { SERVICES } from '../../../../src/api/builtin/core.ts'
-import { PODS } from '../../../../src/api/builtin/pod.ts'
+import { PODS, type Pod } from '../../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../../src/api/node-facts.ts'
-import { createInformer } from '../../../../src/kube/cache/informer.ts'
+import { type Draft, type KubeObject, kindsOf } from '../../../../src/api/resource.ts'
+import { createInformer, type Informer } from '../../../../src/kube/cache/informer.ts'
+import { ignoreNotFound } from '../../../../src/kube/get-if-present.ts'
 import { eventually, NODE, ROOT, start } from '../../run.ts'
 import type { Calls, LoopSettings } from './request-loop.fixture.ts'
 import { type BareNodes, type RealNodes, startBareNodes } from './world.ts'
@@ -15,7 +18,8 @@ const PORT = 8080
 
 export interface Service {
   readonly name: string
-  readonly kind: 'Deployment' | 'StatefulSet' | 'DaemonSet'
+  /** `Database` is a custom resource that owns its pods directly. `Singles` has one Deployment for each pod. */
+  readonly kind: 'Deployment' | 'StatefulSet' | 'DaemonSet' | 'Database' | 'Singles'
   readonly pods: number
   /** The time until the server listens. With 0 it has no probe, and is Ready as soon as it runs. */
   readonly startSeconds: number
@@ -40,6 +44,55 @@ export const FIVE_SERVICES: readonly Service[] = [
   },
   { name: 'ingress', kind: 'DaemonSet', pods: FIRST_WORKERS.length, startSeconds: 2 },
 ]
+
+export const OTHER_OWNERS: readonly Service[] = [
+  { name: 'operated', kind: 'Database', pods: 2, startSeconds: 4, onOneNode: true },
+  { name: 'shared', kind: 'Singles', pods: 2, startSeconds: 4, onOneNode: true },
+]
+
+const DATABASES = kindsOf('example.com')<KubeObject & { spec: { replicas: number; template: Draft<Pod> } }>(
+  'Database',
+  'databases',
+)
+const DATABASE_CRD = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'databases.example.com' },
+  spec: {
+    ...{ group: 'example.com', scope: 'Namespaced', names: { kind: 'Database', plural: 'databases' } },
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+      },
+    ],
+  },
+}
+
+/** The operator of Databases: it recreates a pod under its name once the old one is gone. Returns a function that stops it. */
+async function operateDatabases({ client }: BareNodes, pods: Informer<Pod>): Promise<() => Promise<void>> {
+  const members = (await client.list(DATABASES)).items.flatMap(
+    ({ metadata: { name, uid }, spec: { replicas, template } }) => {
+      const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Database', name, uid, controller: true }]
+      return Array.from({ length: replicas }, (_, index) => ({
+        ...template,
+        metadata: { ...template.metadata, name: `${name}-${index}`, namespace: 'default', ownerReferences },
+      }))
+    },
+  )
+  const creations = members.map((pod) => client.create(PODS, pod))
+  const stop = pods.on(({ type, object }) => {
+    const pod = members.find(({ metadata }) => metadata.name === object.metadata.name)
+    if (type === 'DELETED' && pod !== undefined) creations.push(client.create(PODS, pod))
+  })
+  return async () => {
+    stop()
+    await Promise.all(creations)
+    for (const { metadata } of members) await ignoreNotFound(client.delete(PODS, metadata))
+  }
+}
 
 export async function startServiceNodes(cleanup: AsyncDisposableStack): Promise<BareNodes> {
   const bare = await startBareNodes(cleanup, [CLIENT_NODE, ...FIRST_WORKERS])
@@ -75,13 +128,20 @@ function render({ name, kind, pods, startSeconds, onOneNode, annotations }: Serv
     spec: { containers: [container], affinity: onOneNode ? { podAffinity } : undefined },
   }
   const spec = { selector, template, replicas: isDaemon ? undefined : pods }
-  const workload = { apiVersion: 'apps/v1', kind, metadata: { name, annotations }, spec }
+  const apiVersion = kind === 'Database' ? 'example.com/v1' : 'apps/v1'
+  const workload = { apiVersion, kind, metadata: { name, annotations }, spec }
   const service = {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name },
     spec: { selector: labels, ports: [{ port: PORT }] },
   }
+  const single = (_: unknown, index: number): object => {
+    const own = { ...labels, part: String(index) }
+    const ownSpec = { selector: { matchLabels: own }, template: { ...template, metadata: { labels: own } } }
+    return { apiVersion, kind: 'Deployment', metadata: { name: `${name}-${index}` }, spec: ownSpec }
+  }
+  if (kind === 'Singles') return [service, ...Array.from({ length: pods }, single)]
   return isDaemon ? [workload] : [service, workload]
 }
 
@@ -118,10 +178,16 @@ export type Deployed = Awaited<ReturnType<typeof deployServices>>
 /** Resolves when all pods are Ready. Disposing of the result deletes them. */
 export async function deployServices(bare: BareNodes, services: readonly Service[]) {
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: services.flatMap(render) })
+  const hasDatabases = services.some(({ kind }) => kind === 'Database')
+  if (hasDatabases) {
+    await bare.cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify(DATABASE_CRD) })
+    await eventually('Databases are served', 60_000, () => bare.client.list(DATABASES))
+  }
   await bare.cluster.kubectl(['create', '-f', '-'], { input })
   const disposed = new AbortController()
   const pods = createInformer(bare.client, PODS, { namespace: 'default' })
   await pods.start(AbortSignal.any([bare.signal, disposed.signal]))
+  const stopOperator = hasDatabases ? await operateDatabases(bare, pods) : undefined
   const podsOf = (name: string) =>
     pods
       .list()
@@ -153,6 +219,7 @@ export async function deployServices(bare: BareNodes, services: readonly Service
       return seen.map(({ evicted, ...one }, index) => ({ ...one, ...calls[index]!, evictions: evicted.size }))
     },
     async [Symbol.asyncDispose]() {
+      await stopOperator?.()
       await bare.cluster.kubectl(['delete', '-f', '-'], { input })
       await eventually('all pods are gone', 180_000, async () =>
         services.every(({ name }) => podsOf(name).length === 0),
