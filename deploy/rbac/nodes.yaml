@@ -33,7 +33,7 @@ rules:
   # The last pod of a webhook that would have to admit its own successor is not evicted.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
-    verbs: [list]
+    verbs: [list, watch]
   # A node is stopped when its volumes have let go.
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]

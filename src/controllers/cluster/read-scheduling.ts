@@ -95,10 +95,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       fieldSelector: 'reason=FailedCreate,involvedObject.kind=StatefulSet',
     }),
   }
-  const unwatched = { ...sources, watch: () => () => undefined }
-  const readWebhooks = [MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS].map((type) =>
-    createReader(unwatched, type, trimWebhooks),
-  )
+  const readWebhooks = [MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS].map((type) => createReader(sources, type, trimWebhooks))
   const readOwners = createOwnersReader(sources)
   const workloads: SchedulingReader['workloads'] = async () => {
     const [deployments, statefulSets] = await Promise.all([read.deployments({}), read.statefulSets({})])

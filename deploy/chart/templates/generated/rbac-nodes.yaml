@@ -70,6 +70,7 @@ rules:
       - validatingwebhookconfigurations
     verbs:
       - list
+      - watch
   - apiGroups:
       - storage.k8s.io
     resources:
