@@ -44,7 +44,7 @@ jobs:
       - run: test -x /usr/bin/chromium || sudo ln -s /usr/bin/google-chrome /usr/bin/chromium
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
       - if: always()
-        run: sudo chown -R "$USER" "$XDG_CACHE_HOME"
+        run: sudo chown -R "$USER" "$HOME/.cache"
 
   kind:
     needs: test
@@ -67,4 +67,4 @@ jobs:
           sudo --preserve-env env "PATH=$PATH" "KOBE_TEST_CLUSTER=$RUNNER_TEMP/kind.yaml"
           npm run test:cluster -- --no-skips backends/ host.test
       - if: always()
-        run: sudo chown -R "$USER" "$XDG_CACHE_HOME"
+        run: sudo chown -R "$USER" "$HOME/.cache"

@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url'
 import { errorMessage } from '../../src/base/error-message.ts'
 import { ensureNode } from '../assets/node.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
-import { readLastRun, saveFailed, saveLastRun } from './history.ts'
+import { readLastRun, saveFailed, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
 import { beginReleasePart } from './release-parts.ts'
 import type { Result } from './reporter.ts'
@@ -104,6 +104,8 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
 
 async function runPhases(request: Request): Promise<Result[]> {
   const results: Result[] = []
+  const names = request.phases.flat().flatMap(({ files, checks = {} }) => [...files, ...Object.keys(checks)])
+  if (request.testNamePattern === undefined) saveUnfinished(names.filter(request.isChosen))
   for (const phase of request.phases) {
     results.push(...(await Promise.all(phase.map((stage) => runStage(stage, request)))).flat())
     // What `npm test` finds is cheap to fix, and would fail many of the slow tests too.

@@ -72,6 +72,10 @@ export default class ResultsReporter implements Reporter {
         where: `${name} > ${test.fullName}`,
         errors: test.result().errors ?? [],
       })),
+      // vitest's own `retry` would hide any failure.
+      ...tests('passed')
+        .filter((test) => test.diagnostic()?.flaky)
+        .map((test) => ({ id: '', where: `${name} > ${test.fullName} passed only on a retry`, errors: [] })),
     ]
     const isFlaky =
       failed.length > 0 && failed.every(({ id, errors }) => mayBeFlaky(name, errors, this.#inSetUp.has(id)))

@@ -92,6 +92,8 @@ function reportFlaky({ name, flakyLog }: Result): void {
   mkdirSync(LOGS, { recursive: true })
   writeFileSync(join(LOGS, `${now}-${name}.log`.replace(/[/:]/g, '-')), text)
   console.log(`\nFLAKY ${text}`)
+  // GitHub discards the machine and its logs, but keeps annotations.
+  if (process.env['GITHUB_ACTIONS']) console.log(`::warning file=${name}::FLAKY: it failed, and then passed`)
 }
 
 /** Returns one line for each flaky failure on this machine that nobody has cleared. */

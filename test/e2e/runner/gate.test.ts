@@ -1,4 +1,6 @@
 /** `.ci/run` and the test commands, in a small repository that has the real runner and tests that fail on purpose. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import {
   cpSync,
   existsSync,
@@ -16,7 +18,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { actionlintPath } from '../../../scripts/assets/actionlint.ts'
 import { sharedCache } from '../../../scripts/assets/cache.ts'
 import { needs } from '../../support/needs.ts'
-import { NODE, ok, ROOT, run } from '../../support/run.ts'
+import { NODE, ok, ROOT, run, until } from '../../support/run.ts'
 
 const COPIED = [
   '.ci',
@@ -112,6 +114,11 @@ test.for<[string, Record<string, string>, number[]]>([
   ['a wrong value, although it would pass the next time', { 'e2e/a': WRONG }, [1]],
   ['a wait, and then a violated invariant', { 'e2e/a': `${WAITS}; afterAll(() => expect(isFirst).toBe(false))` }, [1]],
   ['a third file', { 'e2e/a': WAITS, 'e2e/b': WAITS, 'e2e/c': WAITS }, [1, 1, 1]],
+  [
+    "a test that passes only on vitest's retry",
+    { 'e2e/a': `let n = 0; test('t', { retry: 1 }, () => expect(n++).toBe(1))` },
+    [1],
+  ],
   ['a file of another tier', { 'proofs/a': WAITS }, [1]],
   [
     'a wait beside an unhandled error',
@@ -150,6 +157,15 @@ test('other commands give no second chance; --failed runs what failed, and --rep
   const repeated = await command('suites', 'b', '--repeat', '5', '--no-skips')
   expect(repeated).toMatchObject({ code: 1, log: expect.stringContaining('--no-skips accepts no skip') })
   expect(runs()).toEqual([2, 3])
+})
+
+test('--failed runs the files of an interrupted run', async () => {
+  const { dir, command, runs } = await createRepository({ 'e2e/a': `test('t', () => until('never', () => !isFirst))` })
+  const runner = spawn(NODE, ['scripts/tests/index.ts', 'suites'], { cwd: dir, detached: true, stdio: 'ignore' })
+  await until('the file runs', () => runs()[0] === 1)
+  process.kill(-runner.pid!, 'SIGINT')
+  expect(await once(runner, 'exit')).toEqual([null, 'SIGINT'])
+  expect((await command('suites', '--failed')).last).toBe('1 passed, 0 failed')
 })
 
 test('the release tier resumes with the parts that failed or changed', async () => {
