@@ -9,7 +9,7 @@ class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
     // The files of a quick tier must follow each other to share a process, and a new record must not reorder files that share a cluster.
-    if (!files.some(({ project }) => QUEUE_TIERS.some((tier) => tier === project.name))) return sorted
+    if (files.some(({ project }) => project.config.maxWorkers === 1 || !project.config.isolate)) return sorted
     const order = longestFirst(readTimes(RECORD))
     return sorted.sort((a, b) => order(relative(ROOT, a.moduleId), relative(ROOT, b.moduleId)))
   }

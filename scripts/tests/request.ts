@@ -33,11 +33,9 @@ function slowPhases(): Phase[] {
     file === QUIET_CLUSTER_FILE ? 'quiet' : 'others',
   )
   return [
-    // A cluster mostly waits, and the queue takes the processor time that it leaves.
-    [
-      stage(QUEUE_TIERS, { hasLowPriority: true }),
-      stage(['cluster'], { name: 'cluster, beside the queue', files: others }),
-    ],
+    [stage(QUEUE_TIERS)],
+    // A cluster takes about one core, and at times both. Beside it, e2e tests time out, but explorations read no clock.
+    [stage(['explorations'], { hasLowPriority: true }), stage(['cluster'], { files: others })],
     [stage(['serial'])],
     [stage(['cluster'], { name: 'cluster, alone', files: quiet })],
   ]
@@ -53,7 +51,7 @@ const COMMANDS: Readonly<Record<string, () => readonly Phase[]>> = {
   ...Object.fromEntries(TIER_NAMES.map((tier) => [tier, () => [[stage([tier])]]])),
   check: () => [[stage(['unit'], { checks: { ...STATIC_CHECKS, ...DECLARATIONS_CHECK } })]],
   test: () => [quickPhase()],
-  proofs: () => [[stage(['explorations', 'proofs'])]],
+  proofs: () => [[stage(['explorations'])], [stage(['proofs'])]],
   ci: () => [quickPhase(), ...slowPhases()],
   release: releasePhases,
   suites: () => SUITE_TIERS.map((tier) => [stage([tier])]),

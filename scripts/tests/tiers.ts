@@ -14,7 +14,7 @@ export interface Tier {
   readonly sharesProcess?: boolean
 }
 
-/** The explorations, the proofs and the e2e tests can share one queue, because they have the same number of workers. */
+/** The proofs and the e2e tests can share one queue, because they have the same number of workers. */
 const QUEUE_WORKERS = 4
 
 export const TIERS = {
@@ -26,7 +26,7 @@ export const TIERS = {
   },
   integration: { folders: ['test/integration'], workers: 3, timeoutMs: 90_000, sharesProcess: true },
   smoke: { folders: ['test/smoke'], workers: 3, timeoutMs: 180_000 },
-  explorations: { folders: ['test/proofs/explore'], workers: QUEUE_WORKERS, timeoutMs: 600_000 },
+  explorations: { folders: ['test/proofs/explore'], workers: 2, timeoutMs: 600_000 },
   proofs: { folders: ['test/proofs'], exclude: ['test/proofs/explore/**'], workers: QUEUE_WORKERS, timeoutMs: 240_000 },
   e2e: { folders: ['test/e2e'], workers: QUEUE_WORKERS, timeoutMs: 240_000 },
   serial: { folders: ['test/serial'], workers: 1, timeoutMs: 180_000 },
@@ -42,7 +42,7 @@ export const TIER_NAMES = Object.keys(TIERS) as readonly TierName[]
 export const QUICK_TIERS: readonly TierName[] = ['unit', 'integration', 'smoke']
 
 /** The tiers that `.ci/run` takes from one queue, so that no core waits for the last file of a tier. */
-export const QUEUE_TIERS: readonly TierName[] = ['explorations', 'proofs', 'e2e']
+export const QUEUE_TIERS: readonly TierName[] = ['proofs', 'e2e']
 
 /** The tiers in which `npm run e2e -- NAME` looks. */
 export const SUITE_TIERS: readonly TierName[] = ['smoke', 'e2e', 'serial', 'cluster', 'release']

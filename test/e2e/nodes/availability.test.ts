@@ -25,7 +25,7 @@ const refuseNewPods = ({ client }: World) =>
     spec: { hard: { 'limits.memory': '10Gi' } },
   })
 
-describe.concurrent('slow workloads', () => {
+describe('slow workloads', () => {
   test.each([
     ['a restart', RESTART],
     ['a restart of two nodes at a time', { ...RESTART, maxUnavailable: 2 }],
