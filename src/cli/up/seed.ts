@@ -6,6 +6,7 @@ import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../../api/v1al
 import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { ControllerCaches } from '../../controllers/deps.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
@@ -48,8 +49,15 @@ export const ADMIN_RULE: AccessRule = {
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],
 }
 
-/** Returns the token. It survives restarts; edit the Secret to rotate it. */
-export async function ensureLocalAdmin(client: KubeClient, namespace: string): Promise<string> {
+/**
+ * Returns the token. It survives restarts; edit the Secret to rotate it. `caches` are those of an operator that already runs, which
+ * would otherwise refuse the token until its watches deliver both objects.
+ */
+export async function ensureLocalAdmin(
+  client: KubeClient,
+  namespace: string,
+  caches?: ControllerCaches,
+): Promise<string> {
   const fresh = randomBytes(32).toString('hex')
   await createIfMissing(client, SECRETS, {
     metadata: { name: ADMIN_SECRET, namespace },
@@ -66,6 +74,8 @@ export async function ensureLocalAdmin(client: KubeClient, namespace: string): P
   })
   await grantNewPermissions(client, namespace)
   const secret = await client.get(SECRETS, { name: ADMIN_SECRET, namespace })
+  caches?.secrets.record(secret)
+  caches?.policies.record(await client.get(ACCESS_POLICIES, { name: ADMIN, namespace }))
   return secretText(secret, 'token') ?? ''
 }
 

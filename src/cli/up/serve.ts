@@ -32,7 +32,7 @@ export interface RunningServices {
 export async function seedAndServe(up: UpContext, served: RunningServices): Promise<void> {
   const { options, dir, tls } = up
   const { client, operator, host } = served
-  const token = await ensureLocalAdmin(client, options.namespace)
+  const token = await ensureLocalAdmin(client, options.namespace, operator.caches)
   const httpsEndpoint = options.publicUrl?.replace(/\/+$/, '') ?? operator.httpsUrl
   const writeClientFile = (ca: string | undefined): void =>
     writePrivate(
