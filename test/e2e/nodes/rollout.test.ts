@@ -74,6 +74,10 @@ describe('a rollout of settings', () => {
       lastOperation: { name: 'first', phase: 'Succeeded' },
     })
     expect(status?.lastError).toBeUndefined()
+    // The gauges follow the operator's cache, which lags behind the stored status.
+    await expect
+      .poll(() => registry.metrics())
+      .toContain('kobe_cluster_nodes_out_of_date{cluster="demo",managed_cluster="demo",group="workers"} 0')
     const metrics = await registry.metrics()
     expect(metrics).toContain(
       'kobe_node_operations_ended_total{cluster="demo",managed_cluster="demo",type="Rollout",phase="Succeeded"} 1',
@@ -83,7 +87,6 @@ describe('a rollout of settings', () => {
     expect(metrics).toMatch(
       /kobe_node_evictions_total\{cluster="demo",managed_cluster="demo",result="accepted"\} [1-9]/,
     )
-    expect(metrics).toContain('kobe_cluster_nodes_out_of_date{cluster="demo",managed_cluster="demo",group="workers"} 0')
   })
 
   test('a run waits until every health check passes, and says for which it waits; an operator that stops leaves no Job behind', async () => {
