@@ -129,7 +129,6 @@ async function runRepeatedly(request: Request): Promise<readonly Result[]> {
 
 /** @throws Error if this machine cannot do what the request asks for */
 function prepare(request: Request): void {
-  if (process.platform === 'win32') throw new Error("Kobe's tests do not run on Windows, so run them in WSL.")
   const whyNoHost = request.host === 'real' ? provideTool('kubernetes') : undefined
   if (whyNoHost !== undefined) throw new Error(`--host real needs kube-apiserver and etcd: ${whyNoHost}`)
   process.env['KOBE_TEST_HOST'] = request.host
@@ -141,6 +140,7 @@ function prepare(request: Request): void {
 async function main(args: string[]): Promise<number> {
   let request: Request
   try {
+    if (process.platform === 'win32') throw new Error("Kobe's tests do not run on Windows, so run them in WSL.")
     request = parseRequest(args)
     prepare(request)
   } catch (error) {
