@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
+import { backoffMs } from '../../../base/backoff.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { hostNameOf } from '../../../core/sync/names.ts'
 import { planAdmission } from '../../../core/sync/services/admission.ts'
@@ -26,6 +27,10 @@ interface AdmissionRequest {
 const SUFFIX_LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const SUFFIX_LENGTH = 5
 const LONGEST_PREFIX = 58
+
+/** The pauses add up to at most 8 seconds, and the guest waits 20 for the webhook. */
+const MAX_ATTEMPTS = 12
+const CONFLICT_BACKOFF = { baseMs: 50, maxMs: 1_000, random: Math.random }
 
 export async function serveReview(frame: Frame, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
   try {
@@ -73,9 +78,21 @@ async function allocate(
   if (admission.kind === 'Unchanged') return undefined
   if (admission.kind === 'Allocated') return admission.allocated
   if (admission.leftover) await deleteExact(client, SERVICES, twinRef, admission.leftover.metadata.uid)
-  const twin = await client.create(SERVICES, admission.twin, FIELD_MANAGER)
+  const twin = await createTwin(frame, admission.twin)
   frame.host.cache(SERVICES).record(twin)
   return twin.spec
+}
+
+/** The host counts each create in the status of the namespace's quota, and returns a conflict if others keep writing that. kubectl and Helm do not retry. */
+async function createTwin({ host, clock }: Frame, twin: Draft<Service>): Promise<Service> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await host.client.create(SERVICES, twin, FIELD_MANAGER)
+    } catch (error) {
+      if (attempt === MAX_ATTEMPTS || !isKubeError(error, 'Conflict')) throw error
+      await clock.after(backoffMs(attempt, CONFLICT_BACKOFF))
+    }
+  }
 }
 
 function generatedName(prefix: string | undefined): string | undefined {

@@ -7,6 +7,7 @@ import { assetsDir } from '../../../../scripts/assets/kubernetes.ts'
 import { SERVICES } from '../../../../src/api/builtin/core.ts'
 import { ENDPOINT_SLICES, SERVICE_NAME_LABEL } from '../../../../src/api/builtin/networking.ts'
 import { reverseName } from '../../../../src/core/sync/dns/addresses.ts'
+import { KubeError } from '../../../../src/kube/errors.ts'
 import { servicesContract, untilRouted } from '../../../contract/syncer-services.ts'
 import { hostOf, REAL_HOST } from '../../../support/harness/host-under-test.ts'
 import { freePorts, startRealPair } from '../../../support/harness/real-pair.ts'
@@ -67,6 +68,22 @@ describe.runIf(needs('kubernetes'))('the Services of a guest with a real API ser
       code: 'Invalid',
       message: expect.stringMatching(/the host refuses this Service: Service "late" is invalid.*already allocated/),
     })
+  })
+
+  it("creates a Service although the host's quota is being written by others", async () => {
+    const { create } = world.host
+    onTestFinished(() => {
+      world.host.create = create
+    })
+    const conflict = new KubeError('Conflict', 'Operation cannot be fulfilled on resourcequotas "kobe"', {
+      status: 409,
+    })
+    let conflicts = 3
+    world.host.create = (type, ...rest) =>
+      type.plural === 'services' && conflicts-- > 0 ? Promise.reject(conflict) : create(type, ...rest)
+    const { spec } = await world.create('counted')
+    expect(conflicts).toBeLessThan(0)
+    expect(await untilRouted(world, 'counted')).toBe(spec?.clusterIP)
   })
 
   it('keeps a Service routed that is deleted and created again at once', async () => {
