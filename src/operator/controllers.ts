@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
@@ -48,6 +49,8 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   readonly providers?: readonly Provider[]
   /** How the API servers of managed clusters are probed; see `FallbackOptions` for the defaults. */
   readonly probing?: Omit<FallbackOptions, 'clock'>
+  /** Default: the connection in the cluster's spec. */
+  readonly clientOf?: (cluster: ManagedCluster) => KubeClient | undefined
   /** The metrics registry. Default: a new one. */
   readonly registry?: Registry
   /** `KOBE_SYNC_IMAGE`. */
@@ -67,7 +70,8 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
   const metrics = createOperatorMetrics(registry)
   const meter = createNodeMeter({ registry, clock, log })
   const sessions = createSessions({
-    connect: (cluster) => connectCluster(client, cluster, { ...options.probing, clock }, log),
+    connect: async (cluster) =>
+      options.clientOf?.(cluster) ?? (await connectCluster(client, cluster, { ...options.probing, clock }, log)),
     kubeconfigOf: (cluster) => cachedKubeconfig(caches, cluster),
     recorderOf,
     clock,

@@ -7,7 +7,6 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { RotationPolicy } from '../../../src/api/v1alpha1/rotation-policy.ts'
 import { isOpenOnWallClock } from '../../support/checks/wall-clock.ts'
-import { addToFleet } from '../../support/harness/fleet.ts'
 import { startVirtualWorld } from '../../support/harness/virtual-world.ts'
 import { say } from '../../support/say.ts'
 
@@ -34,17 +33,18 @@ const OPEN = [
 const isUpToDate = ({ metadata, status }: ManagedCluster) =>
   status?.policy?.reason === 'UpToDate' && status.policy.observedGeneration === metadata.generation
 
-describe('automatic mode', { timeout: 600_000 }, () => {
+describe('automatic mode', () => {
   test('four weeks, two time zones, two changes to daylight saving: no cordon outside of a window', async () => {
-    await using world = await startVirtualWorld('2027-03-08T00:00Z', 4)
+    const world = await startVirtualWorld('2027-03-08T00:00Z', 4)
     // The bake time makes the work outlast each window, and it ends in the last half hour of the two-hour ones.
     await world.patchCluster({ policy: POLICY, nodeTimeout: '30m', pace: { bakeTime: '95m' } })
     for (const [index, [opens, closes]] of OPEN.entries()) {
-      await world.want('workers', index < 2 ? { offering: `size-${index}` } : { image: `v${index}` })
+      await world.want(index < 2 ? { offering: `size-${index}` } : { image: `v${index}` })
       await world.runTo(opens - 1_000)
-      await expect
-        .poll(async () => (await world.cluster()).status?.policy, { timeout: 30_000 })
-        .toMatchObject({ reason: 'WindowClosed', nextWindow: formatTimestamp(opens) })
+      expect(world.cluster().status?.policy).toMatchObject({
+        reason: 'WindowClosed',
+        nextWindow: formatTimestamp(opens),
+      })
       expect(world.cordons, 'cordons while the windows were closed').toEqual([])
       await world.runUntil(({ status }) => status?.operation !== undefined)
       await world.runTo(closes)
@@ -54,46 +54,48 @@ describe('automatic mode', { timeout: 600_000 }, () => {
       )
       expect(cordons).not.toEqual([])
       expect(cordons.filter((at) => !isOpenOnWallClock(POLICY, at) || at > closes - 25 * MINUTE)).toEqual([])
-      expect(await world.cordoned(), 'nodes that are still cordoned at the close').toEqual([])
+      expect(
+        world.nodes().filter(({ spec }) => spec.unschedulable),
+        'nodes that are still cordoned at the close',
+      ).toEqual([])
     }
     await world.runTo(Date.parse('2027-04-04T12:00Z'))
     expect(world.cordons.filter((at) => !isOpenOnWallClock(POLICY, at))).toEqual([])
-    expect(await world.images()).toEqual(['a:v5', 'a:v5', 'b:v5', 'c:v5'])
+    expect(world.images()).toEqual(['a:v5', 'a:v5', 'b:v5', 'c:v5'])
   })
 
   test.each([
     ['a restart', { offering: 'large' }],
     ['a replacement', { image: 'v2' }],
   ])('%s that was claimed before an operator outage cordons nothing after the close', async (_, settings) => {
-    await using world = await startVirtualWorld('2027-03-14T07:00Z', 2)
-    const outage = world.crashAfterNextClaim(120 * MINUTE)
+    const world = await startVirtualWorld('2027-03-14T07:00Z', 2)
     await world.patchCluster({ policy: POLICY })
-    await world.want('workers', settings)
-    await outage
+    await world.want(settings)
+    await world.crashAfterNextClaim(120 * MINUTE)
     const { status } = await world.runUntil(
       ({ status }) => status?.operation === undefined || status.operation.freeze?.created === true,
     )
-    if (status?.operation !== undefined) await world.removeTrigger('kobe-autofreeze-demo')
+    if (status?.operation !== undefined) world.removeTrigger('kobe-autofreeze-messy')
     await world.runTo(Date.parse('2027-03-15T00:00Z'))
     expect(world.cordons).toEqual([])
     await world.runTo(Date.parse('2027-03-21T08:00Z'))
-    expect((await world.machines()).map((machine) => machine.settings)).toMatchObject([settings, settings])
+    expect(world.machines().map((machine) => machine.settings)).toMatchObject([settings, settings])
   })
 
   test('nodes are upgraded across two windows, and replaced once when they reach maxNodeAge', async () => {
-    await using world = await startVirtualWorld('2027-03-14T07:00Z', 2)
-    const kubelets = async () => (await world.nodes()).map(({ status }) => status?.nodeInfo?.kubeletVersion)
-    const [old] = await kubelets()
+    const world = await startVirtualWorld('2027-03-14T07:00Z', 2)
+    const kubelets = () => world.nodes().map(({ status }) => status?.nodeInfo?.kubeletVersion)
+    const [old] = kubelets()
     const version = old!.replace(/^(v\d+\.\d+).*/, '$1.99')
     await world.patchCluster({ policy: { ...POLICY, version }, pace: { bakeTime: '2h' } })
     await world.runUntil(({ status }) => status?.operation !== undefined)
     await world.runTo(Date.parse('2027-03-15T00:00Z'))
-    expect(await kubelets()).toEqual([version, old])
+    expect(kubelets()).toEqual([version, old])
     await world.runTo(Date.parse('2027-03-22T00:00Z'))
-    expect(await kubelets()).toEqual([version, version])
+    expect(kubelets()).toEqual([version, version])
 
-    // The first machines carry the real date, so they are replaced by ones from virtual time.
-    await world.want('workers', { image: 'v2' })
+    // The new machines have a known age.
+    await world.want({ image: 'v2' })
     await world.patchCluster({ policy: { windows: null, maxNodeAge: '48h' }, pace: { bakeTime: null } })
     await world.runUntil(isUpToDate)
     world.cordons.length = 0
@@ -101,26 +103,26 @@ describe('automatic mode', { timeout: 600_000 }, () => {
     expect(world.cordons).toEqual([])
     await world.runTo(Date.parse('2027-03-25T00:00Z'))
     expect(world.cordons).toHaveLength(2)
-    expect(await kubelets()).toEqual([version, version])
+    expect(kubelets()).toEqual([version, version])
   })
 
   test('a later wave waits for the bake time, and stops when the earlier wave freezes', async () => {
-    await using world = await startVirtualWorld('2027-03-08T00:00Z', 2)
-    await using _staging = await addToFleet(world, { bakeTime: '6h' })
+    const world = await startVirtualWorld('2027-03-08T00:00Z', 2)
+    await world.addToFleet({ bakeTime: '6h' })
     await world.patchCluster({ policy: { mode: 'Automatic', wave: 1 }, pace: { bakeTime: '3h' } })
-    await world.want('workers', { image: 'v2' })
+    await world.want({ image: 'v2' })
     say(
       `${(await world.runUntil(({ status }) => status?.policy?.message.includes('bakes') === true)).status?.policy?.message}`,
     )
     await world.runTo(Date.parse('2027-03-08T05:59Z'))
     expect(world.cordons).toEqual([])
     await world.runTo(Date.parse('2027-03-08T08:00Z'))
-    await world.trigger('freeze', 'incident', { clusterName: 'staging' })
+    world.freeze('incident', 'staging')
     await world.runTo(Date.parse('2027-03-09T00:00Z'))
     expect(world.cordons).toHaveLength(1)
-    expect((await world.event('WaveFrozen')).message).toContain('cluster staging of wave 0 is frozen')
-    await world.removeTrigger('incident')
+    expect(world.event('WaveFrozen').message).toContain('cluster staging of wave 0 is frozen')
+    world.removeTrigger('incident')
     await world.runUntil(isUpToDate)
-    expect(await world.images()).toEqual(['a:v2', 'b:v2'])
+    expect(world.images()).toEqual(['a:v2', 'b:v2'])
   })
 })

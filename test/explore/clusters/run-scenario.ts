@@ -22,10 +22,13 @@ import { DATABASES, Tenants } from './tenants.ts'
 
 const namespace = 'kobe-system'
 export const CLUSTER = { name: 'messy', namespace }
-const MACHINES = { name: 'machines', namespace }
+export const MACHINES = { name: 'machines', namespace }
 const VERSION = 'v1.36.9'
 const LEAVING = ['worker-1', 'worker-2']
 export const MINUTE_MS = 60_000
+
+/** While nothing changes, time jumps by this much, because most of a run would otherwise be polling until a deadline. */
+const IDLE_MS = 30_000
 
 const OPERATIONS: Record<Scenario['operation'], object> = {
   restart: { type: 'Rollout', restart: { id: 'messy' } },
@@ -56,8 +59,11 @@ interface World {
   readonly log: Log
 }
 
-/** Returns a function that kills it. */
-function startOperator({ scenario, api, clock, log }: World): () => void {
+/** Returns a function that kills it. `others` holds the APIs of further clusters, by name. */
+export function startOperator(
+  { scenario, api, clock, log }: World,
+  others: Record<string, FakeApiServer> = {},
+): () => void {
   const life = new AbortController()
   const client = api.client((type) => {
     if (life.signal.aborted) throw new KubeError('Unreachable', 'the process is dead')
@@ -65,7 +71,8 @@ function startOperator({ scenario, api, clock, log }: World): () => void {
       throw new KubeError('Forbidden', 'databases is forbidden', { status: 403 })
   })
   const caches = createCaches({ client, namespace, clock, log })
-  const deps = createControllerDeps({ client, caches, identity: 'judge', backends: [], clock, log })
+  const clientOf = ({ metadata }: Stored) => others[metadata.name]?.client()
+  const deps = createControllerDeps({ client, clientOf, caches, identity: 'judge', backends: [], clock, log })
   startCaches(caches, life.signal)
     .then(() => runControllers(deps, life.signal))
     .catch((err: unknown) => log.error({ err }, 'the operator has crashed'))
@@ -73,7 +80,7 @@ function startOperator({ scenario, api, clock, log }: World): () => void {
 }
 
 /** Nothing needs stopping afterwards: every part waits on the clock, which is dropped. */
-async function startCluster({ scenario, api, clock }: World): Promise<Tenants> {
+export async function startCluster({ scenario, api, clock }: World): Promise<Tenants> {
   const client = api.client()
   const size = { control: scenario.operation === 'upgrade' ? 3 : 0, workers: scenario.workers, etcd: 0 }
   const dead = scenario.ingredients.flatMap(({ dead }) => (dead ? `worker-${dead}` : []))
@@ -124,8 +131,12 @@ async function operate({ scenario, api, clock }: World, name: string, more: obje
   }
   api.create(NODE_OPERATIONS, withNodeOperationDefaults({ metadata: ref, spec }))
   const deadline = clock.now() + (120 + scenario.workers * 20) * MINUTE_MS
+  let changedAt = clock.now()
+  api.listeners.push(({ object }) => {
+    if (['Pod', 'ManagedCluster', 'ConfigMap'].includes(object.kind)) changedAt = clock.now()
+  })
   for (;;) {
-    await clock.advance(5_000)
+    await (clock.now() - changedAt > IDLE_MS ? clock.skip(IDLE_MS) : clock.advance(5_000))
     const { phase = 'Pending', message = '', finishedAt } = api.get(NODE_OPERATIONS, ref).status ?? {}
     if (phase === 'Frozen') api.patch(NODE_OPERATIONS, ref, { spec: { cancel: true } })
     if (finishedAt && api.get(MANAGED_CLUSTERS, CLUSTER).status.operation === undefined) return { phase, message }

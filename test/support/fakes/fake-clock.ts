@@ -64,6 +64,12 @@ export class FakeClock implements Clock {
     this.#moveTo(target)
   }
 
+  /** Jumps ahead, as after a pause of the process. Due timers fire in order, but one that repeats fires only once. */
+  async skip(ms: number): Promise<void> {
+    this.#moveTo(this.#elapsed + ms)
+    await this.advance(0)
+  }
+
   /** Changes only the wall clock, as a time server or an administrator would. */
   stepWall(ms: number): void {
     this.#wall += ms

@@ -1,120 +1,104 @@
-/** A rotation world whose operator and cloud run on virtual time. Kubelets and workloads stay on real time. */
-import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
-import type { KubeClient } from '../../../src/kube/client/client.ts'
-import { systemClock } from '../../../src/kube/clock.ts'
-import { KubeError } from '../../../src/kube/errors.ts'
-import { SkippingClock } from '../fakes/skipping-clock.ts'
-import { startRotationWorld } from './rotation-world.ts'
+/** The real operator on simulated nodes, for tests that span weeks. Every part runs on one virtual clock and does no I/O, so no jump in time races with a request. */
+import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
+import { Label } from '../../../src/api/v1alpha1/labels.ts'
+import type { ManagedCluster, NodeSettings } from '../../../src/api/v1alpha1/managed-cluster.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import type { RotationPolicy } from '../../../src/api/v1alpha1/rotation-policy.ts'
+import { applyMergePatch } from '../../../src/control-plane/patch/merge-patch.ts'
+import { silentLog } from '../../../src/kube/log.ts'
+import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
+import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
+import { CLUSTER, MACHINES, MINUTE_MS, startCluster, startOperator } from '../../explore/clusters/run-scenario.ts'
+import { type App, restartOf } from '../../explore/clusters/scenario.ts'
+import { FakeClock } from '../fakes/fake-clock.ts'
 
-/** A node in progress needs real time, so virtual time advances slowly while one is. */
-const STEP_MS = { working: 200, baking: 19 * 60_000, open: 37 * 60_000, closed: 197 * 60_000 }
-const DAY_MS = 86_400_000
+const { namespace } = CLUSTER
+const STEP_MS = 10_000
+/** How far time jumps while no node is in progress. */
+const JUMP_MS = { baking: 19 * MINUTE_MS, open: 37 * MINUTE_MS, closed: 197 * MINUTE_MS }
+/** More than the cluster needs to start. */
+const LEAD_MS = 10 * MINUTE_MS
 
-/** The tests' windows and exceptions lie on weekends. Each long step reopens every watch, so the other days get one step each. */
-const closedStepMs = (now: number): number =>
-  [0, 6].includes(new Date(now).getUTCDay()) ? STEP_MS.closed : DAY_MS - (now % DAY_MS)
+const APPS: App[] = [
+  { name: 'web', kind: 'Deployment', replicas: 3, budget: { name: 'web', spec: { maxUnavailable: 1 } } },
+  { name: 'db', kind: 'StatefulSet', replicas: 3 },
+  { name: 'agent', kind: 'DaemonSet', replicas: 0 },
+]
+
+function jumpMs(api: FakeApiServer, now: number): number {
+  const { operation, policy } = api.get(MANAGED_CLUSTERS, CLUSTER).status
+  if (operation !== undefined) {
+    const { phase, message = '' } = api.get(NODE_OPERATIONS, { name: operation.name, namespace }).status ?? {}
+    if (phase === 'Frozen') throw new Error(`the operation is frozen: ${message}`)
+    return (operation.batch ?? operation.outcome) === undefined && message.includes('bake time') ? JUMP_MS.baking : 0
+  }
+  if (['Drifted', 'Operating', 'NoData'].includes(policy?.reason)) return 0
+  return policy?.nextWindow ? Math.min(JUMP_MS.closed, Date.parse(policy.nextWindow) - now) : JUMP_MS.open
+}
 
 export async function startVirtualWorld(from: string, workers: number) {
-  const clock = new SkippingClock({ stepped: true })
-  clock.skip(Date.parse(from) - clock.now())
-  const world = await startRotationWorld({ size: { control: 0, workers, etcd: 0 }, cloudClock: clock })
-  await world.patchCluster({
-    nodeGroups: [{ name: 'workers', type: 'worker' }],
-    drain: { timeout: '20m' },
-    nodeTimeout: '30m',
-  })
+  const clock = new FakeClock(Date.parse(from) - LEAD_MS)
+  const [api, staging] = [new FakeApiServer(clock), new FakeApiServer(clock)]
+  const world = { scenario: restartOf({ apps: APPS }, { workers }), api, clock, log: silentLog }
+  await startCluster(world)
+  const kill = startOperator(world, { staging })
+  await clock.advance(Date.parse(from) - clock.now())
   const cordons: number[] = []
-  const activity = { requests: 0, inFlight: 0 }
-  let onClaim: (() => void) | undefined
-
-  function observed(client: KubeClient): KubeClient {
-    let isDead = false
-    async function counted<T>(request: () => Promise<T>): Promise<T> {
-      if (isDead) throw new KubeError('Unreachable', 'the process is dead')
-      activity.requests += 1
-      activity.inFlight += 1
-      return await request().finally(() => {
-        activity.inFlight -= 1
-      })
-    }
-    return {
-      ...client,
-      get: (...args) => counted(() => client.get(...args)),
-      list: (...args) => counted(() => client.list(...args)),
-      create: (...args) => counted(() => client.create(...args)),
-      raw: (...args) => counted(() => client.raw(...args)),
-      async patch(type, ref, patch, options) {
-        const written = await counted(() => client.patch(type, ref, patch, options))
-        const body = JSON.stringify(patch.body)
-        if (body.includes('"unschedulable":true')) cordons.push(clock.now())
-        isDead ||= onClaim !== undefined && body.includes('"batch":{')
-        if (isDead) onClaim?.()
-        return written
-      },
-    }
-  }
-
-  const operator = await world.startOperator(observed, { clock })
-
-  /** Resolves when the operator has sent no request during two of the test's. A time jump would time out any request in flight. */
-  async function quiet(): Promise<ManagedCluster> {
-    for (;;) {
-      const before = activity.inFlight === 0 ? activity.requests : undefined
-      await world.cluster()
-      const cluster = await world.cluster()
-      if (activity.requests === before) return cluster
-    }
-  }
-
-  async function stepMs({ status }: ManagedCluster): Promise<number> {
-    const holder = status?.operation
-    if (holder === undefined) {
-      if (['Drifted', 'Operating', 'NoData'].includes(`${status?.policy?.reason}`)) return STEP_MS.working
-      const untilOpen = Date.parse(status?.policy?.nextWindow ?? '') - clock.now()
-      return Number.isNaN(untilOpen)
-        ? STEP_MS.open
-        : Math.max(STEP_MS.working, Math.min(closedStepMs(clock.now()), untilOpen))
-    }
-    const { message = '' } = (await world.operation(holder.name)).status ?? {}
-    return (holder.batch ?? holder.outcome) === undefined && message.includes('bake time')
-      ? STEP_MS.baking
-      : STEP_MS.working
-  }
-
-  async function advance(ms: number): Promise<void> {
-    clock.skip(ms)
-    if (ms <= STEP_MS.working) await systemClock.after(10)
-  }
+  api.listeners.push(({ object, old }) => {
+    if (object.spec?.unschedulable && !old?.spec?.unschedulable) cordons.push(clock.now())
+  })
+  const cluster = (): ManagedCluster => api.get(MANAGED_CLUSTERS, CLUSTER)
+  const machines = () => [...recordsOf(api.get(CONFIG_MAPS, MACHINES)).values()]
+  const patched = (body: object) => withManagedClusterDefaults(applyMergePatch(cluster(), body) as Stored)
+  const patchCluster = (spec: object) => api.client().replace(MANAGED_CLUSTERS, patched({ spec }) as Stored)
 
   async function runUntil(isReached: (cluster: ManagedCluster) => boolean): Promise<ManagedCluster> {
-    for (const deadline = clock.now() + 20 * 60_000; clock.now() < deadline; await advance(STEP_MS.working)) {
-      const cluster = await quiet()
-      if (isReached(cluster)) return cluster
-    }
-    throw new Error(`not within 20 virtual minutes: ${isReached}\n${JSON.stringify((await world.cluster()).status)}`)
+    for (const deadline = clock.now() + 20 * MINUTE_MS; clock.now() < deadline; await clock.advance(1_000))
+      if (isReached(cluster())) return cluster()
+    throw new Error(`not within 20 virtual minutes: ${isReached}\n${JSON.stringify(cluster().status)}`)
   }
 
-  await runUntil(({ status }) => status?.state === 'Running')
-  await world.settled()
   return {
-    ...world,
+    ...{ cluster, machines, patchCluster, runUntil },
     /** The virtual time of each cordon. */
     cordons,
-    runUntil,
+    nodes: () => api.all(NODES),
+    event: (reason: string) => api.all(EVENTS).find((one) => one.reason === reason),
+    want: (settings: NodeSettings) => patchCluster({ nodeGroups: [{ name: 'workers', type: 'worker', settings }] }),
+    /** `zone:image` of every machine, sorted. */
+    images: () =>
+      machines()
+        .map(({ zone, settings }) => `${zone}:${settings.image}`)
+        .sort(),
+    freeze(name: string, clusterName: string): void {
+      const metadata = { name, namespace, labels: { [Label.trigger]: 'freeze' } }
+      api.create(CONFIG_MAPS, { metadata, data: { clusterName } })
+    },
+    removeTrigger: (name: string) => api.delete(CONFIG_MAPS, { name, namespace }),
+    /** A jump ends all watches, so a step follows in which they reopen. */
     async runTo(instant: number): Promise<void> {
-      while (clock.now() < instant) await advance(Math.min(instant - clock.now(), await stepMs(await quiet())))
+      while (clock.now() < instant) {
+        await clock.advance(Math.min(STEP_MS, instant - clock.now()))
+        await clock.skip(Math.max(0, Math.min(jumpMs(api, clock.now()), instant - STEP_MS - clock.now())))
+      }
+    },
+    /** Puts the cluster in a fleet with a new one, `staging`, which is on target. */
+    async addToFleet(policy: RotationPolicy): Promise<void> {
+      await startCluster({ ...world, api: staging })
+      const metadata = { name: 'staging', namespace, labels: { [Label.fleet]: 'shop' } }
+      api.create(CONFIG_MAPS, { metadata, data: staging.get(CONFIG_MAPS, MACHINES).data })
+      const { spec } = patched({ spec: { policy, provider: { simulated: { configMap: metadata.name } } } })
+      api.create(MANAGED_CLUSTERS, { metadata, spec })
+      api.patch(MANAGED_CLUSTERS, CLUSTER, { metadata: { labels: metadata.labels } })
     },
     /** The operator dies right after it claims a batch, and another starts `outageMs` later. */
     async crashAfterNextClaim(outageMs: number): Promise<void> {
-      let hasDied = false
-      onClaim = () => {
-        hasDied = true
-      }
-      await runUntil(() => hasDied)
-      onClaim = undefined
-      await operator.stop()
-      clock.skip(outageMs)
-      await world.startOperator(observed, { clock })
+      api.listeners.push(({ object }) => object.status?.operation?.batch && kill())
+      await runUntil(({ status }) => status?.operation?.batch !== undefined)
+      await clock.skip(outageMs)
+      startOperator(world)
     },
   }
 }
