@@ -45,9 +45,14 @@ function receivedBy({ url, body }: FastifyRequest): URLSearchParams {
 
 async function execute(services: ClusterServices, request: FastifyRequest, received: URLSearchParams): Promise<object> {
   const principal = await services.sessions.requireSigned(request, received)
-  const command = COMMANDS.get(parameter(received, 'command') ?? '')
-  if (command === undefined)
-    throw new ApiError('unauthorized', { detail: `command: must be one of ${[...COMMANDS.keys()].join(', ')}` })
+  const name = parameter(received, 'command') ?? ''
+  const command = COMMANDS.get(name)
+  if (command === undefined) {
+    const hint = name.includes('Configuration')
+      ? '; set timeouts in the ManagedCluster, as nodeTimeout and drain.timeout'
+      : ''
+    throw new ApiError('unauthorized', { detail: `command: must be one of ${[...COMMANDS.keys()].join(', ')}${hint}` })
+  }
   return await command.run({ services, request, principal, params: new CommandParameters(received, command.params) })
 }
 

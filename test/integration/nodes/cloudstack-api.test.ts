@@ -123,6 +123,10 @@ test.each([
   expect((await nodes.cluster()).metadata.generation).toBe(1)
 })
 
+test('the refusal of updateConfiguration says where the timeouts are', async () => {
+  expect((await call('updateConfiguration')).errortext).toContain('nodeTimeout and drain.timeout')
+})
+
 test('lists are filtered and paged; an empty one is an empty object; XML is the default', async () => {
   expect(await call('listKubernetesClusters&keyword=EM&state=running&page=1&pagesize=1')).toMatchObject({
     count: 1,
@@ -160,5 +164,8 @@ test('a rollout is a job that names its cluster, excludes other changes and can 
   expect(await jobEnded(await call(`${UPDATE}&cancelrollout=true`))).toMatchObject({ jobstatus: 1 })
   const jobresult = { errortext: expect.stringContaining('Cancelled') }
   expect(await jobEnded(job)).toMatchObject({ jobstatus: 2, jobresultcode: 530, jobresult })
+  await expect
+    .poll(() => call('listKubernetesClusters'))
+    .toMatchObject({ kubernetescluster: [{ lasterror: expect.stringContaining('cancelled') }] })
   expect(JSON.stringify(http.logs)).not.toMatch(/KEY-|SECRET-|signature[="]/)
 })
