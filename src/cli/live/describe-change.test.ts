@@ -46,6 +46,10 @@ describe('the log of an operation', () => {
     ])
   })
 
+  test('leaves the cause of a failed node to the result', () => {
+    expect(createChangeLog().push(operation(0, [node('a', 'Failed', 'a long cause')]), 0)).toContain('a: Failed')
+  })
+
   test('repeats what a node waits for when it changes, but not on every attempt', () => {
     const log = createChangeLog()
     const push = (waitingFor: string, at: number) => log.push(operation(0, [node('a', 'Draining', waitingFor)]), at)

@@ -21,7 +21,7 @@ export async function checkNodes({ output, signal }: CommandContext, kubeconfig:
       const isRefused = isKubeError(cause, 'Unauthorized', 'Forbidden')
       throw new UserError(`cannot read the cluster at ${client.server}`, {
         why: cause.message,
-        fix: isRefused
+        fix: isKubeError(cause, 'Forbidden')
           ? 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
           : 'check the kubeconfig with `kubectl get nodes`',
         exitCode: isRefused ? EXIT.auth : EXIT.unavailable,
@@ -30,14 +30,16 @@ export async function checkNodes({ output, signal }: CommandContext, kubeconfig:
     })
     .finally(client.close)
   await output.result(check, () => print(output, check))
-  const { workers, blocked, gaps, jobs, unreadable } = check
+  const { workers, blocked, warnings, gaps, jobs, unreadable } = check
   if (blocked.length > 0) return EXIT.faulty
-  return gaps.length + jobs.length + unreadable.length > 0 || workers.length === 0 ? EXIT.doubtful : EXIT.ok
+  return [warnings, gaps, jobs, unreadable].some(({ length }) => length > 0) || workers.length === 0
+    ? EXIT.doubtful
+    : EXIT.ok
 }
 
 function print(
   output: CommandContext['output'],
-  { workers, blocked, warnings, gaps, jobs, notChecked }: ClusterCheck,
+  { workers, blocked, warnings, gaps, jobs, unreadable, notChecked }: ClusterCheck,
 ): void {
   const counts = [
     `${new Set(blocked.map(({ node }) => node)).size} blocked`,
@@ -45,6 +47,8 @@ function print(
     `${plural(jobs.length, 'job')} ended`,
   ]
   output.line(`Restarting ${plural(workers.length, 'worker')}, one at a time: ${counts.join(', ')}.`)
+  if (unreadable.length > 0)
+    output.line(`There may be more, because these could not be listed: ${unreadable.join(', ')}.`)
   output.section(
     ['BLOCKED', 'WHY'],
     blocked.map(({ node, message }) => [node, message]),

@@ -3,7 +3,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { ProviderObstacle } from '../nodes/provider-facts.ts'
-import { error, ok, orOk, type Verdict, warning } from './finding.ts'
+import { error, orOk, type Verdict, warning } from './finding.ts'
 import { NO_STATUS } from './pools.ts'
 
 export function judgeCluster({ metadata: { name }, status }: ManagedCluster): Verdict[] {
@@ -12,8 +12,18 @@ export function judgeCluster({ metadata: { name }, status }: ManagedCluster): Ve
   const message = `${status?.state}: ${ready.message}`
   if (ready.reason === NodeReason.NoData || ready.reason === NodeReason.Unsupported)
     return [error(message, `correct spec.connection or spec.provider, or the Secrets that they name`)]
-  if (findCondition(status?.conditions, ConditionType.Stalled) === undefined) return [ok(message)]
-  return [warning(message, `repair the cluster; \`kobe cluster show ${name}\` has the details`)]
+  const problems = [
+    ...(findCondition(status?.conditions, ConditionType.Stalled) ? [message] : []),
+    ...(status?.damage ?? []).map((one) => `${one.name} has not recovered from an operation, and holds the next one`),
+    ...(status?.owedHooks ?? []).map(
+      (one) => `${one.name} holds the next operation until these hooks succeed: ${one.hooks.join(', ')}`,
+    ),
+  ]
+  const fix = `repair the cluster; \`kobe cluster show ${name}\` has the details`
+  return orOk(
+    problems.map((problem) => warning(problem, fix)),
+    message,
+  )
 }
 
 /** An obstacle is repeated for each group or machine that it concerns. */

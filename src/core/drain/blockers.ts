@@ -4,7 +4,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../some-of.ts'
-import { budgetName, budgetsOf } from './budgets.ts'
+import { budgetFailure, budgetName, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { Answer, BlockCause, Blocker, DrainObserved } from './model.ts'
@@ -68,7 +68,9 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
     budgets: [...new Set(covering.map(budgetName))].toSorted(),
     attempts: Math.max(0, ...memories.map(({ attempts }) => attempts)),
     lastAnswer,
-    advice: cause === 'BudgetExhausted' && pods.some(isReportedUnready) ? UNREADY_ADVICE : undefined,
+    advice:
+      covering.map(budgetFailure).find(Boolean) ??
+      (cause === 'BudgetExhausted' && pods.some(isReportedUnready) ? UNREADY_ADVICE : undefined),
   })
 }
 

@@ -26,6 +26,12 @@ export function budgetName({ metadata }: DisruptionBudget): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`
 }
 
+/** Why Kubernetes cannot compute the budget, which then allows no eviction. The usual cause is an owner without a scale subresource. */
+export function budgetFailure({ status }: DisruptionBudget): string | undefined {
+  const failure = status?.conditions?.find(({ reason }) => reason === 'SyncFailed')
+  return failure && `the budget cannot be computed (${failure.message}): give it a whole number as minAvailable`
+}
+
 /**
  * `open`: allows an eviction now. `closed`: will once more pods are healthy. `never`: requires all of its pods. `unknown`: its
  * status is not current.

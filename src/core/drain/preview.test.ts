@@ -56,6 +56,38 @@ test.each([
   ])
 })
 
+test.each([
+  [
+    'waits for that operator',
+    { expectedPods: 1, desiredHealthy: 1 },
+    false,
+    'waits for the operator of Cluster default/pg',
+  ],
+  [
+    'blocks if it cannot be computed',
+    {
+      observedGeneration: 0,
+      conditions: [
+        {
+          type: 'DisruptionAllowed',
+          status: 'False',
+          reason: 'SyncFailed',
+          message: 'no scale',
+          lastTransitionTime: '',
+        },
+      ],
+    },
+    true,
+    'cannot be computed (no scale)',
+  ],
+])("a closed budget over an operator's pod %s", (_, status, blocks, words) => {
+  const pod = podOf('managed', 'a', 'a')
+  const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Cluster', name: 'pg', uid: 'pg', controller: true }]
+  const pods = [{ ...pod, metadata: { ...pod.metadata, ownerReferences } }]
+  const [found] = preview({ pods, budgets: [budget('b', { disruptionsAllowed: 0, ...status })] })
+  expect(found?.findings).toMatchObject([{ blocks, message: expect.stringContaining(words) }])
+})
+
 test('a budget that allows it is no finding, nor one that was not looked at yet', () => {
   const pods = [podOf('managed', 'a', 'a')]
   expect(preview({ pods, budgets: [budget('b', { disruptionsAllowed: 1 })] })[0]?.findings).toEqual([])

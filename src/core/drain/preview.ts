@@ -9,7 +9,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
 import { UNREADY_ADVICE } from './blockers.ts'
-import { budgetName, budgetState, budgetsOf } from './budgets.ts'
+import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
@@ -86,7 +86,14 @@ export function previewDrain(input: PreviewInput, now: number): readonly NodePre
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')
   const closed = input.budgets.filter((budget) => budgetState(budget) === 'closed')
   const covered = Map.groupBy(closed.length === 0 ? [] : input.pods, (pod) => budgetsOf(pod, closed)[0])
-  const cluster = { ...input, now, stuck: new Set(closed.filter((one) => isStuck(one, covered.get(one) ?? [], now))) }
+  const isUnready = (pod: TrimmedPod): boolean => !hasReadyCondition(pod) && !isFinished(pod)
+  const unready = new Map(closed.map((one) => [one, (covered.get(one) ?? []).filter(isUnready).map(podName)]))
+  const cluster = {
+    ...input,
+    now,
+    unready,
+    stuck: new Set(closed.filter((one) => isStuck(one, covered.get(one) ?? [], now))),
+  }
   return input.nodes.map((node) => previewNode(cluster, node, byNode.get(node) ?? []))
 }
 
@@ -111,6 +118,8 @@ function isChanging(pod: TrimmedPod, now: number): boolean {
 /** What all nodes share. */
 interface PreviewContext extends PreviewInput {
   readonly now: number
+  /** The names of the pods that keep each closed budget closed. */
+  readonly unready: ReadonlyMap<DisruptionBudget, readonly string[]>
   /** Closed budgets that nothing is about to open. */
   readonly stuck: ReadonlySet<DisruptionBudget>
 }
@@ -162,7 +171,7 @@ function budgetFinding(pod: TrimmedPod, [budget, ...more]: readonly DisruptionBu
   if (more.length > 0) return 'SeveralBudgets'
   if (!hasReadyCondition(pod) && allowsUnready(budget)) return undefined
   const state = budgetState(budget)
-  if (state === 'never') return 'ZeroBudget'
+  if (state === 'never' || budgetFailure(budget)) return 'ZeroBudget'
   return state === 'closed' ? 'ClosedBudget' : undefined
 }
 
@@ -197,14 +206,18 @@ function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): 
   const [budget] = isOfBudget(kind) ? budgetsOf(pod, input.budgets) : []
   if (budget === undefined) return WHY[kind]
   if (isMemberBudget(budget)) return describeMemberBudget(budget, input.leases ?? [])
+  const failure = budgetFailure(budget)
+  if (failure !== undefined) return failure
   if (hasOperator(pod))
     return `allows no eviction now: the drain waits for the operator of ${ownerName(pod)} to move the pod or to lift the budget`
-  if (hasReadyCondition(pod)) return input.stuck.has(budget) ? `${WHY[kind]}, so repair the others` : WHY[kind]
-  return `allows no eviction now: ${UNREADY_ADVICE}`
+  if (!hasReadyCondition(pod)) return `allows no eviction now: ${UNREADY_ADVICE}`
+  const unready = input.unready.get(budget) ?? []
+  return unready.length === 0 ? WHY[kind] : `${WHY[kind]}, so repair ${someOf(unready)}`
 }
 
 function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, { policy, budgets, stuck }: PreviewContext): boolean {
-  if (policy.onTimeout === 'Force' || (kind === 'ZeroBudget' && hasOperator(pod))) return false
+  if (policy.onTimeout === 'Force') return false
+  if (kind === 'ZeroBudget' && hasOperator(pod)) return budgetsOf(pod, budgets).some(budgetFailure)
   if (kind === 'ClosedBudget') return budgetsOf(pod, budgets).some((budget) => stuck.has(budget))
   return ALWAYS_BLOCKS.has(kind) || (kind === 'EmptyDir' && !policy.deleteEmptyDirData)
 }

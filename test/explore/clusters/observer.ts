@@ -2,7 +2,7 @@
  * Watches the API and judges what the operator does. It imports nothing of the planner and never reads what an operation stores.
  *
  *   Harm           a service lost more than the rules allow
- *   Untruth        Succeeded while something is short through Kobe, or a gap that the result does not name
+ *   Untruth        Succeeded while something is short through Kobe, or a gap that the result or the check does not name
  *   Needless stop  a node was left undone although nothing blocked it
  */
 import { NODES } from '../../../src/api/builtin/node.ts'
@@ -86,6 +86,7 @@ export class Observer {
   #harmOfEviction(app: App): string | undefined {
     const [ready, owed, wanted] = [this.#ready(app), this.#owed(app), this.#wanted(app)]
     if (app.isWebhook && ready === 1) return 'leaves no webhook to admit its successor'
+    if (app.quota === 'overdrawn') return 'takes a last pod that cannot be recreated'
     if (app.isPinned) return undefined
     if (ready === 1 && owed > 0) return 'takes the last Ready pod'
     const peers = this.#apps.filter(({ name, service = name }) => service === (app.service ?? app.name))
@@ -131,6 +132,18 @@ export class Observer {
     const node = metadata.annotations['kobe.kunobi.ninja/node']
     if (status?.failed) this.#failedHooks.add(node)
     if (status?.succeeded) this.#failedHooks.delete(node)
+  }
+
+  /** Compares what `kobe node check` found with the restart that followed it. Call it before `ended`. */
+  foresaw({ gaps, jobs, blocked, warnings }: Stored, { phase, message }: { phase: string; message: string }): void {
+    const isForeseeable = ({ trouble, later, flaps, blocks }: App): boolean =>
+      !trouble && !later && (!flaps || !!blocks)
+    if (!this.#apps.every(isForeseeable) || this.#failedHooks.size > 0) return
+    for (const { name } of this.#interrupted)
+      if (!JSON.stringify([gaps, jobs]).includes(`default/${name}"`))
+        this.#report('Untruth', `${name}: the check did not name its interruption`)
+    if (phase !== 'Succeeded' && blocked.length + warnings.length === 0)
+      this.#report('Untruth', `the check did not foresee: ${message}`)
   }
 
   /** Judges an operation that has ended or frozen. `undone` are the nodes that it should have changed and has not. */

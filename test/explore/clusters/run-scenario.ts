@@ -4,6 +4,8 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { demoMachines, demoNodes } from '../../../src/cli/up/demo-nodes.ts'
+import { checkWorkers } from '../../../src/controllers/cluster/check-cluster.ts'
+import type { ClusterCheck } from '../../../src/core/nodes/preview/cluster-check.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { type Log, silentLog } from '../../../src/kube/log.ts'
 import { createCaches, startCaches } from '../../../src/operator/caches.ts'
@@ -177,10 +179,12 @@ async function startWorld(world: World) {
   let attempts = 0
   return {
     ...{ api, clock, tenants, verdicts: observer.verdicts },
+    check: () => checkWorkers(api.client(), clock),
     /** Runs the scenario's operation to its end, and has it judged. */
-    async operate(spec: object = {}) {
+    async operate(spec: object = {}, check?: ClusterCheck) {
       const result = await operate(world, `attempt-${++attempts}`, spec)
       const undone = undoneNodes(world, before)
+      if (check) observer.foresaw(check, result)
       observer.ended(result, undone)
       return { ...result, undone }
     },
@@ -219,10 +223,11 @@ export async function inWorld<T>(
 
 export function runScenario(scenario: Scenario, trace?: Trace): Promise<Verdict[]> {
   const { repeats, mends } = scenario
-  const run = async ({ operate, tenants, verdicts }: MessyWorld): Promise<Verdict[]> => {
+  const run = async ({ check, operate, tenants, verdicts }: MessyWorld): Promise<Verdict[]> => {
     for (let repeat = 0; repeat <= repeats && verdicts.length === 0; repeat++) {
       if (repeat > 0 && repeat === repeats && mends) tenants.mend()
-      if ((await operate()).phase === 'Succeeded') break
+      const isChecked = repeat === 0 && scenario.operation === 'restart'
+      if ((await operate({}, isChecked ? await check() : undefined)).phase === 'Succeeded') break
     }
     return verdicts
   }

@@ -22,6 +22,8 @@ export interface App {
   readonly isWebhook?: true
   /** Its successors are refused, or never become Ready, until somebody mends it. That may stop an operation. */
   readonly trouble?: 'quota' | 'unready'
+  /** A quota leaves it one pod from the start. A full quota admits the successor of that pod, and an overdrawn one does not. */
+  readonly quota?: 'full' | 'overdrawn'
   /** Its pods fit only one node, so it may have a gap. */
   readonly isPinned?: true
   /** Its pods fail by themselves. Nothing is owed to it, and it must hold nothing. */
@@ -80,7 +82,7 @@ function diceOf(seed: number) {
 type Recipe = (name: string, dice: ReturnType<typeof diceOf>) => Omit<Ingredient, 'name'>
 
 const PARALLEL = { kind: 'StatefulSet', spec: { podManagementPolicy: 'Parallel' } } as const
-const onePerNode = (app: string) => ({
+export const onePerNode = (app: string) => ({
   affinity: {
     podAntiAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: [
@@ -142,7 +144,15 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   flapping: (name, { app }) => ({
     apps: [app(name, { ...PARALLEL, replicas: 1, script: { 'crash-after': '60s' }, flaps: true })],
   }),
-  trouble: (name, { app, pick }) => ({ apps: [app(name, { replicas: 3, trouble: pick('quota', 'unready') })] }),
+  trouble: (name, { app, pick }) => {
+    const trouble = pick<Partial<App>>(
+      { trouble: 'quota' },
+      { kind: 'Deployment', quota: 'full' },
+      { kind: 'Deployment', quota: 'overdrawn', blocks: 'all' },
+      { trouble: 'unready' },
+    )
+    return { apps: [app(name, { replicas: 3, ...trouble })] }
+  },
   typo: (name, { app, pick }) => {
     const spec = { strategy: { type: 'Recreate' } }
     return {

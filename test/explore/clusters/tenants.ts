@@ -111,6 +111,7 @@ export class Tenants {
     const script = (key: string, value: string): void => {
       pod.metadata.annotations = { ...pod.metadata.annotations, [`${SIM}/${key}`]: value }
     }
+    this.#checkQuota(app)
     if (app?.brokenPod === pod.metadata.name) script('never-ready', 'true')
     if (this.#phase === 'setup') {
       if (app?.on !== undefined) pod.spec.nodeName = `worker-${app.on}`
@@ -122,6 +123,14 @@ export class Tenants {
     if (app?.trouble === 'unready') script('never-ready', 'true')
     if (app === undefined && this.#scenario.ingredients.some(({ hook }) => hook === 'fails'))
       if (pod.metadata.name.includes('hook')) script('exit-code', '1')
+  }
+
+  #checkQuota(app: App | undefined): void {
+    if (app?.quota === undefined) return
+    const used = this.#api.all(PODS).filter(({ metadata }) => metadata.labels?.app === app.name).length
+    const limit = app.quota === 'full' || (this.#phase === 'setup' && used === 0) ? 1 : 0
+    const message = `exceeded quota: team, requested: pods=1, used: pods=${used}, limited: pods=${limit}`
+    if (used >= limit) throw new KubeError('Forbidden', message, { status: 403 })
   }
 
   #callWebhooks(): void {

@@ -5,10 +5,11 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { judgeCluster } from '../../../src/core/doctor/clusters.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import type { Stored } from '../../explore/clusters/api-server.ts'
 import { CLUSTER, inWorld, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
-import { type App, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
+import { type App, onePerNode, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
 import { DATABASES } from '../../explore/clusters/tenants.ts'
 
 const web = (app: Partial<App>): App => ({ name: 'web', kind: 'Deployment', replicas: 3, on: 1, ...app })
@@ -34,6 +35,13 @@ test.for<[string, App[], RegExp]>([
     'a typo after the recovery',
     [web({ later: 'typo', spec: { strategy: { type: 'Recreate' } } })],
     /restarted. Not waited for: .*new revision/,
+  ],
+  ['more replicas than there is room for', [web({ replicas: 1, later: 'grow', pod: onePerNode('web') })], /^5 nodes/],
+  ['a quota that is full', [web({ quota: 'full' })], /Without a Ready pod/],
+  [
+    'a step of a workflow',
+    [web({ kind: 'Custom', replicas: 1, flaps: true, script: { 'run-for': '5h' }, pod: { restartPolicy: 'Never' } })],
+    /Ended while running: Database default\/web/,
   ],
   [
     'a pod that fails every minute',
@@ -68,6 +76,7 @@ test.for<[string, Partial<App>, string]>([
     { replicas: 1, isWebhook: true },
     'is the last pod of the webhook web.example.com',
   ],
+  ['a last pod that would not be recreated', { quota: 'overdrawn' }, 'whose new pods are refused: exceeded quota'],
   [
     'crashing pods under a budget',
     {
@@ -107,6 +116,18 @@ test.for([
     expect(statusOf(world).damage).toMatchObject([{ ready: 2 }])
   }),
 )
+
+test('a cancellation names the workload that it leaves short, and so does the doctor', () =>
+  impatiently(restartOf({ apps: [web({ trouble: 'unready' })] }), async ({ api, clock, operate }) => {
+    clock.setTimer(20_000, () =>
+      api.patch(NODE_OPERATIONS, api.all(NODE_OPERATIONS)[0].metadata, { spec: { cancel: true } }),
+    )
+    expect(await operate()).toMatchObject({
+      phase: 'Cancelled',
+      message: expect.stringMatching(/Not recovered yet.*default\/web/),
+    })
+    expect(JSON.stringify(judgeCluster(api.get(MANAGED_CLUSTERS, CLUSTER)))).toContain('default/web has not recovered')
+  }))
 
 test('a recovery clears the damage without an operation', () =>
   impatiently(restartOf({ apps: [web({ trouble: 'unready' })] }), async (world) => {

@@ -6,8 +6,8 @@ export const checkNodesCommand = defineCommand({
   details: [
     'Says what restarting every worker would do at default settings: which nodes are blocked, which workloads get a gap,',
     'which Jobs end, and the change that mends each. Needs no running Kobe and no registration. It only lists objects: it',
-    'reads no Secret and tries no eviction. Exits with 13 if a node is blocked, and with 14 for a gap, an ended Job, a kind',
-    'that it may not list, or a cluster without workers.',
+    'reads no Secret and tries no eviction. Exits with 13 if a node is blocked, and with 14 for a gap, an ended Job, a drain',
+    'that may wait, a kind that it may not list, or a cluster without workers.',
   ].join('\n'),
   examples: [
     ['kobe node check --kubeconfig prod.yaml', 'check the cluster of the current context'],

@@ -5,6 +5,7 @@
  *   a workload under a budget           its last pod
  *   a StatefulSet                       all but one                                           the majority of three or more
  *   any other workload                  all but what a rolling update takes
+ *   a workload whose pods are refused                                                         its last pod
  *   a Service over several workloads    its last endpoint
  *   the Service of a webhook                                                                  the pod that must admit its own successor
  */
@@ -30,6 +31,7 @@ import {
   creationRefusal,
   findWorkload,
   isReadyPod,
+  lastingRefusal,
   leavingNodes,
   nameWithKind,
   nodeNameOf,
@@ -80,7 +82,7 @@ export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
       ...{ name: workload.name, ready, available, owed },
       awaited: owed > 0 ? workload : undefined,
       mustStay: workload.wanted < 2 ? 0 : mustStayOf(facts, workload, available + owed),
-      floor: majorityFloor(facts, workload, available + owed),
+      floor: majorityFloor(facts, workload, available + owed) ?? refusalFloor(facts, workload),
     }
   })
 
@@ -122,6 +124,12 @@ function majorityFloor(facts: RunFacts, workload: Workload, whole: number): PodS
   if (whole + waiting < majority) return undefined
   const why = `keeps the majority of ${workload.name}: repair its other members, or give it a PodDisruptionBudget`
   return { count: majority - waiting, why }
+}
+
+function refusalFloor(facts: RunFacts, workload: Workload): PodSet['floor'] {
+  const refusal = overridesOf(facts.observed).allowPendingPods ? undefined : lastingRefusal(facts, workload)
+  if (refusal === undefined) return undefined
+  return { count: 1, why: `is the last Ready pod of ${workload.name}, whose new pods are refused: ${refusal}` }
 }
 
 /** The workloads behind a Service, including those that are waiting for their only pod to be recreated. */

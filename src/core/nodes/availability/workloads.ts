@@ -5,6 +5,7 @@ import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { labelsMatch } from '../../../api/label-selector.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
+import { quantityOf } from '../../../api/quantity.ts'
 import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource.ts'
 import type { WorkloadRecord } from '../../../api/v1alpha1/availability-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -185,6 +186,19 @@ export function creationRefusal({ observed }: RunFacts, { uid, object }: Workloa
   const failure = object?.status?.conditions?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
   const event = observed.scheduling?.failedCreations?.findLast(({ involvedObject }) => involvedObject.uid === uid)
   return (failure ?? event)?.message
+}
+
+/** Why an evicted pod of the workload would not be recreated, if its pods are being refused already. */
+export function lastingRefusal(facts: RunFacts, workload: Workload): string | undefined {
+  const refusal = workload.pods.filter(isLive).length < workload.wanted ? creationRefusal(facts, workload) : undefined
+  return refusal === undefined || isQuotaJustFull(refusal) ? undefined : refusal
+}
+
+/** An eviction frees what the successor needs, unless more is used than the quota allows. Only the message has the numbers. */
+function isQuotaJustFull(refusal: string): boolean {
+  const [, ...lists] = /exceeded quota: .* used: (\S+), limited: (\S+)/.exec(refusal) ?? []
+  const [used, limited] = lists.map((list) => list.split(',').map((entry) => quantityOf(entry.split('=')[1])))
+  return used?.every((amount, index) => amount <= (limited?.[index] ?? 0)) === true
 }
 
 /** The nodes of the batch that are still to be drained. A node that is down runs no pods. */

@@ -2,17 +2,25 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
-import { budgetName, budgetState } from '../../drain/budgets.ts'
+import { budgetFailure, budgetName, budgetState } from '../../drain/budgets.ts'
 import { belongsToNode, hasEmptyDir, podName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { isDamaged } from '../availability/damage.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
-import { isUnready } from '../availability/pod-health.ts'
+import { isUnready, lacksNode } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
 import { gatekeepers, podsByService } from '../availability/services.ts'
 import { startsFirst } from '../availability/start-first.ts'
-import { allWorkloads, budgetsCovering, isReadyPod, nodeNameOf, podsByController } from '../availability/workloads.ts'
+import {
+  allWorkloads,
+  budgetsCovering,
+  isLive,
+  isReadyPod,
+  lastingRefusal,
+  nodeNameOf,
+  podsByController,
+} from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
@@ -26,6 +34,8 @@ interface Findings {
   drains?: readonly Finding[]
   /** Nodes that run a broken member of a StatefulSet with a majority to keep. */
   mending?: ReadonlySet<string>
+  /** Nodes that run a pod which would not be recreated. */
+  refused?: ReadonlySet<string>
   readonly withoutRoom: Set<string>
 }
 
@@ -53,7 +63,7 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
   const isSuspect = (pod: TrimmedPod): boolean => {
     const covering = budgetsCovering(facts, pod)
     const losesData = !policy.deleteEmptyDirData && hasEmptyDir(pod)
-    const isClosed = covering.some((one) => ['never', 'closed'].includes(budgetState(one)))
+    const isClosed = covering.some((one) => budgetFailure(one) ?? ['never', 'closed'].includes(budgetState(one)))
     return !belongsToNode(pod) && (losesData || covering.length > 1 || isClosed)
   }
   const pods = [...podsByController(all)].flatMap(([uid, own]) => (!uid || own.slice(0, 1).some(isSuspect) ? own : []))
@@ -62,7 +72,11 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
   const previews = previewDrain({ ...input, startsFirst: (pod) => startsFirst(facts, pod) }, facts.now)
   // The status of a budget lags behind a pod that has just become Ready.
   const isShort = (name: string): boolean =>
-    pods.some((pod) => isUnready(pod, facts.now) && budgetsCovering(facts, pod).some((one) => budgetName(one) === name))
+    pods.some(
+      (pod) =>
+        (lacksNode(pod) || isUnready(pod, facts.now)) &&
+        budgetsCovering(facts, pod).some((one) => budgetName(one) === name),
+    )
   const mayBlock = ({ kind, budgets: names }: Finding): boolean =>
     kind === 'ZeroBudget' || (kind === 'ClosedBudget' && names.some(isShort))
   return previews.flatMap(({ findings }) => findings.filter((one) => one.blocks || mayBlock(one)))
@@ -74,7 +88,7 @@ export function heldFindings(facts: RunFacts): Finding[] {
   if (scheduling === undefined || isForced(facts)) return []
   const sets = allWorkloads(facts).filter(
     ({ kind, pods, wanted }) =>
-      kind === 'StatefulSet' && (pods.length < wanted || pods.some((pod) => !isReadyPod(facts, pod))),
+      pods.filter(isLive).length < wanted || (kind === 'StatefulSet' && pods.some((pod) => !isReadyPod(facts, pod))),
   )
   const webhooks = (scheduling.services ?? [])
     .filter(({ metadata }) => gatekeepers(scheduling).has(`${metadata.namespace}/${metadata.name}`))
@@ -102,6 +116,15 @@ function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   return findings.mending
 }
 
+function refusedNodes(facts: RunFacts): ReadonlySet<string> | undefined {
+  const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
+  if (findings === undefined) return undefined
+  findings.refused ??= new Set(
+    allWorkloads(facts).flatMap((workload) => (lastingRefusal(facts, workload) ? workload.pods.map(nodeNameOf) : [])),
+  )
+  return findings.refused
+}
+
 /** Nodes go in this order. */
 const Turn = { Damaged: 0, Mending: 1, Free: 2, Doubtful: 3, Undrainable: 4, Failed: 5, WithoutRoom: 6 } as const
 
@@ -118,7 +141,7 @@ const turnsByFindings = memoize(
 /** Returns the turn of each node: lower numbers go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
-  const [turns, mending] = [turnsByFindings(drainFindings(facts)), mendingNodes(facts)]
+  const [turns, mending, refused] = [turnsByFindings(drainFindings(facts)), mendingNodes(facts), refusedNodes(facts)]
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
   return (member) => {
@@ -126,6 +149,7 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
     if (withoutRoom?.has(name)) return Turn.WithoutRoom
     if (cluster.status?.damage && isDamaged(facts, member)) return Turn.Damaged
     if (failed.has(name)) return Turn.Failed
+    if (refused?.has(name)) return Turn.Undrainable
     return turns.get(name) ?? (mending?.has(name) ? Turn.Mending : Turn.Free)
   }
 }

@@ -31,10 +31,11 @@ export function workloadOf(
   }
 }
 
-/** Whether evicting the pod loses its work. */
+/** Whether evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
 export function isRunningJob(pod: TrimmedPod): boolean {
   const { labels = {} } = pod.metadata
   const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined
   const { kind = 'Job' } = controllerOf(pod) ?? {}
-  return kind === 'Job' && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
+  const runsOnce = kind === 'Job' || (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
+  return runsOnce && !isFinished(pod) && !isDeleting(pod) && !isMirror(pod) && !isOurs
 }

@@ -1,5 +1,6 @@
 /** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
 
+import { controllerOf } from '../../../api/resource.ts'
 import { ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
@@ -54,7 +55,10 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     ...batches.flatMap(withoutRoom),
     ...work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message: `it is left out: ${message}` })),
   ]
-  const { gaps, jobs, pods } = foresee(facts, batches)
+  const { gaps, jobs, pods, others } = foresee(facts, batches)
+  // A pod without a controller blocks its node, so it is not ended.
+  const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
+  const unjudged = others.map(ownerName).filter((name) => !jobs.includes(name))
   const refused = unrecoverable(facts, pods).flatMap(({ workload, cause, pods: own }) =>
     [...new Set(own.map(nodeNameOf))].map((node) => ({
       node,
@@ -76,9 +80,9 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     blocked: [...stops, ...refused],
     warnings: findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
     gaps: gaps.map((gap) => ({ ...gap, services: servicesOfWorkload(gap.workload) })),
-    jobs: jobs.map((job) => ({ job, fix: JOB_FIX })),
+    jobs: jobs.filter((job) => !bare.has(job)).map((job) => ({ job, fix: JOB_FIX })),
     unreadable: scheduling.unreadable.map(({ resource }) => resource),
-    notChecked: notChecked(scheduling, batches),
+    notChecked: notChecked(scheduling, batches, unjudged),
   }
 }
 
@@ -108,7 +112,11 @@ const withoutRoom = ({ members, waitsFor }: PredictedBatch): NodeFinding[] =>
     .filter(({ reason }) => reason === 'NoRoom')
     .flatMap((problem) => members.map(({ name }) => ({ node: name, ...problem })))
 
-function notChecked(scheduling: SchedulingFacts, batches: readonly PredictedBatch[]): string[] {
+function notChecked(
+  scheduling: SchedulingFacts,
+  batches: readonly PredictedBatch[],
+  owners: readonly string[],
+): string[] {
   const webhooks = allWebhooks(scheduling)
   const unknown = batches.flatMap(({ placements }) => placements).filter(({ verdict }) => verdict === 'Unknown')
   const about = (what: string, names: readonly string[]): string[] =>
@@ -120,6 +128,10 @@ function notChecked(scheduling: SchedulingFacts, batches: readonly PredictedBatc
     ...about(
       'whether these webhooks have to admit their own pods, because they have match conditions',
       webhooks.filter((one) => one.matchConditions?.length && intercepts(one, 'pods')).map(({ name }) => name),
+    ),
+    ...about(
+      'whether these get a gap, because no Service selects their pods and Kobe cannot read how many they want',
+      owners,
     ),
     ...about(
       'whether these pods fit on another node',

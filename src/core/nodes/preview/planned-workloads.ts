@@ -19,10 +19,9 @@ import type { Workload } from '../availability/workloads.ts'
 import {
   allWorkloads,
   budgetsCovering,
-  creationRefusal,
   findWorkload,
-  isLive,
   isReadyPod,
+  lastingRefusal,
   nameWithKind,
   podsByController,
   podsOn,
@@ -71,18 +70,17 @@ export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
     pods,
     gaps: [...new Map(gaps.map((gap) => [JSON.stringify(gap), gap])).values()],
     jobs: [...new Set(pods.filter((pod) => isRunningJob(pod) && !isLong(pod)).map(ownerName))],
+    /** Evicted pods whose successors do not have to become Ready. */
+    others: pods.filter((pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !workloadOfPod(facts, pod)),
     starts: [...new Map(forecasts.flatMap(({ start }) => (start ? [[start.message, start]] : []))).values()],
   }
 }
 
 export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {
   if (batches.every(({ members }) => members.length === 0)) return []
-  const { pods, gaps, jobs, starts } = foresee(facts, batches)
+  const { pods, gaps, jobs, starts, others } = foresee(facts, batches)
   const without = (what: ForeseenGap['loses']): string[] =>
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
-  const others = pods.filter(
-    (pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !workloadOfPod(facts, pod),
-  )
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
   const { Interruption, DrainPreview } = NodeReason
   return [
@@ -196,8 +194,8 @@ export function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]) {
     if (workload === undefined) return []
     if (irreplaceableMembers(facts, workload).some((pod) => pods.includes(pod)))
       return { workload: workload.name, cause: 'an earlier member is not Ready', pods: [] }
-    const cause = workload.pods.filter(isLive).length < workload.wanted && creationRefusal(facts, workload)
-    return cause ? { workload: workload.name, cause, pods } : []
+    const cause = lastingRefusal(facts, workload)
+    return cause ? { workload: workload.name, cause, pods: pods.filter((pod) => !whyHeld(facts, pod)) } : []
   })
 }
 

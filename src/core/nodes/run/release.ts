@@ -119,6 +119,7 @@ function remainingFailure(facts: RunFacts): string[] {
 
 function finalMessage(facts: RunFacts, outcome: Outcome): string {
   const restartId = restartIdOf(facts)
+  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
   const isResumable =
     restartId !== undefined &&
     !isAutomatic(facts.observed.operation) &&
@@ -129,6 +130,10 @@ function finalMessage(facts: RunFacts, outcome: Outcome): string {
     lastError(facts, outcome),
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
     ...describeInterruptions(facts),
+    ...list(
+      'Not recovered yet, which holds the next operation',
+      short.map(({ name }) => name),
+    ),
     ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
     ...list('Deleted during the rollout', facts.lock.gone ?? []),
     isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
