@@ -52,7 +52,7 @@ function install({ dir, packages, withDependencies }: CondaPackages): boolean {
 }
 
 /** Another process may finish first, in which case its result is used. */
-function moveOnce(from: string, to: string): void {
+export function moveOnce(from: string, to: string): void {
   try {
     renameSync(from, to)
   } catch (error) {

@@ -1,17 +1,9 @@
 /** One build of the package for all tests. It is kept until a source changes. */
 import { execFileSync } from 'node:child_process'
-import {
-  cpSync,
-  existsSync,
-  globSync,
-  mkdirSync,
-  mkdtempDisposableSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-} from 'node:fs'
+import { cpSync, existsSync, globSync, mkdirSync, mkdtempDisposableSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestOfFiles } from '../assets/cache.ts'
+import { moveOnce } from '../assets/conda.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 const BUILDS = join(ROOT, '.cache', 'builds')
@@ -31,12 +23,7 @@ function ensureBuild(): string {
   using work = mkdtempDisposableSync(`${folder}-`)
   const built = join(work.path, 'package')
   execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.ts'), built], { stdio: ['ignore', 2, 2] })
-  try {
-    renameSync(built, folder)
-  } catch (error) {
-    // Another test file finished the same build first.
-    if (!existsSync(folder)) throw error
-  }
+  moveOnce(built, folder)
   return folder
 }
 

@@ -220,15 +220,15 @@ function shown(event: SeenEvent | undefined): string {
 
 /** Follows all watches of a suite. */
 export class WatchInvariants {
-  readonly #streams: { scope: WatchScope; events: SeenEvent[] }[] = []
+  readonly #judges: Judge[] = []
 
   /** Answers a function to be called with each event of the watch, or with its raw line. */
   follow(scope: WatchScope): (event: SeenEvent) => void {
-    const events: SeenEvent[] = []
-    this.#streams.push({ scope, events })
+    const judge = new Judge(scope)
+    let count = 0
+    this.#judges.push(judge)
     return (event) => {
-      // Clone the object, so that later changes by the test do not affect the check.
-      events.push({ type: event.type, object: structuredClone(event.object) })
+      judge.see(event, ++count)
     }
   }
 
@@ -247,7 +247,7 @@ export class WatchInvariants {
 
   /** Returns all violations so far. */
   broken(): string[] {
-    return this.#streams.flatMap(({ scope, events }) => judgeStream(events, scope))
+    return this.#judges.flatMap(({ broken }) => broken)
   }
 
   /** Throws if there was any violation. Call it at the end of a suite. */
