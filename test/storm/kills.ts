@@ -119,10 +119,14 @@ class Kills {
   }
 
   async #killEarly(): Promise<void> {
-    const server = new ServerProcess()
-    const opening = server.open(this.#serverOptions())
-    await Promise.race([opening, delay(this.#random() * START_MS)])
-    await this.#kill(server)
+    // A server that was faster than the kill does not count, and the next one gets less time.
+    for (let delayMs = this.#random() * START_MS, isOpen = true; isOpen; delayMs /= 2) {
+      const server = new ServerProcess()
+      const opening = await Promise.race([server.open(this.#serverOptions()), delay(delayMs)])
+      if (opening && 'refused' in opening) this.#report.wrong.push(`an early start failed: ${opening.refused}`)
+      isOpen = opening !== undefined && 'url' in opening
+      await this.#kill(server)
+    }
   }
 
   async #kill(server: ServerProcess): Promise<void> {
