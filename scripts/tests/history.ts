@@ -32,6 +32,12 @@ export const readFailed = (): string[] => [...readList('failed'), ...readList('u
 export const saveUnfinished = (chosen: readonly string[]): void =>
   write('unfinished', [...new Set([...readList('unfinished'), ...chosen])])
 
+export const saveFinished = (names: readonly string[]): void =>
+  write(
+    'unfinished',
+    readList('unfinished').filter((name) => !names.includes(name)),
+  )
+
 /** `started` holds the files and checks of the run. A failure that belongs to none of them counts for all. */
 export function saveFailed(results: readonly Result[], started: readonly string[]): void {
   const failed = new Set(readList('failed'))
@@ -40,8 +46,4 @@ export function saveFailed(results: readonly Result[], started: readonly string[
   for (const { name } of results.filter(({ failures }) => failures.length > 0))
     for (const one of started.includes(name) ? [name] : started) failed.add(one)
   write('failed', [...failed])
-  write(
-    'unfinished',
-    readList('unfinished').filter((name) => !started.includes(name)),
-  )
 }

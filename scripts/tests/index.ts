@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url'
 import { errorMessage } from '../../src/base/error-message.ts'
 import { ensureNode } from '../assets/node.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
-import { readLastRun, saveFailed, saveLastRun, saveUnfinished } from './history.ts'
+import { readLastRun, saveFailed, saveFinished, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
 import { beginReleasePart } from './release-parts.ts'
 import type { Result } from './reporter.ts'
@@ -97,7 +97,9 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   if (results.every(isClean)) recordPass?.()
   noteTimes(stage.name, results, { seconds: secondsSince(began), isWhole })
   // A run that is interrupted later keeps what it has found.
-  saveFailed(results, [...files, ...checks.map(([name]) => name)])
+  const started = [...files, ...checks.map(([name]) => name)]
+  saveFailed(results, started)
+  if (testNamePattern === undefined) saveFinished(started)
   if (!request.lag) addTimes(MEASURED, times)
   return results
 }

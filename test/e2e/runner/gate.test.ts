@@ -165,6 +165,7 @@ test('--failed runs the files of an interrupted run', async () => {
   await until('the file runs', () => runs()[0] === 1)
   process.kill(-runner.pid!, 'SIGINT')
   expect(await once(runner, 'exit')).toEqual([null, 'SIGINT'])
+  await command('suites', '-t', 'another title')
   expect((await command('suites', '--failed')).last).toBe('1 passed, 0 failed')
 })
 

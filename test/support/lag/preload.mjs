@@ -11,7 +11,10 @@ const CHANGES = [
   // A pool's status waits for the longest pause between two reconciles.
   [/(BURST_MS = \{\s*least:) 100\b/, '$1 1000'],
   // The caches of Kobe's own kinds get each event late.
-  [/client\.watch\(type, this\.#watchOptions\(controller\.signal\)\)/, 'globalThis.delayEvents(type, $&)'],
+  [
+    /client\.watch\(type, this\.#watchOptions\(controller\.signal\)\)/,
+    'globalThis.delayEvents(type, $&, this.#options.clock)',
+  ],
 ]
 
 /** Each event is late by the same time, so a burst is shifted and not slowed down. */
@@ -31,7 +34,9 @@ async function* shifted(events) {
   }
 }
 
-globalThis.delayEvents = (type, events) => (type.group === 'kobe.kunobi.ninja' ? shifted(events) : events)
+// On a FakeClock, a real delay would last for virtual hours.
+globalThis.delayEvents = (type, events, clock) =>
+  type.group === 'kobe.kunobi.ninja' && !('advance' in clock) ? shifted(events) : events
 
 // Node.js 20 lacks this function. It only runs launchers, which start Kobe under a newer version.
 module.registerHooks?.({
