@@ -28,7 +28,8 @@ const { values: flags, positionals } = parseArgs({
 })
 const STARTS = Number(positionals[0] ?? 10)
 const MEMBERS = Number(positionals[1] ?? 50)
-const BOUNDS = { firstMemberMs: { ratio: 0.6 }, allMembersMs: { ratio: 0.6 }, syncerCpuMs: { ratio: 0.4 } }
+/** They guard against regressions from 46461230. */
+const BOUNDS = { firstMemberMs: { ratio: 1.15 }, allMembersMs: { ratio: 1.15 }, syncerCpuMs: { ratio: 1.15 } }
 /** The kubelet looks once a second, which matters more for the shorter start. */
 const MEMBER_STARTS = { upstream: 1, embedded: 5 }
 const IDLE_MS = 60_000
