@@ -68,7 +68,13 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
     ['a replacement needs no daemons', 'state/ledger', 'return missing?.length', 'return false', 'rotation-web-daemon'],
   ]),
   ...breaking('N17', [
-    ['damage is not stored', 'run/release', 'damageAfter(facts, outcome)', 'undefined', 'nodes-web-damage'],
+    [
+      'damage is not stored',
+      'run/release',
+      'damage: damageAfter(facts, outcome)',
+      'damage: undefined',
+      'nodes-web-damage',
+    ],
     [
       'a deferred operation clears the damage',
       DAMAGE,

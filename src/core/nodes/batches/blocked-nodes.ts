@@ -144,13 +144,13 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const [turns, mending, refused] = [turnsByFindings(drainFindings(facts)), mendingNodes(facts), refusedNodes(facts)]
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
+  const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : Turn.Free)
   return (member) => {
     const { name } = member
     if (withoutRoom?.has(name)) return Turn.WithoutRoom
     if (cluster.status?.damage && isDamaged(facts, member)) return Turn.Damaged
     if (failed.has(name)) return Turn.Failed
-    if (refused?.has(name)) return Turn.Undrainable
-    return turns.get(name) ?? (mending?.has(name) ? Turn.Mending : Turn.Free)
+    return refused?.has(name) ? Turn.Undrainable : byPods(name)
   }
 }
 
