@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { memberNodeFlags } from '../src/backends/embedded/launcher.ts'
-import { bundleFolder, currentBundle } from '../src/backends/embedded/processes/program-bundle.ts'
+import { isBuildCurrent } from '../src/backends/embedded/processes/clone-build.ts'
 import { measureGrowth } from './support/member-growth.ts'
 import { destroyMember, memoryOf, openCheckout, type Started, startMember } from './support/member-start.ts'
 import { summarize } from './support/statistics.ts'
@@ -86,7 +86,7 @@ const settings = {
   count,
   storage,
   /** `sources` means that a source file has changed since setup. */
-  program: currentBundle(bundleFolder(root), 'member-process') === undefined ? 'sources' : 'bundle',
+  program: isBuildCurrent(root) ? 'bundle' : 'sources',
 }
 const print = (result: object) => process.stdout.write(`${JSON.stringify({ ...settings, ...result }, undefined, 2)}\n`)
 

@@ -7,8 +7,9 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
-// A clone runs its TypeScript sources, which takes Node 24; the package is bundled.
+// A clone runs its TypeScript sources while its build is outdated, which takes Node 24.
 const source = join(root, 'src', 'main.ts')
+const built = join(root, 'dist', 'main.js')
 const isClone = existsSync(source)
 const ownNode = join(root, 'node_modules', 'node', 'bin', process.platform === 'win32' ? 'node.exe' : 'node')
 const [major, minor] = process.versions.node.split('.').map(Number)
@@ -18,25 +19,22 @@ else if (major >= 24 && existsSync(join(root, 'node_modules'))) await runClone()
 else if (existsSync(ownNode)) runUnder(ownNode)
 else fail('the dependencies of this clone are not installed', `run \`npm ci\` in ${root}`)
 
-// A command that starts Kobe loads over a thousand modules, which takes much longer than loading their bundle.
 async function runClone() {
   enableCompileCache()
-  if (process.argv[2] !== 'up' && !process.argv.includes('--local')) return await run(source)
-  const { bundleFolder, currentBundle } = await import('../src/backends/embedded/processes/program-bundle.ts')
-  await run(currentBundle(bundleFolder(root), 'main') ?? source)
+  const { isBuildCurrent } = await import('../src/backends/embedded/processes/clone-build.ts')
+  await run(isBuildCurrent(root) ? built : source)
 }
 
 async function runPackage() {
   if (major < 20 || (major === 20 && minor < 19))
     fail(`Node.js ${process.version} is too old`, 'install Node.js 22 or 24')
-  const entry = join(root, 'dist', 'main.js')
-  if (!existsSync(entry))
+  if (!existsSync(built))
     fail(
       'this package was not built',
       'install it again with scripts enabled, or install the tarball that `npm pack` writes in a clone',
     )
   enableCompileCache()
-  await run(entry)
+  await run(built)
 }
 
 function enableCompileCache() {

@@ -4,8 +4,8 @@
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { bundlePackage, chunksReachedFrom } from './bundle/bundle-package.ts'
-import { bundlePage } from './bundle/bundle-page.ts'
+import { buildDist } from './bundle/build-dist.ts'
+import { chunksReachedFrom } from './bundle/bundle-package.ts'
 import { declarationsOf, writeFiles } from './bundle/declarations.ts'
 import { listLibraries } from './bundle/libraries.ts'
 
@@ -15,9 +15,8 @@ const CLIENT = `${DIST}-client`
 const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 
 for (const folder of [DIST, CLIENT]) rmSync(folder, { recursive: true, force: true })
-const [chunks, pageFiles, [clientTypes = [], serverTypes = []]] = await Promise.all([
-  bundlePackage(ROOT, DIST),
-  bundlePage(ROOT, DIST),
+const [{ chunks, pageFiles }, [clientTypes = [], serverTypes = []]] = await Promise.all([
+  buildDist(ROOT, DIST),
   declarationsOf(ROOT, ['client/index', 'standalone/index']),
 ])
 writeFiles(DIST, [...clientTypes, ...serverTypes])

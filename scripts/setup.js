@@ -1,6 +1,6 @@
 // Runs before `npm start` and `npm test` on whatever Node the machine has, so it is plain JavaScript without packages.
-// Installs the locked dependencies if they are missing or out of date, and refreshes the member bundle. With --prepare (npm's hook
-// for `npm ci`, `npm pack`, `npm link` and installs from git) it also builds dist/.
+// Installs the locked dependencies if they are missing or out of date, and brings dist/ up to date. With --prepare (npm's hook
+// for `npm ci`, `npm pack`, `npm link` and installs from git) it builds the whole package.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -82,7 +82,7 @@ function linkOwnCommands() {
   }
 }
 
-// A changed source needs a new bundle. Until there is one, members run from the sources.
+// A changed source needs a new build. Until there is one, Kobe runs from the sources.
 function bundle() {
   spawnSync(node, [join(root, 'scripts', 'bundle', 'index.ts')], { cwd: root, stdio: ['ignore', 'ignore', 2] })
 }
@@ -135,13 +135,13 @@ function prepare() {
     // `npm ci --omit=dev` asked for no build tools.
     if (process.env.npm_command === 'ci' && process.env.NODE_ENV === 'production') return
     alone(install)
-  } else if (process.env.npm_command === 'ci') finishInstall()
+  }
   const build = spawnSync(node, [join(root, 'scripts', 'build.ts')], { cwd: root, stdio: ['ignore', 2, 2] })
   if (build.error !== undefined)
     fail(`the Node.js of this clone does not start: ${build.error.message}`, 'Install Node.js 24')
   process.exitCode = build.status ?? 1
+  if (process.env.npm_command === 'ci') finishInstall()
 }
 
 if (process.argv.includes('--prepare')) prepare()
-else if (installed()) bundle()
 else alone(() => (installed() ? bundle() : install()))

@@ -1,9 +1,9 @@
 /** The sources of a commit, beside this checkout and with its packages and tools. */
 import { execFileSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { bundleFolder } from '../../src/backends/embedded/processes/program-bundle.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 
@@ -28,7 +28,9 @@ export function openBaseline(name: string): Baseline {
   mkdirSync(join(root, '.cache'))
   symlinkSync(join(ROOT, '.cache', 'tools'), join(root, '.cache', 'tools'))
   const remove = (): void => {
-    for (const path of [bundleFolder(root), folder]) rmSync(path, { recursive: true, force: true })
+    // Released commits keep their bundles among the packages, which they share with this checkout.
+    const bundles = join(ROOT, 'node_modules', '.cache', `kobe-bundle-${hash('sha256', root).slice(0, 16)}`)
+    for (const path of [bundles, folder]) rmSync(path, { recursive: true, force: true })
   }
   return { root, commit, remove }
 }

@@ -8,7 +8,6 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { bundleFolder } from '../../src/backends/embedded/processes/program-bundle.ts'
 import { openBaseline } from './baseline.ts'
 import { type Checkout, destroyMember, memoryOf, openCheckout, startMember } from './member-start.ts'
 import { summarize } from './statistics.ts'
@@ -45,7 +44,6 @@ export async function measureGrowth(options: GrowthOptions): Promise<{ readonly 
       ...{ ratio: Object.fromEntries(FIGURES.map((name) => [name, ratio(name)])), bound: BOUND, bounded: BOUNDED },
     }
   } finally {
-    await rm(bundleFolder(baseline.root), { recursive: true, force: true })
     baseline.remove()
     await rm(folder, { recursive: true, force: true })
   }

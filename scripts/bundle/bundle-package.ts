@@ -1,8 +1,7 @@
 /** Bundles every program and export of the package in one run. They share `chunks/`, which also holds all libraries. */
 import { cpSync } from 'node:fs'
-import { dirname, isAbsolute, join, posix, relative } from 'node:path'
+import { dirname, extname, isAbsolute, join, posix, relative } from 'node:path'
 import { type OutputChunk, type Plugin, rolldown } from 'rolldown'
-import { type Place, placedAtItsSource, toAscii } from './bundle-programs.ts'
 
 /** The sources that are started, imported by users, or loaded by a computed path. Each has the same place in `dist` as in `src`. */
 const ENTRIES = [
@@ -106,4 +105,34 @@ const finishChunks: Plugin = {
       part.code = toAscii(part.code.replaceAll(TO_DIST, posix.relative(posix.dirname(part.fileName), '') || '.'))
     }
   },
+}
+
+/** V8 stores a script in twice the memory if it has any character outside Latin-1, which would cost each member 4 MiB. */
+function toAscii(code: string): string {
+  return code.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
+/** Matches a `require` of a sibling source file that reuses the requiring file's extension. */
+const REQUIRE_SOURCE = /\brequire\(`\.\/([\w-]+)\$\{extname\(import\.meta\.url\)\}`\)/
+const MAKE_REQUIRE = /^const require = createRequire\(import\.meta\.url\);?$/m
+
+/** Returns the code that stands for `import.meta.url` and `import.meta.dirname` in the module at `path`. */
+type Place = (path: string) => { readonly url: string; readonly dirname: string }
+
+/** Resolves paths that a source derives from its own location against that location, and bundles the Kobe sources it requires. */
+function placedAtItsSource(place: Place): Plugin {
+  return {
+    name: 'placed-at-its-source',
+    transform(code, id) {
+      if (!code.includes('import.meta')) return undefined
+      const requiresSource = REQUIRE_SOURCE.test(code)
+      const visible = requiresSource
+        ? code
+            .replace(MAKE_REQUIRE, '')
+            .replace(REQUIRE_SOURCE, (_, name: string) => `require('./${name}${extname(id)}')`)
+        : code
+      const placed = visible.replace(/import\.meta\.(url|dirname)/g, (_, key: 'url' | 'dirname') => place(id)[key])
+      return { code: placed, map: null }
+    },
+  }
 }

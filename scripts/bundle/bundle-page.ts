@@ -1,9 +1,7 @@
 /** Builds the web page into one HTML document, with its script and its styles inside. */
-import { globSync, mkdirSync, readFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
 import { rolldown } from 'rolldown'
-import { type BundleManifest, manifestFile, PAGE_FILE } from '../../src/backends/embedded/processes/program-bundle.ts'
-import { stateOf, statesBelow, writeWhole } from './bundle-programs.ts'
 
 /** Writes the page into `folder`. Returns the files that it was made from. */
 export async function bundlePage(root: string, folder: string): Promise<string[]> {
@@ -25,16 +23,6 @@ export async function bundlePage(root: string, folder: string): Promise<string[]
     .replace('<style></style>', () => `<style>${sheets.map(read).join('')}</style>`)
     .replace('<script type="module"></script>', () => `<script type="module">${code}</script>`)
   mkdirSync(folder, { recursive: true })
-  writeWhole(join(folder, PAGE_FILE), html)
+  writeFileSync(join(folder, 'page.html'), html)
   return [template, ...sheets, ...moduleIds.filter((id) => isAbsolute(id))]
-}
-
-/** Builds the page of a clone, and records from what, so that the next set-up can skip it. */
-export async function refreshPage(root: string, folder: string): Promise<void> {
-  const before = statesBelow(join(root, 'src'))
-  const sources = (await bundlePage(root, folder)).filter((path) => path.startsWith(join(root, 'src')))
-  const paths = [...sources, import.meta.filename, join(root, 'package-lock.json')]
-  const states = paths.map((path) => [path, before.get(path) ?? stateOf(path)])
-  const manifest: BundleManifest = { file: PAGE_FILE, sources: Object.fromEntries(states) }
-  writeWhole(join(folder, manifestFile('page')), JSON.stringify(manifest))
 }

@@ -1,28 +1,14 @@
-/** Rebuilds stale bundles and the web page. It runs during setup and before each `npm start`. */
+/** Brings the clone's `dist` up to date. It runs during setup, and before each `npm start` and test command. */
 import { join } from 'node:path'
-import { bundleFolder, currentBundle, PROGRAMS } from '../../src/backends/embedded/processes/program-bundle.ts'
+import { isBuildCurrent } from '../../src/backends/embedded/processes/clone-build.ts'
 import { errorMessage } from '../../src/base/error-message.ts'
 
 const root = join(import.meta.dirname, '..', '..')
-const folder = bundleFolder(root)
-
-async function main(): Promise<void> {
-  const stale = PROGRAMS.filter((program) => currentBundle(folder, program) === undefined)
-  if (stale.length === 0) return
-  const { bundlePrograms } = await import('./bundle-programs.ts')
-  await bundlePrograms(root, folder, stale)
-}
 
 try {
-  await main()
+  if (!isBuildCurrent(root)) await (await import('./build-dist.ts')).buildDist(root, join(root, 'dist'))
 } catch (error) {
-  // A failure here only costs speed.
-  process.stderr.write(`kobe: the programs will start from their sources, which takes longer: ${errorMessage(error)}\n`)
-}
-
-try {
-  if (currentBundle(folder, 'page') === undefined) await (await import('./bundle-page.ts')).refreshPage(root, folder)
-} catch (error) {
-  // Everything else works without the page.
-  process.stderr.write(`kobe: the web page could not be built, so it is missing or outdated: ${errorMessage(error)}\n`)
+  process.stderr.write(
+    `kobe: the build failed, so Kobe will run from its sources, and its web page may be missing: ${errorMessage(error)}\n`,
+  )
 }

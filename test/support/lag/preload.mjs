@@ -42,7 +42,7 @@ globalThis.delayEvents = (type, events, clock) =>
 module.registerHooks?.({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context)
-    if (!/\/(pool\/controller\.ts|reflector\.ts|main-\w+\.mjs|dist\/chunks\/[^/]+)$/.test(url)) return loaded
+    if (!/\/(pool\/controller\.ts|reflector\.ts|dist\/chunks\/[^/]+)$/.test(url)) return loaded
     const source = CHANGES.reduce((text, [find, replace]) => text.replace(find, replace), String(loaded.source))
     return { ...loaded, source }
   },

@@ -5,9 +5,9 @@ import { open } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readyDescriptor } from '../programs/own-process.ts'
-import { packageCopier, programIn } from './package-copy.ts'
+import { isBuildCurrent } from './clone-build.ts'
+import { type Program, packageCopier, programIn } from './package-copy.ts'
 import { identify, isSameStart, type ProcessIdentity, startTimes } from './process-identity.ts'
-import { bundleFolder, currentBundle, type Program } from './program-bundle.ts'
 
 export interface DetachedProcessOptions {
   /** The Node.js executable. Defaults to the current one. */
@@ -15,8 +15,6 @@ export interface DetachedProcessOptions {
   /** Where Node keeps compiled code. Default: no cache; a start then takes several times as long. */
   readonly compileCacheDir?: string
   readonly nodeFlags?: readonly string[]
-  /** The folder of the bundles, which are used while they are current. Defaults to where setup writes them. */
-  readonly bundleFolder?: string
   /** Where an installed package is copied to, for processes to run from. Default: they run from the package itself. */
   readonly packageCopies?: string | undefined
   /** How often adopted processes are polled, in milliseconds. Defaults to 1000. */
@@ -107,14 +105,11 @@ async function startChild(
   }
 }
 
-/** A checkout runs bundles or sources. The published package runs the compiled files. */
 function programFinder(options: DetachedProcessOptions): (program: Program) => Promise<string> {
   const copy = options.packageCopies === undefined ? undefined : packageCopier(root, options.packageCopies)
   return async (program) => {
-    if (import.meta.url.endsWith('.ts')) {
-      const bundle = currentBundle(options.bundleFolder ?? bundleFolder(root), program)
-      return bundle ?? fileURLToPath(new URL(`../programs/${program}.ts`, import.meta.url))
-    }
+    if (import.meta.url.endsWith('.ts') && !isBuildCurrent(root))
+      return fileURLToPath(new URL(`../programs/${program}.ts`, import.meta.url))
     return programIn((await copy?.()) ?? root, program)
   }
 }

@@ -6,7 +6,9 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { findByArgument } from './process-identity.ts'
-import { PROGRAMS, type Program } from './program-bundle.ts'
+
+const PROGRAMS = ['member-process', 'shared-process'] as const
+export type Program = (typeof PROGRAMS)[number]
 
 export const programIn = (root: string, program: Program): string =>
   join(root, 'dist', 'backends', 'embedded', 'programs', `${program}.js`)

@@ -4,7 +4,6 @@ import { closeSync, copyFileSync, ftruncateSync, statSync, writeSync } from 'nod
 import { join } from 'node:path'
 import { identify, type ProcessIdentity } from '../processes/process-identity.ts'
 import { memberFile } from '../records/member-record.ts'
-import { sourceStack } from './source-stack.ts'
 
 /** The parent holds the other end of this descriptor, if it still lives. */
 export const readyDescriptor = 3
@@ -31,10 +30,9 @@ export function logLine(text: string): void {
   process.stderr.write(`${new Date().toISOString()} ${text}\n`)
 }
 
-/** Logs the error with its stack trace mapped to the sources. */
 export function logError(error: unknown, context: string): void {
   const stack = error instanceof Error ? error.stack : undefined
-  logLine(`${context}: ${stack === undefined ? error : sourceStack(stack, import.meta.filename)}`)
+  logLine(`${context}: ${stack ?? error}`)
 }
 
 /** A member holds at most twice this, with the previous log. */

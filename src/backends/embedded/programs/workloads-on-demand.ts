@@ -1,10 +1,8 @@
 /** Loads `workloads.ts` when a member first has work for it, so that an idle member pays nothing for it. */
-import { extname, resolve } from 'node:path'
+import { extname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { ControlPlane } from '../../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../../kube/clock.ts'
-import { bundleFolder, currentBundle } from '../processes/program-bundle.ts'
 import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
 
 const TRIGGERS = [
@@ -95,8 +93,4 @@ async function keepRunning(options: WorkloadsOptions, signal: AbortSignal): Prom
 }
 
 /** Computed, which keeps the module out of the member's own bundle. */
-function moduleUrl(): string {
-  const here = fileURLToPath(import.meta.url)
-  const bundle = currentBundle(bundleFolder(resolve(here, '../../../../..')), 'workloads')
-  return pathToFileURL(bundle ?? resolve(here, `../workloads${extname(here)}`)).href
-}
+const moduleUrl = (): string => new URL(`./workloads${extname(import.meta.url)}`, import.meta.url).href
