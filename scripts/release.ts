@@ -1,10 +1,20 @@
 /** `npm run release`: builds the files of a release, for the version in package.json. It publishes nothing. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { createReadStream, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  createReadStream,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../src/base/error-message.ts'
+import { archiveName, buildArchive, INSTALL_SCRIPT, PLATFORMS, runtimeComponent } from './archive/build-archive.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { BOM_FILE, type Component, renderBom } from './bundle/libraries.ts'
 import { PACKAGE_VERSION as version, versionFiles } from './generate/version-files.ts'
@@ -18,6 +28,8 @@ const FILES = {
   // Helm would name it like the package.
   chart: `helm-chart-${version}.tgz`,
   image: `kobe-image-${version}.tar`,
+  ...Object.fromEntries(PLATFORMS.map((platform) => [platform, archiveName(version, platform)])),
+  script: 'install.sh',
   bom: `kobe-${version}.cdx.json`,
   sums: 'SHA256SUMS',
 }
@@ -27,7 +39,7 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-const HELP = `Builds the two tarballs, the chart and the image archive, with checksums and a bill of materials.
+const HELP = `Builds the two tarballs, the chart, the image and the archives with Node.js, with checksums and a bill of materials.
 Needs Linux, root and micromamba.
 
   --base IMAGE     the image's base, such as docker.io/library/node:24-alpine (default: one packed from this machine, for tests)
@@ -52,6 +64,8 @@ function build(output: string, base: string | undefined): void {
   renameSync(join(output, `kobe-${version}.tgz`), join(output, FILES.chart))
   run(process.execPath, 'scripts/build.ts')
   run('npm', 'pack', '--ignore-scripts', '--loglevel=error', '--pack-destination', output, '.', './dist-client')
+  for (const platform of PLATFORMS) buildArchive(join(output, FILES.package), version, platform, output)
+  copyFileSync(INSTALL_SCRIPT, join(output, FILES.script))
 }
 
 async function sha256(path: string): Promise<string> {
@@ -68,6 +82,10 @@ async function describeFiles(output: string, base: string | undefined): Promise<
     [FILES.client]: librariesIn('dist-client/dist'),
     [FILES.chart]: [],
     [FILES.image]: [{ type: 'container', name: base ?? LOCAL_BASE }, ...librariesIn('dist')],
+    ...Object.fromEntries(
+      PLATFORMS.map((one) => [archiveName(version, one), [runtimeComponent(one), ...librariesIn('dist')]]),
+    ),
+    [FILES.script]: [],
   }
   const files: Component[] = []
   const sums: string[] = []

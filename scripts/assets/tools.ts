@@ -7,6 +7,7 @@ import { GIVEN_CLUSTER, whyNoCluster, whyNoClusterNow, whyNotOnGivenCluster } fr
 import { ensureImage, imageArchive } from '../image/checkout-image.ts'
 import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
 import { actionlintPath, ensureActionlint } from './actionlint.ts'
+import { arm64Emulator, ensureArm64Emulator } from './arm64-emulator.ts'
 import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
@@ -147,6 +148,10 @@ export const TOOLS = {
   'envtest-suites': {
     whyMissing: () => unless(envtestSuitesDir(), '`npm run conformance -- envtest` builds them'),
     fetch: ensureEnvtestSuites,
+  },
+  'arm64-emulator': {
+    whyMissing: () => unless(arm64Emulator(), 'it comes from the packages of Debian'),
+    fetch: ensureArm64Emulator,
   },
   fabric8: judge('fabric8'),
   python: judge('python'),

@@ -36,7 +36,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   cloudstack: ['src/{providers,http}/cloudstack/**'],
   install: [
     '{Dockerfile,package.json,scripts/{build,release}.ts}',
-    '{bin,deploy/chart,scripts/{bundle,image},src/operator}/**',
+    '{bin,deploy/chart,scripts/{archive,bundle,image},src/operator}/**',
   ],
   envtest: ['src/{envtest,control-plane}/**'],
   clients: ['src/control-plane/**', 'src/http/{auth,connect,leases}/**'],

@@ -18,6 +18,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',
   'cluster-api-machines.md': 'test/release/capi/machines.test.ts',
   'vkobe.md': 'test/release/backends/vkobe/guide.ts',
+  'install.md': 'test/release/install/archive.test.ts',
   'aws.md': 'test/e2e/providers/aws/rotation.test.ts',
   'docs/reference/admission-policies.md': 'test/e2e/admission/policies.test.ts',
   'docs/reference/cloudstack.md': 'test/e2e/providers/cloudstack/world.ts',

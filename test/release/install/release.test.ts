@@ -12,6 +12,13 @@ import { KUBECTL, ok, ROOT } from '../../support/run.ts'
 const TIMEOUT_MS = 1_200_000
 const [PACKAGE, CLIENT] = [`kobe-${VERSION}.tgz`, `kobe-client-${VERSION}.tgz`]
 const [CHART, IMAGE, BOM] = [`helm-chart-${VERSION}.tgz`, `kobe-image-${VERSION}.tar`, `kobe-${VERSION}.cdx.json`]
+const ARCHIVES = [
+  'linux-amd64.tar.gz',
+  'linux-arm64.tar.gz',
+  'darwin-amd64.tar.gz',
+  'darwin-arm64.tar.gz',
+  'windows-amd64.zip',
+].map((end) => `kobe-${VERSION}-${end}`)
 const MAIN_JOB = `kobe with-lease --local -- sh -c 'kubectl create deployment web --image web && kubectl rollout status deployment web'`
 
 describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, () => {
@@ -28,7 +35,7 @@ describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, (
 
   test('has a checksum for every file', async () => {
     const checked = (await shellOk(project, 'cd release; sha256sum --check SHA256SUMS')).match(/^\S+(?=: OK$)/gm)
-    expect(checked).toEqual([PACKAGE, CLIENT, CHART, IMAGE, BOM])
+    expect(checked).toEqual([PACKAGE, CLIENT, CHART, IMAGE, ...ARCHIVES, 'install.sh', BOM])
     expect(readdirSync(folder).sort()).toEqual([...checked!, 'SHA256SUMS'].sort())
   })
 
@@ -42,8 +49,9 @@ describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, (
       files
         .filter(({ components }) => components.some((library) => library.purl === purl(name)))
         .map((file) => file.name)
-    expect(holding('find-my-way')).toEqual([PACKAGE, IMAGE])
-    expect(holding('ssh2')).toEqual([PACKAGE, CLIENT, IMAGE])
+    expect(holding('find-my-way')).toEqual([PACKAGE, IMAGE, ...ARCHIVES])
+    expect(holding('ssh2')).toEqual([PACKAGE, CLIENT, IMAGE, ...ARCHIVES])
+    expect(files.filter(({ components }) => components[0]?.name === 'node').map(({ name }) => name)).toEqual(ARCHIVES)
     expect(holding('vitest')).toEqual([])
   })
 
@@ -74,6 +82,11 @@ describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, (
     } finally {
       await kobe.dispose()
     }
+  })
+
+  test('the install script installs an archive that runs the main job', async () => {
+    await shellOk(project, 'sh release/install.sh --prefix installed release')
+    expect(await shellOk(project, `installed/bin/${MAIN_JOB}`)).toContain('successfully rolled out')
   })
 
   test('the image runs the main job, as its user', async () => {
