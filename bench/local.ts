@@ -1,7 +1,7 @@
 /**
  * The time from nothing to the first answer of kubectl: with `kobe with-lease --local`, and with a real kube-apiserver and etcd.
- * The two are started in turn. It fails if Kobe's median is more than a fifth of theirs. A baseline takes its turn too, and
- * is only printed.
+ * The two are started in turn. It fails if Kobe's median is more than a fifth of theirs. A baseline takes its turn too. A
+ * command that needs the operator at once may then take 1.2 of the baseline's time.
  *
  *   npm run bench -- local [runs] [--root <folder of an installed package>] [--baseline <commit>]
  */
@@ -12,9 +12,11 @@ import { parseArgs } from 'node:util'
 import { startRealPair } from '../test/support/harness/real-pair.ts'
 import { KUBECTL, kubectl, ROOT } from '../test/support/run.ts'
 import { bundle, openBaseline } from './support/baseline.ts'
+import { compare } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
 
 const LARGEST_RATIO = 0.2
+const MAX_LIST_RATIO = 1.2
 const QUESTION = ['get', 'namespace', 'kube-system', '-o', 'name']
 const ANSWER = 'namespace/kube-system'
 
@@ -26,18 +28,21 @@ const runs = Number(positionals[0] ?? 5)
 /** Neither side gets a discovery cache. */
 const ARGS = [...QUESTION, '--cache-dir', '']
 
-async function timeKobe(root: string): Promise<number> {
-  const args = [join(root, 'bin', 'kobe.js'), 'with-lease', '--local', '--quiet', '--', KUBECTL, ...ARGS]
+async function timeKobe(root: string, command = [KUBECTL, ...ARGS], answer = ANSWER): Promise<number> {
+  const args = [join(root, 'bin', 'kobe.js'), 'with-lease', '--local', '--quiet', '--', ...command]
   const before = performance.now()
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], timeout: 120_000 })
   let took: number | undefined
   child.stdout.on('data', (chunk: Buffer) => {
-    if (chunk.includes(ANSWER)) took = performance.now() - before
+    if (chunk.includes(answer)) took = performance.now() - before
   })
   const [code] = await once(child, 'close')
-  if (code !== 0 || took === undefined) throw new Error(`kubectl got no answer from Kobe (exit code ${code})`)
+  if (code !== 0 || took === undefined) throw new Error(`the command got no answer from Kobe (exit code ${code})`)
   return took
 }
+
+const timeList = (root: string): Promise<number> =>
+  timeKobe(root, [process.execPath, join(root, 'bin', 'kobe.js'), 'list'], 'Bound')
 
 async function timeRealPair(): Promise<number> {
   const before = performance.now()
@@ -56,9 +61,19 @@ const baseline =
 // All sides run as they do after their first use: Kobe with a warm compile cache, and all programs from the page cache.
 bundle(ROOT)
 if (baseline !== undefined) bundle(baseline.root)
-const times: Record<'kobe' | 'real' | 'earlier', number[]> = { kobe: [], real: [], earlier: [] }
+const times: Record<'kobe' | 'real' | 'earlier' | 'list' | 'earlierList', number[]> = {
+  kobe: [],
+  real: [],
+  earlier: [],
+  list: [],
+  earlierList: [],
+}
 for (let run = 0; run <= runs; run += 1) {
-  if (baseline !== undefined) times.earlier.push(await timeKobe(baseline.root))
+  if (baseline !== undefined) {
+    times.earlier.push(await timeKobe(baseline.root))
+    times.earlierList.push(await timeList(baseline.root))
+    times.list.push(await timeList(values.root))
+  }
   times.kobe.push(await timeKobe(values.root))
   times.real.push(await timeRealPair())
 }
@@ -70,6 +85,9 @@ const figures = {
   ratio: ratioOf('kobe'),
   largestRatio: LARGEST_RATIO,
   baseline: baseline && { commit: baseline.commit, kobe: warm('earlier'), ratio: ratioOf('earlier') },
+  list:
+    baseline &&
+    compare(times.earlierList.slice(1).map(Math.round), times.list.slice(1).map(Math.round), { ratio: MAX_LIST_RATIO }),
 }
 console.log(JSON.stringify({ bench: 'local', unit: 'ms', ...figures }, null, 2))
-process.exitCode = figures.ratio <= LARGEST_RATIO ? 0 : 1
+process.exitCode = figures.ratio <= LARGEST_RATIO && figures.list?.ok !== false ? 0 : 1
