@@ -7,13 +7,20 @@ import type { RequestListener, Server } from 'node:http'
 import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createSecureContext } from 'node:tls'
-import type { FastifyInstance } from 'fastify'
 import { toError } from '../base/error-message.ts'
 import { readThroughStream } from '../base/read-through-stream.ts'
 import { nodeHttp } from '../net/node-http.ts'
 import { trackSockets } from '../net/track-sockets.ts'
+import type { ConnectProxy } from './connect/proxy.ts'
 import { answerClientErrors, refuseLongUrl } from './server/client-error.ts'
 import type { ServingTls } from './serving-tls.ts'
+
+export interface ServedApp {
+  readonly routing: RequestListener
+  readonly connectProxy: Omit<ConnectProxy, 'close'>
+  ready(): PromiseLike<unknown>
+  close(): PromiseLike<unknown>
+}
 
 interface HttpsListener extends ServingTls {
   readonly host: string
@@ -58,7 +65,7 @@ const GRACE_MS = 5_000
 
 /** Rejects when a port cannot be taken; the error's `code` says why (`EADDRINUSE`, `EACCES`). */
 export async function startHttp(
-  app: FastifyInstance,
+  app: ServedApp,
   listeners: {
     readonly https: HttpsListener
     readonly http?: HttpListener
@@ -96,7 +103,7 @@ export async function startHttp(
 const contextOptions = ({ cert, key }: ServingTls) => ({ cert, key, minVersion: 'TLSv1.2' }) as const
 const internalContext = ({ internal }: ServingTls) => internal && createSecureContext(contextOptions(internal))
 
-function createSecureServer(app: FastifyInstance, initial: ServingTls) {
+function createSecureServer(app: ServedApp, initial: ServingTls) {
   let tls = initial
   let internal = internalContext(tls)
   const secure = createHttpsServer(
@@ -117,7 +124,7 @@ function createSecureServer(app: FastifyInstance, initial: ServingTls) {
   return { secure, setTls }
 }
 
-function withConnect(app: FastifyInstance): RequestListener {
+function withConnect(app: ServedApp): RequestListener {
   return (incoming, outgoing) => {
     const route = app.connectProxy.route(incoming)
     if (route === undefined)
@@ -127,7 +134,7 @@ function withConnect(app: FastifyInstance): RequestListener {
   }
 }
 
-function acceptUpgrades(app: FastifyInstance, server: Server): void {
+function acceptUpgrades(app: ServedApp, server: Server): void {
   server.on('upgrade', (incoming, socket, head) => {
     const route = app.connectProxy.route(incoming)
     if (route !== undefined) {
@@ -165,7 +172,7 @@ function listen(server: Server, { host, port }: HttpListener): Promise<void> {
 }
 
 /** Stops accepting connections, lets sessions finish, ends the remaining streams, then gives other requests the grace period. */
-async function closeAll(app: FastifyInstance, servers: ReadonlyMap<Server, () => void>, timeoutMs = 0): Promise<void> {
+async function closeAll(app: ServedApp, servers: ReadonlyMap<Server, () => void>, timeoutMs = 0): Promise<void> {
   const closed = [...servers.keys()]
     .filter((server) => server.listening)
     .map((server) => new Promise<void>((resolve) => server.close(() => resolve())))

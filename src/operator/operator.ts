@@ -13,7 +13,7 @@ import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { createApp } from '../http/app.ts'
 import type { HttpDeps, HttpLimits, LoginLinks } from '../http/deps.ts'
-import { type RunningHttp, startHttp } from '../http/listen.ts'
+import { type RunningHttp, type ServedApp, startHttp } from '../http/listen.ts'
 import { clientEndpoint, type ServingTls } from '../http/serving-tls.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -75,6 +75,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
 export interface RunningOperator {
   readonly httpsUrl: string
   readonly httpUrl: string
+  /** For other listeners in this process. */
+  readonly app: ServedApp
   readonly caches: ControllerCaches
   /** The registry that `/metrics` serves. */
   readonly registry: Registry
@@ -112,6 +114,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   return await onceStarted(started, {
     httpsUrl: http.httpsUrl,
     httpUrl: http.httpUrl ?? '',
+    app: http.app,
     caches,
     registry,
     isLeader: () => role.isLeader,
@@ -217,7 +220,7 @@ async function serve(
   options: OperatorOptions,
   deps: ControllerDeps,
   parts: Pick<HttpDeps, 'registry' | 'diagnostics' | 'examine'>,
-): Promise<RunningHttp> {
+): Promise<RunningHttp & Pick<RunningOperator, 'app'>> {
   const { client, clock, log, namespace, listen } = options
   let { tls } = options
   const { caches, backends, random } = deps
@@ -263,5 +266,5 @@ async function serve(
     running.setTls(next)
     tls = next
   }
-  return { ...running, setTls }
+  return { ...running, setTls, app }
 }

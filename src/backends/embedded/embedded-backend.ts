@@ -66,6 +66,8 @@ export interface EmbeddedBackend extends Backend {
   members(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Reports the state of a member's process, and changes nothing. */
   readonly peek: Launcher['peek']
+  /** Hands a member that was started without a ClusterInstance to the one with this UID. */
+  readonly reassign: Launcher['reassign']
   /** Stops every member and keeps its data, so the next `ensure` resumes it. */
   stopAll(): Promise<StopReport>
   /** Removes an orphan: as `destroy`, without a ClusterInstance. */
@@ -108,6 +110,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     },
     members: async () => [...(await launcher.list()), ...(await listSnapshots(membersDir))],
     peek: launcher.peek,
+    reassign: launcher.reassign,
     stopAll: () => stopAllMembers(launcher, options.clock),
     async destroyMember(member) {
       await removeSnapshot(membersDir, member)

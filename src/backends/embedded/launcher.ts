@@ -70,6 +70,8 @@ export interface Launcher {
   credentials(name: string, uid: string): Promise<Credentials | undefined>
   /** Restarts a member with a copy in place of its objects. Call it until the member is `Running`. */
   load(load: Load): Promise<LaunchState | undefined>
+  /** Gives a member another UID. */
+  reassign(name: string, uid: string): Promise<void>
   /** Stops the process and keeps the files, so `ensure` can restart it. Call it until `gone` is true. */
   stop(name: string, uid: string): Promise<RemovalState>
   /** Sends SIGTERM, then SIGKILL after 5 s, then removes the files. Call it until `gone` is true. */
@@ -118,6 +120,11 @@ export function createLauncher(given: LauncherOptions): Launcher {
     peek: (name, uid) => onMember(name, () => peekMember(control, name, uid)),
     credentials: (name, uid) => onMember(name, () => readCredentials(join(options.stateDir, name), uid)),
     load: (load) => onMember(load.name, () => loadMember(control, load)),
+    reassign: (name, uid) =>
+      onMember(name, async () => {
+        const record = await folderOf(control, name).readRecord()
+        if (record !== undefined) await folderOf(control, name).writeRecord({ ...record, uid })
+      }),
     stop: (name, uid) => onMember(name, () => removals.stop(name, uid)),
     destroy: (name, uid) => onMember(name, () => removals.destroy(name, uid)),
     list: () => listMembers(options.stateDir, options.log),

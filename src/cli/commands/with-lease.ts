@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { createApi, type KobeApi } from '../../client/api.ts'
+import type { KobeApi } from '../../client/api.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
 import { countDown } from '../../client/retry.ts'
@@ -41,6 +41,8 @@ export const withLeaseCommand = defineCommand({
     '',
     'With --local, kobe starts a Kobe of its own inside this process, in memory and on free ports, and discards it afterwards. It',
     'ignores any other Kobe. The command also gets KOBE_ENDPOINT and KOBE_TOKEN, so that `kobe` commands in it reach this one.',
+    'The command starts as soon as its cluster answers. The first `kobe` command in it may wait a second for the rest of Kobe, and so',
+    'do --ttl, --idle-timeout, --name, --metadata, --fresh and --from-file.',
     '',
     'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
     'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
@@ -147,14 +149,13 @@ function checkLocalFlags({ options }: CommandInput): void {
 async function runLocally(context: CommandContext, flags: Flags): Promise<number> {
   requireServerRuntime('with-lease --local')
   const { withLocalKobe } = await import('../up/local.ts')
-  return await withLocalKobe(context, ({ endpoint, token, pool, onLeased }) => {
+  return await withLocalKobe(context, ({ endpoint, token, pool, api, onLeased }) => {
     if (flags.pool !== undefined && flags.pool !== pool) {
       throw usageError(
         `\`--\` must come before the command: ${flags.pool} was read as a pool, and --local has no such pool`,
         'run `kobe with-lease --local -- <command>`',
       )
     }
-    const api = createApi({ endpoint, token, source: '--local' })
     return runWithLease(context, api, { ...flags, pool, onLeased }, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
   })
 }

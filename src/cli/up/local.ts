@@ -1,26 +1,29 @@
 /**
  * The Kobe of `kobe with-lease --local`. The host API, the operator and the members all run in this process, which is the
- * fastest way to start them, and leaves no process behind however this one ends.
+ * fastest way to start them, and leaves no process behind however this one ends. The first cluster starts first. The operator
+ * follows when something needs it, or after a few seconds.
  */
 
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
-import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { createApi, type Input, type KobeApi } from '../../client/api.ts'
+import { KobeError } from '../../client/errors.ts'
 import type { LeasedCluster } from '../../client/lease-cluster.ts'
 import { processEnv, readWebhookAllow } from '../../config.ts'
-import { createPki, renderKubeconfig, startControlPlane } from '../../control-plane/index.ts'
-import { createKubeClient } from '../../kube/client/kube-client.ts'
+import { createPki } from '../../control-plane/index.ts'
+import type { ServedApp } from '../../http/listen.ts'
 import { systemClock as clock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
-import { startOperator } from '../../operator/operator.ts'
-import { KOBE_VERSION } from '../../version.ts'
 import type { CommandContext } from '../define-command.ts'
 import { cleanUpAfterKobe } from '../lease-files.ts'
 import type { Output } from '../output.ts'
+import { cannotBeRefused, type EarlyLease, startEarlyLease } from './early-lease.ts'
 import { makeLocalFolder, noteKubeconfig } from './local-folder.ts'
-import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL } from './seed.ts'
+import { LOOPBACK, startFront } from './local-front.ts'
+import type { LocalParts } from './local-operator.ts'
+import { FIRST_POOL, firstPool } from './seed.ts'
 import { EMBEDDED_VERSION } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
@@ -28,13 +31,16 @@ interface LocalKobe {
   readonly endpoint: string
   readonly token: string
   readonly pool: string
+  /** For the run's own lease, which it holds without the operator for as long as it can. */
+  readonly api: KobeApi
   onLeased(cluster: LeasedCluster): void
 }
 
-const LOOPBACK = '127.0.0.1'
 const namespace = 'kobe-system'
 /** A member is created when a lease asks for one, so no time is spent on a replacement that nobody will use. */
 const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
+/** Most commands that are this short never need the operator. */
+const OPERATOR_DELAY_MS = 3_000
 
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
 export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe) => Promise<T>): Promise<T> {
@@ -42,7 +48,7 @@ export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe)
 }
 
 async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<LocalKobe> {
-  const { output, signal } = context
+  const { output } = context
   const stateDir = makeLocalFolder((error) =>
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
   )
@@ -55,21 +61,6 @@ async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<
   const pki = await createPki({ hosts: [LOOPBACK] })
   onStop(() => cleanUpAfterKobe(context, pki.caCert))
   const tls = { cert: pki.servingCert, key: pki.servingKey, ca: pki.caCert }
-  // The operator opens some twenty connections, and a client certificate would make each of them dearer.
-  const admin = { token: randomBytes(32).toString('hex'), user: 'kobe-admin', groups: ['system:masters'] }
-  const host = await startControlPlane({
-    storage: { type: 'memory' },
-    version: EMBEDDED_VERSION,
-    tls,
-    clientCa: pki.caCert,
-    tokens: [admin],
-    initialObjects: storedCrds,
-    onError: (err, message) => log.error({ err }, message),
-  })
-  onStop(() => host.close())
-  const kubeconfig = renderKubeconfig({ name: 'host', server: host.url, caCert: pki.caCert, token: admin.token })
-  const client = createKubeClient({ kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
-  onStop(() => client.close())
   const webhookAllow = readWebhookAllow(processEnv(), true)
   const backend = createEmbeddedBackend({
     stateDir,
@@ -80,39 +71,69 @@ async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<
     log,
   })
   onStop(() => backend.close())
-
-  // Objects that are stored before the operator's caches start are known to its first request.
-  await ensureNamespace(client, namespace)
-  const token = await ensureLocalAdmin(client, namespace)
-  await ensureFirstPool(client, { namespace, storage: 'memory', version: EMBEDDED_VERSION, sizing: ON_DEMAND })
-  const operator = await startOperator({
-    client,
-    backends: [backend],
-    namespace,
-    identity: 'kobe-local',
-    listen: { host: LOOPBACK, httpsPort: 0, httpPort: 0 },
-    tls,
-    installCrds: false,
-    signal,
-    cacheTimeoutMs: 60_000,
-    clock,
-    log,
-  })
-  onStop(() => operator.stop())
+  const pool = firstPool({ namespace, storage: 'memory', version: EMBEDDED_VERSION, sizing: ON_DEMAND })
+  const token = randomBytes(32).toString('hex')
+  const api = await serveOnDemand({ namespace, pool, backend, tls, token, log }, onStop)
   return {
-    endpoint: operator.httpUrl,
+    endpoint: api.target.endpoint,
     token,
     pool: FIRST_POOL,
+    api,
     onLeased: (cluster) => noteKubeconfig(stateDir, cluster),
   }
 }
 
-/** Installing the CRDs through the API, which validates them, would take a fifth of the start. */
-function storedCrds() {
-  return customResourceDefinitions().map((crd) => ({
-    resource: 'customresourcedefinitions.apiextensions.k8s.io',
-    object: JSON.parse(JSON.stringify(crd)),
-  }))
+/** Opens the ports. Returns a client that answers for the early lease itself, until the operator starts. */
+async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnStop): Promise<KobeApi> {
+  let early: EarlyLease | undefined
+  let starting: Promise<ServedApp> | undefined
+  let app: ServedApp | undefined
+  const stopping = Promise.withResolvers<void>()
+  let stopped: Promise<void> | undefined
+
+  function start(): Promise<ServedApp> {
+    starting ??= new Promise((resolve, reject) => {
+      stopped = withStops(async (onOperatorStop) => {
+        try {
+          const { startLocalOperator } = await import('./local-operator.ts')
+          app = await startLocalOperator(parts, early, onOperatorStop)
+          resolve(app)
+        } catch (cause) {
+          reject(new KobeError('unreachable', 'the operator did not start', { why: errorMessage(cause), cause }))
+        }
+        await stopping.promise
+      })
+    })
+    return starting
+  }
+
+  const front = await startFront({ tls: given.tls, start, started: () => app, early: () => early })
+  const parts = { ...given, publicUrl: front.httpsUrl }
+  onStop(
+    async () => {
+      // A process that the command has left behind must not start the operator now.
+      starting ??= new Promise(() => undefined)
+      stopping.resolve()
+      await stopped
+    },
+    () => front.close(),
+  )
+  const api = createApi({ endpoint: front.httpUrl ?? '', token: given.token, source: '--local' })
+
+  async function call(...[operation, input, options]: Parameters<KobeApi['call']>): Promise<unknown> {
+    const request = input as Input<'createLease'>
+    if (starting === undefined && operation === 'createLease' && cannotBeRefused(request)) {
+      early = await startEarlyLease(request, parts)
+      const report = (error: KobeError) => given.log.error({ err: error.why }, error.message)
+      onStop(clock.setTimer(OPERATOR_DELAY_MS, () => start().catch(report)))
+      return early.view
+    }
+    if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation))
+      return early.view
+    await start()
+    return await api.call(operation, input, options)
+  }
+  return { ...api, call: call as KobeApi['call'] }
 }
 
 /** A log file would be removed with everything else, so errors go to the terminal. */

@@ -2,7 +2,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../../api/builtin/core.ts'
+import type { Draft } from '../../api/resource.ts'
 import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../../api/v1alpha1/access-policy.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -13,7 +15,7 @@ import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { createIfMissing } from '../../kube/get-if-present.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 
-const ADMIN = 'local-admin'
+export const ADMIN = 'local-admin'
 const ADMIN_SECRET = 'kobe-local-admin'
 /** The default pool. */
 export const FIRST_POOL = 'ci-small'
@@ -57,8 +59,8 @@ export async function ensureLocalAdmin(
   client: KubeClient,
   namespace: string,
   caches?: ControllerCaches,
+  fresh = randomBytes(32).toString('hex'),
 ): Promise<string> {
-  const fresh = randomBytes(32).toString('hex')
   await createIfMissing(client, SECRETS, {
     metadata: { name: ADMIN_SECRET, namespace },
     type: 'Opaque',
@@ -98,11 +100,12 @@ interface FirstPoolOptions {
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
 
-export async function ensureFirstPool(
-  client: KubeClient,
-  { namespace, storage, version, sizing }: FirstPoolOptions,
-): Promise<void> {
-  const pool = withClusterPoolDefaults({
+export async function ensureFirstPool(client: KubeClient, options: FirstPoolOptions): Promise<void> {
+  await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
+}
+
+export function firstPool({ namespace, storage, version, sizing }: FirstPoolOptions): Draft<ClusterPool> {
+  return withClusterPoolDefaults({
     metadata: { name: FIRST_POOL, namespace },
     spec: {
       ...(sizing ?? { size: 2 }),
@@ -110,5 +113,4 @@ export async function ensureFirstPool(
       cluster: { version },
     },
   })
-  await createIfMissing(client, CLUSTER_POOLS, pool)
 }

@@ -132,7 +132,7 @@ function idempotencyOf(
   return key === undefined ? undefined : { keyHash: keyHash(principal, key), requestHash: requestHash(pool, sent.body) }
 }
 
-function keyHash(principal: Principal, key: string): string {
+export function keyHash(principal: Pick<Principal, 'type' | 'identity'>, key: string): string {
   return hash('sha256', `${ownerKey(principal)}\n${key}`)
 }
 

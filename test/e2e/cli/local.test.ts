@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { shell, TOOL_PATH } from '../../support/harness/shell.ts'
+import { needs } from '../../support/needs.ts'
 import { eventually, NODE, ROOT, start } from '../../support/run.ts'
 
 type Job = TestKobe & { readonly temporary: string }
@@ -42,7 +43,7 @@ function childrenOf(pid: number): number[] {
     .map(Number)
 }
 
-test('installs a chart on Ready nodes, and leaves no file behind', { timeout: 240_000 }, () =>
+test.runIf(needs('kubectl'))('installs a chart on Ready nodes, and leaves no file behind', { timeout: 240_000 }, () =>
   inEmptyFolder(async (job) => {
     const script = 'kubectl wait --for=condition=Ready node --all && helm create web && helm install web ./web --wait'
     const result = await shell(job, `kobe with-lease --local -- sh -c '${script}'`)

@@ -72,8 +72,10 @@ function decideOne(candidate: Candidate, world: World): Decision {
 
 /** The name is derived from the idempotency key, if any, so two replicas with the same request try to create the same object. */
 export function nameFor({ request, nameHex }: Pick<Candidate, 'request' | 'nameHex'>): string {
-  return leaseName((request.idempotency?.keyHash ?? nameHex).slice(0, 12))
+  return leaseNameOf(request.idempotency?.keyHash ?? nameHex)
 }
+
+export const leaseNameOf = (hex: string): string => leaseName(hex.slice(0, 12))
 
 function replay(request: LeaseRequest, name: string, world: World): Decision | undefined {
   const lease = world.leases.find((one) => one.metadata.name === name)
