@@ -209,7 +209,9 @@ async function runJob(request: Request, machine: Machine, onEnd?: (failure?: Fai
       onEnd?.(error)
       log(`${action} ${name} failed: ${error.message}`)
       const code = Object.values(EXIT_CODES).includes(error.code) ? error.code : 'Transient'
-      failures.set(name, { code: code === 'NotImplemented' ? 'Refused' : code, message: error.message })
+      // Kobe asks for the result of this step. If it saw it in a list first, the answer would fail the next attempt.
+      if (action !== 'upgradeCluster')
+        failures.set(name, { code: code === 'NotImplemented' ? 'Refused' : code, message: error.message })
       throw error
     })
     .finally(() => jobs.delete(name))
@@ -274,8 +276,9 @@ async function upgradeCluster(request: Request): Promise<{ done: boolean }> {
     if (result instanceof Failure) throw result
     return { done: result === true }
   } catch (error) {
-    if (upgrades.get(key) === error) upgrades.delete(key)
-    throw error
+    if (!(error instanceof Failure) || upgrades.get(key) !== error) throw error
+    upgrades.delete(key)
+    throw error.code === 'Transient' ? new Failure('Refused', error.message) : error
   }
 }
 

@@ -132,6 +132,13 @@ spec:
                               minLength: 1
                               maxLength: 512
                               type: string
+                            imagePullPolicy:
+                              type: string
+                              enum:
+                                - Always
+                                - IfNotPresent
+                                - Never
+                              description: "With `Always`, nodes get an image that was pushed again under the same tag. Default: `IfNotPresent`."
                             command:
                               description: Replaces the image's entrypoint.
                               x-kubernetes-list-type: atomic
@@ -192,6 +199,15 @@ spec:
                               maxLength: 64
                               type: string
                               default: 10m
+                            checkArgs:
+                              description: If set, the container runs with these on every control node that is to be upgraded, before the first cordon. A failure stops the upgrade.
+                              x-kubernetes-list-type: atomic
+                              maxItems: 64
+                              type: array
+                              items:
+                                description: One word.
+                                maxLength: 16384
+                                type: string
                             clusterArgs:
                               description: If set, the container first runs with these instead of `args`, once, on the first control node.
                               x-kubernetes-list-type: atomic
@@ -1046,6 +1062,13 @@ spec:
                         minLength: 1
                         maxLength: 512
                         type: string
+                      imagePullPolicy:
+                        type: string
+                        enum:
+                          - Always
+                          - IfNotPresent
+                          - Never
+                        description: "With `Always`, nodes get an image that was pushed again under the same tag. Default: `IfNotPresent`."
                       command:
                         description: Replaces the image's entrypoint.
                         x-kubernetes-list-type: atomic
@@ -3016,6 +3039,9 @@ spec:
                       minLength: 1
                       maxLength: 64
                       type: string
+                    clusterStepDone:
+                      description: It stopped after the cluster-wide step, so its target stays until every node has it.
+                      type: boolean
                   required:
                     - version
                 capacity:

@@ -242,6 +242,9 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   upgrade: optional(
     object('An upgrade that is running or unfinished.', {
       version: name('Its target version.', { maxLength: 64 }),
+      clusterStepDone: optional(
+        flag('It stopped after the cluster-wide step, so its target stays until every node has it.'),
+      ),
     }),
   ),
   capacity: optional(

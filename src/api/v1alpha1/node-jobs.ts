@@ -17,6 +17,12 @@ import {
 const words = (description: string) => list(description, text('One word.', { maxLength: 16_384 }), { maxItems: 64 })
 
 const CONTAINER_FIELDS = {
+  imagePullPolicy: optional(
+    choice(
+      ['Always', 'IfNotPresent', 'Never'] as const,
+      'With `Always`, nodes get an image that was pushed again under the same tag. Default: `IfNotPresent`.',
+    ),
+  ),
   command: optional(words("Replaces the image's entrypoint.")),
   args: optional(words("Replaces the image's arguments.")),
   env: optional(stringMap('Further environment variables.')),
@@ -44,6 +50,11 @@ export const UpgradeJobSchema = object(
   {
     image: name('Without a tag or digest, the target version is the tag, with `-` for `+`.', { maxLength: 512 }),
     ...CONTAINER_FIELDS,
+    checkArgs: optional(
+      words(
+        'If set, the container runs with these on every control node that is to be upgraded, before the first cordon. A failure stops the upgrade.',
+      ),
+    ),
     clusterArgs: optional(
       words('If set, the container first runs with these instead of `args`, once, on the first control node.'),
     ),

@@ -12,6 +12,7 @@ import { guardsOf } from '../../core/nodes/neighbours/guards.ts'
 import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-facts.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
+import { comparisonOf } from '../../core/nodes/state/version.ts'
 import { foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
@@ -46,6 +47,7 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
       machine,
       zone: machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL],
       node: node && nodeFacts(node, cluster, inventory),
+      ...comparisonOf(cluster),
     })
   const withMachine = machines.map((machine) => {
     const nodeName = machine.nodeName ?? byProviderId.get(machine.providerID)

@@ -60,7 +60,7 @@ function ended(
   if (end?.type === 'Complete' || terminated?.exitCode === 0)
     return { state: 'Succeeded', message: `succeeded ${title}`, endedAt: end?.at ?? finishedAt(terminated, now) }
   if (end?.reason === 'DeadlineExceeded') return timedOut(timeoutSeconds, `${title}${logOf(terminated)}`)
-  if (terminated !== undefined) return exited(terminated, title, now)
+  if (terminated !== undefined) return exited(terminated, pod, title, now)
   // The cache of pods may lag behind the Job, and would then lack the log.
   if (end === undefined || (pod !== undefined && !isFinished(pod))) return undefined
   return {
@@ -85,10 +85,17 @@ const timedOut = (seconds: number, details: string): JobProgress => ({
 
 const finishedAt = (terminated: Terminated, now: number): number => parseTimestamp(terminated?.finishedAt) ?? now
 
-function exited(terminated: NonNullable<Terminated>, title: string, now: number): JobProgress {
-  const { exitCode } = terminated
+/** SIGABRT and SIGSEGV: the program crashed. */
+const CRASHES = [134, 139]
+/** What the kubelet says of a pod that it stopped for the shutdown of its node, whatever the container then exited with. */
+const SHUTDOWN_REASONS = ['Terminated', 'NodeShutdown']
+
+function exited(terminated: NonNullable<Terminated>, pod: Seen['pod'], title: string, now: number): JobProgress {
+  const { exitCode, reason } = terminated
+  const wasSignalled = exitCode > 128 && !CRASHES.includes(exitCode) && reason !== 'OOMKilled'
+  const wasKilled = wasSignalled || SHUTDOWN_REASONS.includes(pod?.status?.reason ?? '')
   const message = `exited with ${exitCode} ${title}${logOf(terminated)}`
-  return { state: 'Failed', message, exitCode, endedAt: finishedAt(terminated, now), wasKilled: exitCode > 128 }
+  return { state: 'Failed', message, exitCode, endedAt: finishedAt(terminated, now), wasKilled }
 }
 
 /** `Failed` waits for the pod to end, which it never does on a node that is down. `FailureTarget` comes at once. */

@@ -21,6 +21,8 @@ export interface JobRequest {
   readonly cluster: string
   /** The version that the operation leads to. */
   readonly version: string | undefined
+  /** How long it stays after its end. Default: a day. */
+  readonly keptSeconds?: number
   readonly env: Readonly<Record<string, string | undefined>>
   readonly labels: Readonly<Record<string, string>>
   readonly annotations: Readonly<Record<string, string>>
@@ -30,7 +32,7 @@ const tagOf = (version: string): string => version.replaceAll('+', '-')
 
 export function upgradeSettings(
   { namespace, imagePullSecret }: RebootSettings,
-  { clusterArgs: _other, image, ...container }: UpgradeJob,
+  { clusterArgs: _cluster, checkArgs: _check, image, ...container }: UpgradeJob,
   version: string,
 ): JobSettings {
   const hasTag = /[:@][^/]*$/.test(image)
@@ -94,7 +96,7 @@ export function renderNodeJob(request: JobRequest): Draft<Job> {
   const container = omitUndefined<Container>({
     name: 'main',
     image,
-    imagePullPolicy: 'IfNotPresent',
+    imagePullPolicy: settings.imagePullPolicy ?? 'IfNotPresent',
     command,
     args,
     env: envOf(request),
@@ -108,7 +110,7 @@ export function renderNodeJob(request: JobRequest): Draft<Job> {
     spec: {
       backoffLimit: 0,
       activeDeadlineSeconds: Math.ceil((parseDuration(settings.timeout) ?? 0) / 1000),
-      ttlSecondsAfterFinished: KEPT_SECONDS,
+      ttlSecondsAfterFinished: request.keptSeconds ?? KEPT_SECONDS,
       template: {
         metadata: { labels: { ...labels, [DRAIN_LABELS[0]]: 'skip' }, annotations: settings.annotations ?? {} },
         spec: {

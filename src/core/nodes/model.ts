@@ -107,6 +107,8 @@ export interface ClusterNode {
   readonly drain?: DrainFacts
   /** Absent where it cannot affect the operation. */
   readonly workload?: WorkloadFacts
+  /** A revision of k3s or RKE2 is no part of its version. */
+  readonly ignoresRevision?: boolean
 }
 
 export interface EtcdMemberFacts {

@@ -1,8 +1,8 @@
 /**
  * The Jobs that upgrade a node: one for each node and target, and one for the cluster-wide step.
  *
- * An upgrade may kill the pod that runs it, so the node's version decides. A Job that ended without that version has failed at once
- * if its container says so, and otherwise when the node is still Ready with its old version after `provider.reboot.timeout`.
+ * A Job that fails by itself has failed, whatever version its node reports. But an upgrade may kill the pod that runs it, so after
+ * any other end the node's version decides: the Job has failed if the node is still Ready with the old one after `provider.reboot.timeout`.
  */
 import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -14,8 +14,8 @@ import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isOver, type JobProgress, jobProgress } from '../../core/node-jobs/job-progress.ts'
 import { COMPONENT_LABEL, componentLabels, jobName, NODE_ANNOTATION, podsOf } from '../../core/node-jobs/node-pod.ts'
-import { renderNodeJob, upgradeSettings } from '../../core/node-jobs/render-job.ts'
-import { compareVersions, parseVersion, sameVersion } from '../../core/nodes/state/version.ts'
+import { type JobSettings, renderNodeJob, upgradeSettings } from '../../core/node-jobs/render-job.ts'
+import { compareToTarget, compareVersions, parseVersion, sameVersion } from '../../core/nodes/state/version.ts'
 import { createJob, deleteJob } from '../../kube/jobs.ts'
 import { staticPods } from '../kubeadm-health.ts'
 import { type ClusterApi, type ClusterTarget, type Machine, ProviderError } from '../provider.ts'
@@ -25,6 +25,11 @@ const STEP = `${GROUP}/upgrade-step`
 const FROM = `${GROUP}/upgrade-from`
 const TO = `${GROUP}/upgrade-to`
 const REQUESTER = `${GROUP}/operation-uid`
+const BOOT = `${GROUP}/boot-id`
+/** The UID of the failed Job that this one repeats. */
+const REPEATS = `${GROUP}/repeats`
+/** A failed Job is the only evidence that a node with the new version is not done, so it has to last until somebody resumes. */
+const KEPT_SECONDS = 30 * 86_400
 
 export interface UpgradeContext {
   readonly api: ClusterApi
@@ -37,8 +42,9 @@ interface Attempt {
   readonly job: Job
   readonly state: 'Active' | 'Done' | 'Failed'
   readonly message: string
-  /** Its node is at the target, and it is of no more use. */
+  /** It is of no more use. */
   readonly isObsolete?: boolean
+  readonly isRepeated?: boolean
 }
 
 /** The older of a node's kubelet and API server: a package manager may have upgraded the kubelet alone. */
@@ -62,19 +68,24 @@ function readVersions(api: ClusterApi): (node: Node) => NodeVersion {
 /** The log of a Job that succeeded stays this long. */
 const LOG_KEPT_MS = 900_000
 
-/** A Job that its own upgrade killed would set off alerts for nothing. One that failed by itself should, and keeps its log. */
-const isObsolete = ({ state, wasKilled = false, endedAt = 0 }: JobProgress, now: number): boolean =>
-  state === 'Failed' ? wasKilled : now > endedAt + LOG_KEPT_MS
+/** A Job whose node stays down for long is timed out by its controller, and never reports an exit code. */
+function failedByItself({ node }: NodeVersion, job: Job, { state, wasKilled, exitCode }: JobProgress): boolean {
+  const { bootID } = node.status?.nodeInfo ?? {}
+  const hasRestarted = (job.metadata.annotations?.[BOOT] || bootID) !== bootID
+  return state === 'Failed' && !wasKilled && !(hasRestarted && exitCode === undefined)
+}
 
 function attemptOf(context: UpgradeContext, on: NodeVersion, job: Job, progress: JobProgress): Attempt {
-  const { state, wasKilled, endedAt = 0 } = progress
+  const { state, endedAt = 0 } = progress
   const { [STEP]: step, [TO]: target } = job.metadata.annotations ?? {}
   const message = `the upgrade ${progress.message}`
   if (!isOver(progress)) return { job, state: 'Active', message }
-  if (sameVersion(on.version, target))
-    return { job, state: 'Done', message, isObsolete: isObsolete(progress, context.now) }
+  const order = compareToTarget(on.version, target)
+  if (order <= 0 && failedByItself(on, job, progress)) return { job, state: 'Failed', message }
+  // A Job that its own upgrade killed would set off alerts for nothing.
+  if (order >= 0)
+    return { job, state: 'Done', message, isObsolete: state === 'Failed' || context.now > endedAt + LOG_KEPT_MS }
   if (step === 'Cluster') return { job, state: state === 'Succeeded' ? 'Done' : 'Failed', message }
-  if (state === 'Failed' && !wasKilled) return { job, state: 'Failed', message }
   return { job, ...awaitVersion(context, on, endedAt, `the upgrade's container ${progress.message}`) }
 }
 
@@ -94,19 +105,28 @@ async function readAttempts(context: UpgradeContext): Promise<(on: NodeVersion) 
   const { items } = await context.api.client.list(JOBS, { namespace: context.settings.namespace, labelSelector })
   const byNode = Map.groupBy(items, ({ metadata }) => metadata.annotations?.[NODE_ANNOTATION])
   const pods = podsOf(context.api, COMPONENT)
+  const repeated = new Set(items.map(({ metadata }) => metadata.annotations?.[REPEATS]))
   return (on) =>
-    (byNode.get(on.node.metadata.name) ?? []).map((job) =>
-      attemptOf(context, on, job, jobProgress(job, pods, context.now)),
-    )
+    (byNode.get(on.node.metadata.name) ?? []).map((job) => {
+      const attempt = attemptOf(context, on, job, jobProgress(job, pods, context.now))
+      return repeated.has(job.metadata.uid) ? { ...attempt, isObsolete: true, isRepeated: true } : attempt
+    })
 }
 
+const annotationOf = (attempt: Attempt | undefined, key: string) => attempt?.job.metadata.annotations?.[key]
+
+const isOpenFailure = ({ state, isRepeated }: Attempt): boolean => state === 'Failed' && !isRepeated
+
 /** The failure of an earlier operation is worth another try; that of this one is final. */
-const isFinalFailure = ({ cluster }: UpgradeContext, { state, job }: Attempt): boolean =>
-  state === 'Failed' && job.metadata.annotations?.[REQUESTER] === (cluster.operationUid ?? '')
+const isFinalFailure = ({ cluster }: UpgradeContext, attempt: Attempt): boolean =>
+  isOpenFailure(attempt) && annotationOf(attempt, REQUESTER) === (cluster.operationUid ?? '')
 
 type UpgradeState = Pick<Machine, 'kubernetesVersion' | 'activity' | 'failure'>
 
-/** By node name. A machine keeps its old version while a Job is at work, so that it is not uncordoned under that Job. */
+/**
+ * By node name. A machine keeps its old version while a Job is at work, so that it is not uncordoned under that Job, and after a Job
+ * has failed, so that a resumed upgrade does not skip it.
+ */
 export async function observeUpgrades(context: UpgradeContext): Promise<ReadonlyMap<string, UpgradeState>> {
   const states = new Map<string, UpgradeState>()
   if (context.settings.upgrade === undefined) return states
@@ -116,8 +136,9 @@ export async function observeUpgrades(context: UpgradeContext): Promise<Readonly
     for (const { job, isObsolete } of attempts) if (isObsolete) await deleteJob(context.api.client, job)
     const active = attempts.find(({ state }) => state === 'Active')
     const failed = attempts.find((attempt) => isFinalFailure(context, attempt))
+    const unfinished = attempts.find((one) => isOpenFailure(one) && sameVersion(on.version, annotationOf(one, TO)))
     const state = omitUndefined<UpgradeState>({
-      kubernetesVersion: active?.job.metadata.annotations?.[FROM] ?? on.version,
+      kubernetesVersion: annotationOf(active ?? unfinished, FROM) ?? on.version,
       activity: active?.message,
       failure: failed && { code: 'Refused', message: failed.message },
     })
@@ -135,41 +156,59 @@ export async function requestUpgrade(
   version: string,
   step: UpgradeStep,
 ): Promise<boolean> {
+  const settings = jobSettings(context.settings, version, step)
+  if (settings === undefined) return true
   const on = readVersions(context.api)(node)
-  const job = renderUpgradeJob(context, on, version, step)
-  if (job === undefined || sameVersion(on.version, version)) return true
   const attempts = (await readAttempts(context))(on)
   if (attempts.some(({ state }) => state === 'Active')) return false
-  const earlier = attempts.find((attempt) => attempt.job.metadata.name === job.metadata.name)
-  if (earlier?.state === 'Done') return true
+  const earlier = attempts.find(
+    (one) => !one.isRepeated && annotationOf(one, STEP) === step && sameVersion(annotationOf(one, TO), version),
+  )
+  if (earlier === undefined ? sameVersion(on.version, version) : earlier.state === 'Done') return true
   if (earlier !== undefined && isFinalFailure(context, earlier)) throw new ProviderError('Refused', earlier.message)
+  // IMPORTANT: the new Job comes first. Without any, a node that reports the target would count as done.
+  await createJob(context.api.client, renderUpgradeJob(context, on, { settings, version, step, earlier }))
   if (earlier !== undefined) await deleteJob(context.api.client, earlier.job)
-  await createJob(context.api.client, job)
   return false
 }
 
 /** Undefined if the settings have no such step. */
-function renderUpgradeJob({ cluster, settings }: UpgradeContext, on: NodeVersion, version: string, step: UpgradeStep) {
+function jobSettings(settings: RebootSettings, version: string, step: UpgradeStep): JobSettings | undefined {
   const { upgrade } = settings
   if (upgrade === undefined) throw new ProviderError('Refused', 'provider.reboot.upgrade is not set')
   const args = step === 'Cluster' ? upgrade.clusterArgs : (upgrade.args ?? [])
-  if (args === undefined) return undefined
+  return args && { ...upgradeSettings(settings, upgrade, version), args }
+}
+
+interface StepRequest {
+  readonly settings: JobSettings
+  readonly version: string
+  readonly step: UpgradeStep
+  readonly earlier: Attempt | undefined
+}
+
+function renderUpgradeJob({ cluster }: UpgradeContext, on: NodeVersion, request: StepRequest) {
+  const { settings, version, step, earlier } = request
   const { name: nodeName, uid } = on.node.metadata
+  const repeats = earlier?.job.metadata.uid ?? ''
   return renderNodeJob({
-    name: jobName('upgrade', nodeName, `${uid}/${version}/${step}`),
-    settings: { ...upgradeSettings(settings, upgrade, version), args },
+    name: jobName('upgrade', nodeName, `${uid}/${version}/${step}${repeats}`),
+    settings,
     nodeName,
     hasHost: true,
     cluster: cluster.name,
     version,
+    keptSeconds: KEPT_SECONDS,
     env: { KOBE_NODE_NAME: nodeName },
     labels: componentLabels(COMPONENT),
     annotations: {
       [NODE_ANNOTATION]: nodeName,
       [STEP]: step,
-      [FROM]: on.version ?? '',
+      [FROM]: annotationOf(earlier, FROM) ?? on.version ?? '',
       [TO]: version,
       [REQUESTER]: cluster.operationUid ?? '',
+      [BOOT]: on.node.status?.nodeInfo?.bootID ?? '',
+      [REPEATS]: repeats,
     },
   })
 }

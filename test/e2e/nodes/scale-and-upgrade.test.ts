@@ -101,7 +101,15 @@ describe('simulated nodes', { timeout: 300_000 }, () => {
     expect(await nodes()).toHaveLength(6)
   })
 
-  test('an upgrade that fails at node 3 takes no other target, and resumes without the finished nodes', async () => {
+  test('an upgrade that fails on the first control node, after the cluster-wide step, keeps its target', async () => {
+    await settled()
+    await inject(CLOUD_ANNOTATIONS.failUpgrade, 'control-1')
+    expect(await cli('cluster upgrade demo --to 1.37.1', FAILED)).toContain('control-1: the provider could not upgrade')
+    await settled()
+    expect(await cli('cluster upgrade demo --to 1.36.4', REFUSED)).toContain('the upgrade to v1.37.1 is unfinished')
+  })
+
+  test('it resumes there, fails at node 3, takes no other target, and resumes without the finished nodes', async () => {
     await settled()
     await inject(CLOUD_ANNOTATIONS.failUpgrade, 'control-3')
     expect(await cli('cluster upgrade demo --to 1.37.1', FAILED)).toContain('control-3: the provider could not upgrade')

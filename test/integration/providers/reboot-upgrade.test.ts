@@ -93,13 +93,50 @@ test('a node is not done while its Job runs, and is done although that Job is ki
   expect([kubernetesVersion, failure, await jobs()]).toEqual([NEW, undefined, []])
 })
 
-test('a Job that fails by itself keeps its log, although its node has the new version', async () => {
-  const { provider, target, machine, play, exit, report, jobs, time } = createWorld()
+test.each([
+  { exitCode: 1, reason: 'Error' },
+  { exitCode: 137, reason: 'OOMKilled' },
+  { exitCode: 139, reason: 'Error' },
+])('a Job that ends with %j fails although its node has the new version, and is repeated', async (terminated) => {
+  const { provider, target, machine, play, exit, report, jobs } = createWorld()
+  await provider.upgradeMachine(target(), 'w1', NEW)
+  report(NEW)
+  await play({ terminated })
+  expect(await machine()).toMatchObject({ kubernetesVersion: OLD, failure: { code: 'Refused' } })
+  await provider.upgradeMachine(target('second'), 'w1', NEW)
+  expect(await jobs()).toHaveLength(1)
+  expect(await machine('second')).toMatchObject({ kubernetesVersion: OLD, activity: expect.any(String) })
+  await play(exit(0))
+  const { kubernetesVersion, failure } = await machine('second')
+  expect([kubernetesVersion, failure]).toEqual([NEW, undefined])
+})
+
+test.each([
+  ['boot-1', 'did not finish within 600s'],
+  ['boot-2', undefined],
+])('a Job that runs out of time has failed unless its node restarted: %s', async (bootID, words) => {
+  const { provider, target, machine, node, time } = createWorld()
+  Object.assign(node.status!.nodeInfo!, { bootID: 'boot-1' })
+  await provider.upgradeMachine(target(), 'w1', NEW)
+  Object.assign(node.status!.nodeInfo!, { bootID, kubeletVersion: NEW })
+  time.minutes = 60
+  expect((await machine()).failure?.message).toEqual(words && expect.stringContaining(words))
+})
+
+test('a Job that the shutdown of its node stopped has not failed, whatever it exits with', async () => {
+  const { provider, target, machine, play, exit, report, fake } = createWorld()
   await provider.upgradeMachine(target(), 'w1', NEW)
   report(NEW)
   await play(exit(1))
-  time.minutes = 60
-  expect([(await machine()).kubernetesVersion, (await jobs()).length]).toEqual([NEW, 1])
+  for (const { status } of fake.pods.values()) Object.assign(status!, { reason: 'Terminated' })
+  const { kubernetesVersion, failure } = await machine()
+  expect([kubernetesVersion, failure]).toEqual([NEW, undefined])
+})
+
+test('a newer revision gets its Job, with the pull policy of the settings', async () => {
+  const { provider, target, jobs } = createWorld({ image: 'upgrade', imagePullPolicy: 'Always' })
+  await provider.upgradeMachine(target(), 'w1', 'v1.33.4+k3s2')
+  expect((await jobs())[0]?.spec?.template.spec?.containers).toMatchObject([{ imagePullPolicy: 'Always' }])
 })
 
 test('a control node whose kubelet alone is new still gets its Jobs, and is not done before its API server', async () => {

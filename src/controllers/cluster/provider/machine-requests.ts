@@ -89,7 +89,8 @@ export class MachineRequests {
         undisturbed: isLongAgo(this.#byKey.get(machine.id)?.finishedAt ?? this.#createdAt),
       })
     const isListCurrent = last.finishedAt !== undefined && listedAt >= last.finishedAt
-    const failure = failureOf(last, isListCurrent ? listed : undefined)
+    // A cluster-wide step that was done before changes nothing, so the list keeps the failure of an earlier operation.
+    const failure = failureOf(last, isListCurrent && !isClusterStepDone(last) ? listed : undefined)
     return omitUndefined({
       ...rest,
       failure,

@@ -22,11 +22,11 @@ import { nodeDeadline, runFacts } from '../state/run-facts.ts'
 import { note, POLL_MS, report, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
-import { withLeadingV } from '../state/version.ts'
 import { storedRequest } from '../targets/rotate-request.ts'
 import { scaleRefusal, scaleTarget } from '../targets/scale-target.ts'
 import { refuseStored } from '../targets/store-settings.ts'
 import { skippedMinorNotes } from '../upgrade/skipped-minors.ts'
+import { upgradeRecord } from '../upgrade/upgrade-record.ts'
 import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
 import { selectionRefusal } from './selection.ts'
 
@@ -203,7 +203,7 @@ function take(observed: NodesObserved, now: number): Step {
   const status = {
     ...cluster.status,
     operation: lock,
-    ...(type === 'Upgrade' ? { upgrade: { version: withLeadingV(operation.spec.version ?? '') } } : {}),
+    ...(type === 'Upgrade' ? { upgrade: upgradeRecord(cluster, operation.spec.version ?? '') } : {}),
     ...(entered === undefined ? {} : { state: entered }),
     ...(type === 'Rollout' ? { rotation: 'Rotate' as const } : {}),
   }

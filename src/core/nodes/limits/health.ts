@@ -6,7 +6,7 @@ import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, ClusterNode } from '../model.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing } from '../state/run-facts.ts'
-import { isAtVersion, isBehind } from '../state/version.ts'
+import { isBehind, kubeletIsAt } from '../state/version.ts'
 import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 
 /** Undefined if every machine is running, every node is Ready and etcd is healthy. Missing data is a problem. */
@@ -39,7 +39,7 @@ export function halfUpgraded(
   const target = status?.upgrade?.version
   if (spec.provider.reboot?.upgrade === undefined || target === undefined) return undefined
   const failed = members.filter((member) => failedNodes?.includes(member.name) && isBehind(member, target))
-  if (failed.length === 0 || !members.some((member) => isAtVersion(member, target))) return undefined
+  if (failed.length === 0 || !members.some((member) => kubeletIsAt(member, target))) return undefined
   return {
     reason: NodeReason.UpgradeUnfinished,
     message: `the upgrade to ${target} failed on ${named(failed)}: resume it`,

@@ -25,14 +25,14 @@ import {
   upgradeJobOf,
 } from '../state/hooks.ts'
 import type { Problem } from '../state/problem.ts'
-import type { RunFacts } from '../state/run-facts.ts'
+import { differs, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep } from '../state/step-view.ts'
 
 export interface Task {
   /** Name of its Job. */
   readonly name: string
   readonly title: string
-  /** Name of its hook. Absent for a pull. */
+  /** Name of its hook. Absent for a pull or a check. */
   readonly hook?: string
   readonly settings: JobSettings
   /** The node that it is for. */
@@ -79,6 +79,22 @@ function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] 
     node,
     when: 'Pull',
   }))
+}
+
+/** The checks of an upgrade by Jobs. They all run first, so that none stops an upgrade that is half done. */
+export function checkTasks(facts: RunFacts): Task[] {
+  const args = facts.spec.provider.reboot?.upgrade?.checkArgs
+  const [settings] = upgradeJobOf(facts)
+  if (args === undefined || settings === undefined) return []
+  return facts.observed.members
+    .filter((member) => member.type === 'control' && canRunJobs(member) && differs(facts, member))
+    .map(({ name: node }) => ({
+      name: jobName('check', node, `${facts.lock.uid}/${node}`),
+      title: 'the check before the upgrade',
+      settings: { ...settings, args },
+      node,
+      when: 'BeforeOperation',
+    }))
 }
 
 export const canRunJobs = ({ node, machine }: ClusterNode): boolean =>

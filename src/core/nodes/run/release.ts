@@ -39,7 +39,7 @@ import { isProviderLost, isServing, isStopped, type RunFacts } from '../state/ru
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { unlistedMachines } from './plan-next.ts'
-import { failedNodesAfter, unrepairedNodes } from './unrepaired.ts'
+import { failedNodesAfter, unrepairedNodes, upgradeAfter } from './unrepaired.ts'
 
 /** Cordons first, then taints and guards: two writes to one node would conflict. */
 export function releaseActions(facts: RunFacts): NodeAction[] {
@@ -193,7 +193,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
       finishedAt: formatTimestamp(facts.now),
     },
     lastError: error,
-    upgrade: facts.lock.type === 'Upgrade' && outcome.phase === 'Succeeded' ? undefined : status.upgrade,
+    upgrade: upgradeAfter(facts, outcome),
   })
   return setCluster(cluster, next)
 }

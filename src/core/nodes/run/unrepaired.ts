@@ -1,5 +1,5 @@
 /** A failure is over when its nodes are repaired, not when some later operation succeeds. */
-import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MAX_BATCH, type ManagedClusterStatus, type Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
@@ -22,4 +22,15 @@ export function failedNodesAfter(facts: RunFacts): string[] | undefined {
   const failed = facts.batch?.nodes.filter((entry) => entry.failed !== undefined) ?? []
   const names = [...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))]
   return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
+}
+
+/** Returns `status.upgrade` for the time after this operation. */
+export function upgradeAfter(
+  { observed, lock, batch, byName }: RunFacts,
+  { phase }: Outcome,
+): ManagedClusterStatus['upgrade'] {
+  const record = observed.cluster.status?.upgrade
+  if (lock.type === 'Upgrade' && phase === 'Succeeded') return undefined
+  const isPast = batch?.nodes.some(({ name, upgrade }) => upgrade === 'Node' && byName.get(name)?.type === 'control')
+  return record && isPast ? { ...record, clusterStepDone: true } : record
 }

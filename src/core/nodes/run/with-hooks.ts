@@ -1,7 +1,7 @@
 /**
  * Puts the hooks that belong to no step of a node around the plan of any operation. First match:
  *
- *   the first change of the operation       -> BeforeOperation runs first
+ *   the first change of the operation       -> the checks of an upgrade and BeforeOperation run first
  *   a batch is over, or the operation is    -> Jobs that are left end, then AfterNode runs for the nodes that are owed it
  *   an untouched node is next, or success   -> the AfterNode hooks that have failed earlier run again
  *   the first change to a node              -> store that it is owed AfterNode, so that no crash loses the hook
@@ -32,7 +32,17 @@ import { note, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { isReplace } from '../state/strategy.ts'
 import { withFailure } from './auto-freeze.ts'
-import { canRunJobs, hooksFor, hookTask, nextTask, openHooks, retryTasks, type Task, tasksOf } from './hook-steps.ts'
+import {
+  canRunJobs,
+  checkTasks,
+  hooksFor,
+  hookTask,
+  nextTask,
+  openHooks,
+  retryTasks,
+  type Task,
+  tasksOf,
+} from './hook-steps.ts'
 
 /** Jobs are not watched. */
 const JOB_POLL_MS = 1_000
@@ -98,10 +108,10 @@ function beforeOperation(facts: RunFacts, { actions = [] }: Step): Step | undefi
   const { lock, observed } = facts
   if ((lock.batch ?? lock.batches ?? lock.outcome) !== undefined) return undefined
   if (isCancelled(observed) || !actions.some(isChange)) return undefined
-  return hooksOf(facts)
-    .filter(({ when }) => when === 'BeforeOperation')
-    .map((hook) => runOnce(facts, hook))
-    .find((step) => step !== undefined)
+  const hooks = hooksOf(facts).filter(({ when }) => when === 'BeforeOperation')
+  return [...checkTasks(facts).map((task) => runFirst(facts, task)), ...hooks.map((hook) => runOnce(facts, hook))].find(
+    (step) => step !== undefined,
+  )
 }
 
 function runOnce(facts: RunFacts, hook: Hook): Step | undefined {
@@ -109,10 +119,13 @@ function runOnce(facts: RunFacts, hook: Hook): Step | undefined {
   const host = observed.members.find((member) => canRunJobs(member) && isForGroup(spec, hook, member.group))
   if (host === undefined)
     return fail(facts, { reason: NodeReason.HookFailed, message: `hook ${hook.name} has no Ready node in its groups` })
-  const task = hookTask(facts, hook, host.name)
+  return runFirst(facts, hookTask(facts, hook, host.name))
+}
+
+function runFirst(facts: RunFacts, task: Task): Step | undefined {
   const next = nextTask(facts, [task])
   if (next === undefined) return undefined
-  const node = observed.hookJobs?.get(task.name)?.node ?? host.name
+  const node = facts.observed.hookJobs?.get(task.name)?.node ?? task.node
   return 'failure' in next ? fail(facts, onNode(node, next.failure)) : running(`${node}: ${next.waits}`, [next.action])
 }
 

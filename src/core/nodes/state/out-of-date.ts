@@ -5,7 +5,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ClusterNode } from '../model.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { named } from './problem.ts'
-import { isBehind } from './version.ts'
+import { isBehind, kubeletIsAt } from './version.ts'
 
 /**
  * Returns the changes that a restart would make to the machine, as text. A disk that is larger than desired is accepted, as is any setting
@@ -61,6 +61,11 @@ const createdAtOf = ({ machine, node }: ClusterNode): number | undefined =>
 export const launchedAtOf = (member: ClusterNode): number | undefined =>
   member.machine?.launchedAt ?? createdAtOf(member)
 
+const versionDrift = (member: ClusterNode, version: string): string =>
+  kubeletIsAt(member, version)
+    ? `its upgrade to ${version} is unfinished`
+    : `kubelet ${member.node?.kubeletVersion}, wanted ${version}`
+
 /** Why a rotation would replace the node; empty when it would not. */
 export function replacementReasons(
   member: ClusterNode,
@@ -71,8 +76,7 @@ export function replacementReasons(
   // Otherwise a rotation to a new image would succeed without replacing anything.
   if (settings.image !== undefined && member.machine.state === 'Running' && member.machine.settings.image === undefined)
     reasons.push(`the provider reports no image, wanted ${settings.image}`)
-  if (version !== undefined && isBehind(member, version))
-    reasons.push(`kubelet ${member.node?.kubeletVersion}, wanted ${version}`)
+  if (version !== undefined && isBehind(member, version)) reasons.push(versionDrift(member, version))
   if (createdBefore !== undefined && (createdAtOf(member) ?? createdBefore) < createdBefore)
     reasons.push(`created before ${formatTimestamp(createdBefore)}`)
   return reasons

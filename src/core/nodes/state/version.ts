@@ -1,4 +1,8 @@
-/** Kubernetes versions. A leading `v`, build metadata (`+k3s1`) and vendor suffixes (`-eks-1a2b`) are ignored; the rest compares exactly. */
+/**
+ * Kubernetes versions. A leading `v`, build metadata and vendor suffixes (`-eks-1a2b`) are ignored; the rest compares exactly. The
+ * exception is a target that names a revision of k3s or RKE2, which ship fixes that way.
+ */
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 
 export interface Version {
@@ -39,8 +43,24 @@ function comparePrereleases(left: string | undefined, right: string | undefined)
   return left.localeCompare(right, 'en', { numeric: true })
 }
 
-export const sameVersion = (left: string | undefined, right: string | undefined): boolean =>
-  parseVersion(left) !== undefined && compareVersions(left, right) === 0
+const REVISION = /\+(k3s|rke2r)(\d+)$/
+
+type Comparison = Pick<ClusterNode, 'ignoresRevision'>
+
+/** Negative if `version` is short of the target. One that names no revision, such as a provider's record, is not compared by it. */
+export function compareToTarget(version: string | undefined, target: string | undefined, how: Comparison = {}): number {
+  const order = compareVersions(version, target)
+  const [has, wanted] = [version?.match(REVISION), target?.match(REVISION)]
+  if (order !== 0 || !has || !wanted || how.ignoresRevision) return order
+  return has[1] === wanted[1] ? Number(has[2]) - Number(wanted[2]) : -1
+}
+
+export const sameVersion = (version: string | undefined, target: string | undefined, how?: Comparison): boolean =>
+  parseVersion(version) !== undefined && compareToTarget(version, target, how) === 0
+
+/** CloudStack's own upgrades ignore every suffix. */
+export const comparisonOf = ({ spec }: ManagedCluster): Comparison =>
+  spec.provider.type === 'cloudstack' ? { ignoresRevision: true } : {}
 
 /** The kubelet's version, and the provider's record if it keeps one. */
 function reportedVersions({ node, machine }: ClusterNode): (string | undefined)[] {
@@ -50,10 +70,13 @@ function reportedVersions({ node, machine }: ClusterNode): (string | undefined)[
 
 /** False for a machine without a Node, such as one of an external etcd. */
 export const isBehind = (member: ClusterNode, target: string): boolean =>
-  member.node !== undefined && reportedVersions(member).some((version) => compareVersions(version, target) < 0)
+  member.node !== undefined && reportedVersions(member).some((version) => compareToTarget(version, target, member) < 0)
 
 export const isAtVersion = (member: ClusterNode, target: string): boolean =>
-  reportedVersions(member).every((version) => sameVersion(version, target))
+  reportedVersions(member).every((version) => sameVersion(version, target, member))
+
+export const kubeletIsAt = (member: ClusterNode, target: string): boolean =>
+  sameVersion(member.node?.kubeletVersion, target, member)
 
 export const oldestKubelet = (members: readonly ClusterNode[]): string | undefined =>
   [...new Set(members.flatMap(({ node }) => node?.kubeletVersion || []))].sort(compareVersions)[0]

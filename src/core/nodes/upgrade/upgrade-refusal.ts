@@ -6,7 +6,7 @@ import type { ClusterNode, NodesObserved } from '../model.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { countByType, isRunning, isServing } from '../state/run-facts.ts'
-import { compareVersions, isBehind, parseVersion, sameVersion } from '../state/version.ts'
+import { compareToTarget, comparisonOf, isBehind, parseVersion, sameVersion } from '../state/version.ts'
 import type { NodeVersion, UpgradeFacts } from '../upgrade-facts.ts'
 import { isPartlyUpgraded, unfinishedUpgrade } from './upgrade-record.ts'
 
@@ -71,8 +71,8 @@ export const raisesControlPlaneMinor = (members: readonly ClusterNode[], target:
 const RULES: readonly ((question: Question) => Problem | undefined)[] = [
   function sameTargetAsBefore({ observed, target }) {
     const earlier = unfinishedUpgrade(observed)?.version
-    if (earlier === undefined || sameVersion(earlier, target) || observed.operation.spec.allowNewTarget)
-      return undefined
+    const isSame = sameVersion(earlier, target, comparisonOf(observed.cluster))
+    if (earlier === undefined || isSame || observed.operation.spec.allowNewTarget) return undefined
     return refuse(
       NodeReason.UpgradeUnfinished,
       `the upgrade to ${earlier} is unfinished: resume it with that version, or abandon it with allowNewTarget (--allow-new-target)`,
@@ -99,8 +99,8 @@ const RULES: readonly ((question: Question) => Problem | undefined)[] = [
     const unknown = nodes.filter(({ version }) => parseVersion(version) === undefined)
     return refuseFor(unknown, NodeReason.VersionRefused, (names) => `cannot read the kubelet version of ${names}`)
   },
-  function noDowngrade({ nodes, target }) {
-    const newer = nodes.filter(({ version }) => compareVersions(version, target) > 0)
+  function noDowngrade({ observed, nodes, target }) {
+    const newer = nodes.filter(({ version }) => compareToTarget(version, target, comparisonOf(observed.cluster)) > 0)
     return refuseFor(newer, NodeReason.VersionRefused, (names) => `${target} would downgrade ${names}`)
   },
   function noMinorIsSkipped({ nodes, target }) {

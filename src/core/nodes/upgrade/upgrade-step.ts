@@ -60,10 +60,11 @@ function releaseAfterFailure(entry: BatchNode, member: ClusterNode, version: str
 
 function nextStep(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextStep {
   const { member, machine, node, version } = on
+  const { failure } = machine
+  if (failure?.afterAccepting) return refusedStep(failure)
   if (entry.upgrade !== 'Cluster' && isAtVersion(member, version)) return verify(facts, member)
   if (entry.upgrade === 'Cluster' && machine.clusterStepDone) return { step: 'Upgrading', change: { upgrade: 'Node' } }
-  const { failure } = machine
-  if (failure !== undefined && (isPermanent(failure) || failure.afterAccepting)) return refusedStep(failure)
+  if (failure !== undefined && isPermanent(failure)) return refusedStep(failure)
   const preparation = beforeCordon(facts, member) ?? markAndCordon(entry, node) ?? drainStep(facts, member)
   if (entry.upgrade === undefined) return begin(facts, entry, on, preparation)
   return preparation === undefined ? callProvider(facts, entry, on) : afterBeginning(preparation)

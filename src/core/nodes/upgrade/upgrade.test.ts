@@ -13,8 +13,8 @@ import {
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { planManagedCluster } from '../cluster/plan-managed-cluster.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
-import type { ClusterNode, NodesObserved } from '../model.ts'
-import { compareVersions, sameVersion } from '../state/version.ts'
+import type { ClusterNode, HookJob, NodesObserved } from '../model.ts'
+import { compareVersions, comparisonOf, isBehind, sameVersion } from '../state/version.ts'
 
 const [OLD, NEW] = ['v1.33.4', 'v1.34.3']
 const at = (kubeletVersion: string, name: string, over: MemberOptions = {}) =>
@@ -56,6 +56,11 @@ describe('versions compare exactly', () => {
     ['v1.28.1+k3s1', '1.28.1', true],
     ['v1.31.2-eks-1a2b', '1.31.2', true],
     ['v1.31.2-gke.100', '1.31.2', true],
+    ['v1.28.1+k3s1', '1.28.1+k3s2', false],
+    ['v1.28.1+rke2r1', '1.28.1+rke2r10', false],
+    ['v1.28.1+k3s1', '1.28.1+rke2r1', false],
+    ['v1.28.1', '1.28.1+k3s2', true],
+    ['v1.28.1+build.1', '1.28.1+build.2', true],
     ['1.28.1-rc.1', '1.28.1', false],
     ['warning\nv1.28.1', '1.28.1', false],
     ['1.28', '1.28', false],
@@ -74,6 +79,34 @@ describe('versions compare exactly', () => {
     })
     expect(status.nodes).toMatchObject([{ step: 'Upgrading', message: expect.stringContaining('reports v1.34.30') }])
   })
+})
+
+test('a revision of k3s or RKE2 counts, except with CloudStack', () => {
+  const [member, older] = [at(`${NEW}+rke2r2`, 'c1'), { version: `${NEW}+rke2r1` }]
+  expect(isBehind(member, `${NEW}+rke2r10`)).toBe(true)
+  expect(request(controls(`${NEW}+rke2r2`), older)).toMatchObject(refused('would downgrade c1'))
+  const cluster = aManagedCluster({ provider: { type: 'cloudstack' } }, { state: 'Running' })
+  expect(isBehind({ ...member, ...comparisonOf(cluster) }, `${NEW}+rke2r10`)).toBe(false)
+  expect(request(controls(`${NEW}+rke2r2`), older, { cluster })).toMatchObject(STARTS)
+})
+
+test('every control node that is behind is checked before the first is claimed', () => {
+  const hookJobs = new Map<string, HookJob>()
+  const upgrade = { image: 'upgrade', checkArgs: ['check'], timeout: '10m' }
+  const reboot = { command: ['reboot'], image: 'busybox', namespace: 'kube-system', timeout: '5m', upgrade }
+  const plan = () =>
+    pass([at(NEW, 'c1'), ...ALL_OLD.slice(1)], { spec: { provider: { type: 'reboot', reboot } }, over: { hookJobs } })
+  function end(state: HookJob['state']) {
+    const { job, node } = plan().actions.find((action) => action.kind === 'CreateJob')!
+    hookJobs.set(job.metadata.name!, { state, node, message: 'said no' })
+    return `${node} ${job.spec?.template.spec?.containers[0]?.args}`
+  }
+  expect([end('Succeeded'), end('Failed')]).toEqual(['c2 check', 'c3 check'])
+  expect(plan()).toMatchObject(stores({ outcome: { message: 'c3: the check before the upgrade said no' } }))
+  hookJobs.clear()
+  end('Succeeded')
+  end('Succeeded')
+  expect(plan().status.message).toBe('next: c2')
 })
 
 test('a worker that would skip a minor version is upgraded with a warning, as no other way leads it forward', () => {
