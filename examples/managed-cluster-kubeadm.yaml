@@ -13,6 +13,8 @@ spec:
       upgrade:
         # Built from examples/kubeadm. The target version is the tag.
         image: registry.example.com/kubeadm-upgrade
+        imagePullPolicy: Always
+        checkArgs: [check]
         clusterArgs: [apply]
         args: [node]
         timeout: 15m

@@ -131,7 +131,9 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       })
       await eventually('Kobe answers', 60_000, () => shellOk(kobe, 'kobe cluster list').then(() => true))
       await shellOk(kobe, register)
-      const body = { spec: { provider: { reboot: { upgrade: { env: { KUBEADM_FLAGS } } } } } }
+      const body = {
+        spec: { provider: { reboot: { upgrade: { imagePullPolicy: 'IfNotPresent', env: { KUBEADM_FLAGS } } } } },
+      }
       await client.patch(MANAGED_CLUSTERS, PROD, { type: 'merge', body })
       await eventually('the cluster is Running', 180_000, async () => (await status())?.state === 'Running')
 
@@ -143,10 +145,24 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       await jobs.start(cleanup.adopt(new AbortController(), (it) => it.abort()).signal)
     })
 
-    test('a Job that fails on the second control node leaves the cluster in Alert, and says why', async () => {
-      await machines.sh('node2', 'mv /etc/kubernetes/admin.conf /root')
-      writtenBeforeSnapshot = [...witnesses.seen.written]
+    test('a flag that was added by hand on the last control node stops the upgrade before any cordon', async () => {
+      const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml'
+      await machines.sh('node3', `sed -i 's/^    - kube-scheduler$/&\\n    - --v=1/' ${manifest}`)
       const { code, stdout, stderr } = await shell(kobe, upgrade)
+      const cause = /node3: the check before the upgrade .*would drop or change --v\./
+      expect({ code, output: stdout + stderr }).toEqual({ code: FAILED, output: expect.stringMatching(cause) })
+      expect([upgrades.size, await cordoned()]).toEqual([0, []])
+      await machines.sh('node3', `sed -i '/--v=1/d' ${manifest}`)
+      await eventually('the cluster is Running', 60_000, async () => (await status())?.state === 'Running')
+    })
+
+    test('a Job that fails on the second control node leaves the cluster in Alert, and says why', async () => {
+      // The check needs that file too.
+      const damage = eventually('the checks are over', 300_000, async () => upgrades.size > 0).then(() =>
+        machines.sh('node2', 'mv /etc/kubernetes/admin.conf /root'),
+      )
+      writtenBeforeSnapshot = [...witnesses.seen.written]
+      const [{ code, stdout, stderr }] = await Promise.all([shell(kobe, upgrade), damage])
       const cause = /node2: .*the upgrade exited with 1 .*admin\.conf/
       expect({ code, output: stdout + stderr }).toEqual({ code: FAILED, output: expect.stringMatching(cause) })
       const released = await eventually('the cluster is released', 60_000, async () => {
