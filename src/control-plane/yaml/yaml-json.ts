@@ -1,6 +1,6 @@
 /** YAML to JSON and back. */
 
-import type { Document, LineCounter } from 'yaml'
+import type { Document, LineCounter, ScalarTag } from 'yaml'
 import { ExactInteger, parseExactJson, rawJSON } from '../schema/exact-integer.ts'
 import { MAX_DEPTH } from '../schema/json.ts'
 
@@ -8,6 +8,29 @@ import { MAX_DEPTH } from '../schema/json.ts'
 const MAX_OPEN = 3 * MAX_DEPTH
 
 type Yaml = typeof import('yaml')
+
+const scalar = (type: string, test: RegExp, resolve: (text: string) => unknown): ScalarTag => ({
+  tag: `tag:yaml.org,2002:${type}`,
+  default: true,
+  test,
+  resolve,
+})
+
+function integerOf(text: string): bigint {
+  const size = BigInt(text.replace(/^[-+]|_/g, '').replace(/^0(?=\d)/, '0o'))
+  return text.startsWith('-') ? -size : size
+}
+
+/** kube-apiserver reads the booleans and integers of YAML 1.1, but not its dates or its numbers with colons. */
+const GO_SCALARS = [
+  scalar('bool', /^(?:[yY]|[yY]es|YES|[oO]n|ON)$/, () => true),
+  scalar('bool', /^(?:[nN]|[nN]o|NO|[oO]ff|OFF)$/, () => false),
+  scalar(
+    'int',
+    /^[-+]?(?:0[0-7_]*|[1-9][\d_]*|0[bB][01][01_]*|0[oO][0-7][0-7_]*|0[xX][\da-fA-F][\da-fA-F_]*)$/,
+    integerOf,
+  ),
+]
 
 export type Direction = 'toJson' | 'fromJson'
 
@@ -19,8 +42,11 @@ export async function convert(direction: Direction, text: string): Promise<strin
     return JSON.stringify(parse(yaml, text), (_key, value) =>
       typeof value === 'bigint' ? rawJSON(String(value)) : value,
     )
-  return yaml.stringify(parseExactJson(text), (_key, value) =>
-    value instanceof ExactInteger ? BigInt(String(value)) : value,
+  return yaml.stringify(
+    parseExactJson(text),
+    (_key, value) => (value instanceof ExactInteger ? BigInt(String(value)) : value),
+    // Quotes the texts that Go would read as something else.
+    { compat: 'yaml-1.1' },
   )
 }
 
@@ -38,7 +64,13 @@ function compose(yaml: Yaml, text: string, lines: LineCounter): Document.Parsed 
   lines.addNewLine(0)
   const parser = new yaml.Parser(lines.addNewLine)
   // `uniqueKeys` is off because the library's check takes quadratic time.
-  const composer = new yaml.Composer({ version: '1.2', merge: true, uniqueKeys: false, intAsBigInt: true })
+  const composer = new yaml.Composer({
+    version: '1.2',
+    merge: true,
+    uniqueKeys: false,
+    intAsBigInt: true,
+    customTags: (tags) => [...GO_SCALARS, ...tags],
+  })
   const documents: Document.Parsed[] = []
   for (const lexeme of new yaml.Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) documents.push(...composer.next(token))
