@@ -128,6 +128,7 @@ function createCore(
     issuer: options.serviceAccountIssuer,
     serviceRange,
     admissionPlugins: {
+      OwnerReferencesPermissionEnforcement: false,
       TaintNodesByCondition: false,
       ServiceAccount: podsRun,
       StorageObjectInUseProtection: podsRun,

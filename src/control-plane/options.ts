@@ -67,6 +67,7 @@ export const ADMISSION_PLUGINS = [
   'PodSecurity',
   'DefaultStorageClass',
   'StorageObjectInUseProtection',
+  'OwnerReferencesPermissionEnforcement',
   'PersistentVolumeClaimResize',
   'RuntimeClass',
   'DefaultIngressClass',
@@ -78,7 +79,7 @@ export const ADMISSION_PLUGINS = [
 ] as const
 
 /**
- * All are on by default, except three that need controllers: TaintNodesByCondition and, without `containers`, ServiceAccount and
+ * All are on by default, except OwnerReferencesPermissionEnforcement, and three that need controllers: TaintNodesByCondition and, without `containers`, ServiceAccount and
  * StorageObjectInUseProtection.
  * Unless ServiceAccount is set to false, a pod without an account still gets the name `default`.
  */

@@ -1,14 +1,15 @@
 /** Two replicas on one managed cluster, on a virtual clock. */
+
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { FakeClock } from '../../test/support/fakes/fake-clock.ts'
 import { NAMESPACE } from '../../test/support/harness/nodes-world.ts'
 import { type SyntheticOptions, startSyntheticCluster } from '../../test/support/harness/synthetic-cluster.ts'
 import { LEASES } from '../api/builtin/coordination.ts'
-import { formatTimestamp } from '../api/timestamp.ts'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import type { ClusterInsight } from '../core/nodes/state/cluster-insight.ts'
 import { refOf } from '../kube/client/request-path.ts'
+import { microTime } from '../kube/election/lease-lock.ts'
 
 const MINUTE = 60_000
 
@@ -83,7 +84,7 @@ describe('results of health checks', () => {
         http: { url: 'https://127.0.0.1:1/?key=k3y', status: 200, caSecretRef: { name: 'ca', key: 'ca.crt' } },
       },
     ]
-    const now = formatTimestamp(clock.now())
+    const now = microTime(clock.now())
     const spec = { holderIdentity: 'first', acquireTime: now, renewTime: now, leaseDurationSeconds: 3_600 }
     await client.create(LEASES, { metadata: LEASE, spec })
     const body = { spec: { healthChecks: checks.filter(({ name }) => names.includes(name)) } }
@@ -127,7 +128,7 @@ describe('results of health checks', () => {
     ['the Lease was released', (world) => patchLease(world, { holderIdentity: '' })],
     [
       'another replica has taken over',
-      (world) => patchLease(world, { holderIdentity: 'second', acquireTime: formatTimestamp(world.clock.now()) }),
+      (world) => patchLease(world, { holderIdentity: 'second', acquireTime: microTime(world.clock.now()) }),
     ],
     [
       'the check was edited',

@@ -16,6 +16,7 @@ export {
   renderKubeconfig,
   StoreError,
   type StoreErrorCode,
+  servedRelease,
   type TokenRecord,
 } from '../control-plane/index.ts'
 

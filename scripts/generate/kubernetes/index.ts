@@ -6,8 +6,10 @@
  *
  * Both need the Go client (it fetches the modules); without it the check is skipped with a message, as the files are committed.
  */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { parse } from 'yaml'
 import { alwaysWritten, type MessageRow, reachable, readMessages } from './protobuf.ts'
 import { type GroupVersionRow, readResources } from './resources.ts'
 import { byPackage, type JsonObject, readDefinitions, statusOnly } from './schemas.ts'
@@ -49,6 +51,7 @@ function generate({ kubernetes, types }: Sources): Map<string, string> {
       alwaysWritten: optionalButWritten(definitions, messages),
     }),
   )
+  files.set('feature-gates.json', lines(featureGates(kubernetes)))
   for (const [name, schemas] of byPackage(definitions)) files.set(`schemas/${name}.json`, lines(schemas))
   for (const [name, table] of byPackage(messages)) files.set(`protobuf/${name}.json`, lines(table))
   return files
@@ -93,6 +96,13 @@ function optionalButWritten(
   return found
 }
 
+/** Whether each gate is on by default. */
+function featureGates(kubernetes: string): Record<string, unknown> {
+  const list = path.join(kubernetes, 'test/compatibility_lifecycle/reference/versioned_feature_list.yaml')
+  const gates: { name: string; versionedSpecs: { default: boolean }[] }[] = parse(readFileSync(list, 'utf8'))
+  return Object.fromEntries(gates.map(({ name, versionedSpecs }) => [name, versionedSpecs.at(-1)?.default]))
+}
+
 /** One entry per line, so that a difference shows what changed. */
 function lines(value: object): string {
   const entries = Object.entries(value).map(([key, entry]) => `${JSON.stringify(key)}:${JSON.stringify(entry)}`)
@@ -115,7 +125,7 @@ function filesIn(folder: string): string[] {
 }
 
 function reportDifferences(files: ReadonlyMap<string, string>): void {
-  const present = ['resources.json', ...OWN_FOLDERS.flatMap(filesIn)].filter((name) =>
+  const present = ['resources.json', 'feature-gates.json', ...OWN_FOLDERS.flatMap(filesIn)].filter((name) =>
     existsSync(path.join(OUTPUT, name)),
   )
   const names = [...new Set([...present, ...files.keys()])].sort()

@@ -1,8 +1,10 @@
-/** The admission plugins that apply a StorageClass, an IngressClass or a RuntimeClass. */
+/** The admission plugins that apply a StorageClass, an IngressClass, a PriorityClass or a RuntimeClass. */
+
 import { at, ensureFields, type Fields, fieldsAt, listAt, textAt } from '../builtin/fields.ts'
 import { quantityInBillionths } from '../builtin/quantity.ts'
 import { forbidden } from '../errors.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { priorityClasses } from '../registry/store-lookups.ts'
 import { equalJson, own } from '../schema/json.ts'
 import type { Store } from '../store/store.ts'
 import { editing } from './new-objects.ts'
@@ -52,11 +54,29 @@ export function claimResize({ core: { store } }: AdmissionHost): Plugin {
   }
 }
 
+export function oneDefaultPriority({ core: { store } }: AdmissionHost): Plugin {
+  return {
+    validate({ definition, name, oldObject }) {
+      const other = priorityClasses(store).globalDefault()
+      // Earlier releases let several be the default, and those stay writable.
+      if (other !== undefined && oldObject?.['globalDefault'] !== true)
+        throw forbidden(
+          definition,
+          name,
+          `PriorityClass ${other.name} is already marked as default. Only one default can exist`,
+        )
+    },
+  }
+}
+
+const NO_OVERHEAD = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead'
+
 export function runtimeClass({ core: { store } }: AdmissionHost): Plugin {
   return editing((pod, { definition, name }) => {
     const spec = ensureFields(pod, 'spec')
     const className = textAt(spec, 'runtimeClassName')
     const refusal = (why: string) => forbidden(definition, name || textAt(pod, 'metadata.generateName'), why)
+    if (className === '') throw refusal(NO_OVERHEAD)
     const runtime = store.get('runtimeclasses.node.k8s.io', className)?.object
     if (runtime === undefined) throw refusal(`pod rejected: RuntimeClass "${className}" not found`)
     const conflict = conflictWith(runtime, spec)

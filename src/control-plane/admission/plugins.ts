@@ -24,6 +24,7 @@ export interface PluginEntry {
 const MUTATING_WEBHOOKS = 'mutatingwebhookconfigurations.admissionregistration.k8s.io'
 const VALIDATING_WEBHOOKS = 'validatingwebhookconfigurations.admissionregistration.k8s.io'
 
+const OWNERS = 'metadata.ownerReferences'
 const PROTECTED = ['PersistentVolumeClaim', 'PersistentVolume', 'VolumeAttributesClass']
 
 export const PLUGINS: readonly PluginEntry[] = [
@@ -53,6 +54,12 @@ export const PLUGINS: readonly PluginEntry[] = [
     load: async (host) => (await import('./pod-security/plugin.ts')).podSecurity(host),
   },
   {
+    phases: ['validate'],
+    concerns: (_store, { definition, object }) =>
+      object?.['globalDefault'] === true && definition.group === 'scheduling.k8s.io',
+    load: async (host) => (await import('./classes.ts')).oneDefaultPriority(host),
+  },
+  {
     name: 'DefaultStorageClass',
     phases: ['mutate'],
     concerns: (_store, change) => is(change, 'CREATE', 'PersistentVolumeClaim'),
@@ -65,6 +72,12 @@ export const PLUGINS: readonly PluginEntry[] = [
     load: async (host) => (await import('./new-objects.ts')).storageProtection(host),
   },
   {
+    name: 'OwnerReferencesPermissionEnforcement',
+    phases: ['validate'],
+    concerns: (_store, { object, oldObject }) => (at(object, OWNERS) ?? at(oldObject, OWNERS)) !== undefined,
+    load: async (host) => (await import('./owner-permissions.ts')).ownerPermissions(host),
+  },
+  {
     name: 'PersistentVolumeClaimResize',
     phases: ['validate'],
     concerns: (_store, change) => is(change, 'UPDATE', 'PersistentVolumeClaim'),
@@ -74,7 +87,8 @@ export const PLUGINS: readonly PluginEntry[] = [
     name: 'RuntimeClass',
     phases: ['mutate'],
     concerns: (_store, change) =>
-      is(change, 'CREATE', 'Pod') && at(change.object, 'spec.runtimeClassName') !== undefined,
+      is(change, 'CREATE', 'Pod') &&
+      ['spec.runtimeClassName', 'spec.overhead'].some((path) => at(change.object, path) !== undefined),
     load: async (host) => (await import('./classes.ts')).runtimeClass(host),
   },
   {

@@ -29,7 +29,7 @@ import { fieldsOf } from './object-fields.ts'
 import { pruneFields } from './prune-fields.ts'
 import { comparable, TIMELESS, updateOwnership } from './update-ownership.ts'
 import { objectType } from './value-type.ts'
-import { type KindVersion, type Versions, versionsOf } from './versions.ts'
+import { converting, type KindVersion, VersionError, type Versions, versionsOf } from './versions.ts'
 
 export interface ApplyRequest {
   readonly registry: Pick<Registry, 'find'>
@@ -64,8 +64,12 @@ export function* applyServerSide(request: ApplyRequest): Steps<ApplyOutcome> {
   checkFit(version.type, applied)
   yield
   const before = live === undefined ? cloneJson(emptyObject(definition)) : comparable(live)
-  const managers = yield* step(followSchema(yield* managersOf(request), versions))
-  return yield* new Application({ request, versions, version, apiVersion, before, managers }).run()
+  try {
+    const managers = yield* step(followSchema(yield* managersOf(request), versions, before))
+    return yield* new Application({ request, versions, version, apiVersion, before, managers }).run()
+  } catch (error) {
+    throw error instanceof VersionError ? new ApiError(500, '', error.message) : error
+  }
 }
 
 function checkKind({ group, version, kind }: ResourceDefinition, applied: JsonObject): void {
@@ -139,7 +143,9 @@ class Application {
     const last = managers.get(this.#self)
     managers.set(this.#self, new Manager(this.#id, last?.time, stated))
     const merged = yield* step(this.#merge())
-    const after = yield* step(version.convert(pruneFields({ merged, managers, last, versions })))
+    const after = yield* step(
+      converting('failed to prune fields', () => version.convert(pruneFields({ merged, managers, last, versions }))),
+    )
     const comparisons = yield* step(new Comparisons({ before, after, apiVersion, versions, self: this.#self }))
     const effects = yield* step(effectsOf(comparisons, managers))
     if (!request.force && effects.conflicts.size > 0) {

@@ -3,7 +3,7 @@ import type { JsonObject } from '../schema/json.ts'
 import { type Comparison, compareObjects, ignoreFields, writtenFields } from './compare-objects.ts'
 import { differenceOf, type FieldSet, intersectionOf, isEmptySet } from './field-set.ts'
 import type { Managers } from './managed-fields.ts'
-import type { Versions } from './versions.ts'
+import { converting, type Versions } from './versions.ts'
 
 export interface Write {
   readonly before: JsonObject
@@ -71,6 +71,8 @@ export class Comparisons {
     const { before, after, versions } = this.#write
     const version = versions(apiVersion)
     if (version === undefined) return undefined
-    return ignoreFields(compareObjects(version.type, version.convert(before), version.convert(after)), version.ignored)
+    const old = converting('failed to convert old object', () => version.convert(before))
+    const next = converting('failed to convert new object', () => version.convert(after))
+    return ignoreFields(compareObjects(version.type, old, next), version.ignored)
   }
 }

@@ -1,15 +1,20 @@
 /** When a schema makes a field atomic, the owners of its parts become owners of the whole field. */
+import type { JsonObject } from '../schema/json.ts'
 import { type FieldSet, isEmptySet, LEAF } from './field-set.ts'
 import type { Managers } from './managed-fields.ts'
 import { fieldNameOf, type PathElement } from './path-element.ts'
 import type { ValueType } from './value-type.ts'
 import type { Versions } from './versions.ts'
 
-/** The same map when nothing changes. Managers of versions that are no longer served are left out. */
-export function followSchema(managers: Managers, versions: Versions): Managers {
+/**
+ * The same map when nothing changes. Managers of versions that are no longer served are left out.
+ * @throws VersionError if `live` does not fit the version of one
+ */
+export function followSchema(managers: Managers, versions: Versions, live: JsonObject = {}): Managers {
   let changed: Managers | undefined
   for (const [key, manager] of managers) {
     const version = versions(manager.apiVersion)
+    version?.convert(live)
     const set = version === undefined ? undefined : follow(version.type, manager.set, true)
     if (set === manager.set) continue
     changed ??= new Map(managers)

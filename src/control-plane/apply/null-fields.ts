@@ -12,7 +12,7 @@ import { checkType } from '../schema/validate-type.ts'
 /** The nulls in `value` that its schema neither takes nor replaces by a default; `parent` is where the value is. */
 export function nullErrors(schema: Schema, value: unknown, parent = ''): FieldError[] {
   const errors: FieldError[] = []
-  visit(schema, value, '', { parent, errors })
+  visitField(schema, value, '', { parent, errors })
   return errors
 }
 
@@ -38,6 +38,9 @@ function visitField(schema: Schema | undefined, field: unknown, path: string, wa
     visit(schema, field, path, walk)
     return
   }
-  const error = schema.default === undefined ? checkType(schema, null, path, childPath(walk.parent, path)) : undefined
+  const error =
+    schema.default === undefined
+      ? checkType(schema, null, path, path === '' ? walk.parent : childPath(walk.parent, path))
+      : undefined
   if (error !== undefined) walk.errors.push(error)
 }

@@ -9,7 +9,7 @@ import { fieldsOf } from './object-fields.ts'
 import { fieldNameOf, isKeyElement, type PathElement } from './path-element.ts'
 import { removeFields } from './remove-fields.ts'
 import type { ValueType } from './value-type.ts'
-import type { Versions } from './versions.ts'
+import { converting, type Versions } from './versions.ts'
 
 interface Applied {
   readonly merged: JsonObject
@@ -25,10 +25,12 @@ export function pruneFields({ merged, managers, last, versions }: Applied): Json
   const version = last === undefined ? undefined : versions(last.apiVersion)
   if (last === undefined || version === undefined || isEmptySet(last.set)) return merged
   const { type, convert } = version
-  const whole = convert(merged)
+  const whole = converting('failed to convert merged object to last applied version', () => convert(merged))
   const owned = withNamed(last.set, type)
   const stripped = remove(type, whole, owned)
-  const kept = putBackOwned({ whole, stripped, managers, versions, first: last.apiVersion })
+  const kept = converting('failed add back owned items', () =>
+    putBackOwned({ whole, stripped, managers, versions, first: last.apiVersion }),
+  )
   const gone = differenceOf(namedFieldsOf(type, whole), namedFieldsOf(type, convert(kept)))
   return remove(type, whole, intersectionOf(gone, owned))
 }
@@ -52,7 +54,7 @@ function putBackOwned({ whole, stripped, managers, versions, first }: PutBack): 
     const version = versions(apiVersion)
     if (version === undefined) continue
     const { type, convert } = version
-    const all = convert(whole)
+    const all = converting(`failed to convert merged object at version ${apiVersion}`, () => convert(whole))
     const stays = unionOf(namedFieldsOf(type, convert(kept)), withNamed(set, type))
     kept = remove(type, all, differenceOf(namedFieldsOf(type, all), stays))
   }

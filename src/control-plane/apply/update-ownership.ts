@@ -69,9 +69,11 @@ function* ownersAfter(updater: Updater, object: UpdatedObject): Steps<unknown[] 
   const before = live === undefined ? emptyObject(definition) : comparable(live)
   const comparisons = new Comparisons({ before, after: comparable(next), apiVersion, versions, self: '' })
   yield
-  if (isSame(comparisons.own) && start.stored !== undefined) return start.stored
+  const isMixed =
+    definition.origin === 'custom' && [...start.managers.values()].some((one) => one.apiVersion !== apiVersion)
+  if (isSame(comparisons.own) && start.stored !== undefined && !isMixed) return start.stored
   // The schemas of built-in kinds do not change.
-  const managers = definition.origin === 'custom' ? followSchema(start.managers, versions) : start.managers
+  const managers = definition.origin === 'custom' ? followSchema(start.managers, versions, before) : start.managers
   yield
   const effects = effectsOf(comparisons, managers)
   yield

@@ -4,13 +4,16 @@ import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { apiVersionOf } from '../registry/resource-definition.ts'
 import type { JsonObject } from '../schema/json.ts'
+import { misfitsOf } from './check-applied.ts'
 import type { FieldSet } from './field-set.ts'
 import { ignoredFields } from './ignored-fields.ts'
+import { FieldsError } from './item-element.ts'
 import { objectType, type ValueType } from './value-type.ts'
 
 export interface KindVersion {
   readonly type: ValueType
   readonly ignored: FieldSet | undefined
+  /** @throws VersionError */
   convert(object: JsonObject): JsonObject
 }
 
@@ -33,7 +36,11 @@ export function versionsOf(
     if (found === undefined) return undefined
     const version: KindVersion = {
       type: objectType(found),
-      ignored: ignoredFields(found, subresource),
+      // For a custom kind, kube-apiserver ignores the status only in the version of the request.
+      ignored:
+        found.origin === 'custom' && subresource === '' && apiVersion !== own
+          ? undefined
+          : ignoredFields(found, subresource),
       convert: (object) => (object['apiVersion'] === apiVersion ? object : convertTo(found, object, find)),
     }
     known.set(apiVersion, version)
@@ -59,5 +66,20 @@ function convertTo(target: ResourceDefinition, object: JsonObject, find: Find): 
   const whole = object as StoredObject
   const stored = source?.conversion?.toStorage(whole) ?? whole
   const converted = target.conversion?.fromStorage(stored) ?? stored
+  // Without a webhook, nothing drops or converts the fields that this version does not have.
+  const misfits = target.origin === 'custom' && !target.conversionWebhook && misfitsOf(objectType(target), converted)
+  if (misfits) throw new VersionError(misfits)
   return { ...converted, apiVersion: apiVersionOf(target.group, target.version) }
+}
+
+/** An object does not fit the version in which one of its managers wrote. */
+export class VersionError extends FieldsError {}
+
+/** Puts `what` before the message of a VersionError, as kube-apiserver does. */
+export function converting<T>(what: string, work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    throw error instanceof VersionError ? new VersionError(`${what}: ${error.message}`) : error
+  }
 }

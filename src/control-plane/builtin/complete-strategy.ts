@@ -2,6 +2,7 @@
  * Wraps each built-in strategy with shared behaviour: typed field formats, canonical quantities and zero values for a
  * new status.
  */
+
 import { badRequest } from '../errors.ts'
 import type { StoredObject, Strategy } from '../registry/resource-definition.ts'
 import { applyDefaults } from '../schema/default.ts'
@@ -10,13 +11,23 @@ import type { FieldError, Schema } from '../schema/schema.ts'
 import { at, type Fields, isFields, listAt, setDefault } from './fields.ts'
 import { normaliseQuantities } from './normalise-quantities.ts'
 import { QUANTITY_RULE } from './quantity.ts'
+import { withRules } from './rules/index.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
+import { keepHostPorts } from './strategies/pod-spec-defaults.ts'
 import { toTypedForm } from './typed-form.ts'
+
+const ROLLING = /\.(DaemonSet|Deployment|StatefulSet|Job)$/
 
 /** `name` is the schema definition of the kind, and `own` is its kind-specific strategy. */
 export function completeStrategy(name: string, own: Strategy = {}): Strategy {
   return {
-    ...own,
+    ...withRules(name, own),
+    ...(ROLLING.test(name) && {
+      prepareForUpdate(object, old) {
+        keepHostPorts(object, old)
+        own.prepareForUpdate?.(object, old)
+      },
+    }),
     toKeptForm: (fields) => toTypedForm(name, fields),
     defaults(object) {
       refuseQuantities(object, normaliseQuantities(name, object))

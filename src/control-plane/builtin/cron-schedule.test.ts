@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isCronSchedule } from './cron-schedule.ts'
+import { scheduleFault } from './cron-schedule.ts'
 
 test.each([
   '* * * * *',
@@ -10,7 +10,7 @@ test.each([
   '59 23 31 12 6',
   '5/15 * * * *',
 ])('%s is a schedule', (schedule) => {
-  expect(isCronSchedule(schedule)).toBe(true)
+  expect(scheduleFault(schedule)).toBeUndefined()
 })
 
 test.each([
@@ -29,5 +29,5 @@ test.each([
   '@every',
   'a b c d e',
 ])('%s is not a schedule', (schedule) => {
-  expect(isCronSchedule(schedule)).toBe(false)
+  expect(scheduleFault(schedule)).toBeDefined()
 })

@@ -20,29 +20,46 @@ const FIELDS: readonly CronField[] = [
 const WORDS = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly']
 const EVERY = /^@every (?:\d+(?:\.\d*)?(?:ns|us|µs|ms|s|m|h))+$/
 
-export function isCronSchedule(schedule: string): boolean {
-  if (schedule.startsWith('@')) return WORDS.includes(schedule) || EVERY.test(schedule)
+/** Returns the first fault, in the words of kube-apiserver. */
+export function scheduleFault(schedule: string): string | undefined {
+  if (schedule.startsWith('@'))
+    return WORDS.includes(schedule) || EVERY.test(schedule) ? undefined : `unrecognized descriptor: ${schedule}`
   const parts = schedule.trim().split(/\s+/)
-  return parts.length === FIELDS.length && parts.every((part, index) => isField(part, FIELDS[index] as CronField))
+  if (parts.length !== FIELDS.length) return `expected exactly 5 fields, found ${parts.length}: [${parts.join(' ')}]`
+  return FIELDS.flatMap((field, index) =>
+    parts[index]?.split(',').flatMap((range) => rangeFault(range, field) ?? []),
+  )[0]
 }
 
-function isField(text: string, field: CronField): boolean {
-  return text.split(',').every((range) => isRange(range, field))
+/** A range is `*`, `?`, `5` or `1-5`, each with an optional `/step`. */
+function rangeFault(text: string, field: CronField): string | undefined {
+  const [range = '', step = '1', ...more] = text.split('/')
+  const bounds = /^[*?]$/.test(range) ? [] : range.split('-')
+  if (bounds.length > 2) return `too many hyphens: ${text}`
+  if (more.length > 0) return `too many slashes: ${text}`
+  const word = [...bounds.filter((bound) => !field.names?.includes(bound.toLowerCase())), step].find(
+    (one) => !/^\d+$/.test(one),
+  )
+  if (word !== undefined) return `failed to parse int from ${word}: strconv.Atoi: parsing "${word}": invalid syntax`
+  const fault =
+    boundsFault(bounds, field) ?? (Number(step) === 0 ? 'step of range should be a positive number' : undefined)
+  return fault && `${fault}: ${text}`
 }
 
-/** `*`, `?`, `5`, `1-5`, each with an optional `/step`. */
-function isRange(text: string, field: CronField): boolean {
-  const [range = '', step, ...more] = text.split('/')
-  if (more.length > 0 || (step !== undefined && !/^[1-9]\d{0,3}$/.test(step))) return false
-  if (range === '*' || range === '?') return true
-  const [low, high, ...others] = range.split('-').map((bound) => boundOf(bound, field))
-  if (others.length > 0 || low === undefined) return false
-  return range.includes('-') ? high !== undefined && low <= high : true
+function boundsFault(bounds: readonly string[], { min, max, names = [] }: CronField): string | undefined {
+  const [low = min, high = low] = bounds.map((text) =>
+    /^\d/.test(text) ? Number(text) : names.indexOf(text.toLowerCase()) + min,
+  )
+  if (low < min) return `beginning of range (${low}) below minimum (${min})`
+  if (high > max) return `end of range (${high}) above maximum (${max})`
+  return low > high ? `beginning of range (${low}) beyond end of range (${high})` : undefined
 }
 
-function boundOf(text: string, { min, max, names }: CronField): number | undefined {
-  const named = names?.indexOf(text.toLowerCase()) ?? -1
-  if (named >= 0) return named + min
-  const value = /^\d{1,2}$/.test(text) ? Number(text) : -1
-  return value >= min && value <= max ? value : undefined
+/** Returns undefined for a time zone that Intl does not know. */
+export function canonicalZone(timeZone: string): string | undefined {
+  try {
+    return Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
+  } catch {
+    return undefined
+  }
 }

@@ -1,7 +1,7 @@
 /** The priority that a pod gets from its class, as the admission plugin Priority gives it `[k8s]`. */
 import { forbidden } from '../errors.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { ensureFields, setDefault, textAt } from './fields.ts'
+import { ensureFields, type Fields, setDefault, textAt } from './fields.ts'
 
 export interface PriorityOfClass {
   readonly name: string
@@ -24,7 +24,7 @@ export const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
 
 const PLAIN: PriorityOfClass = { name: '', value: 0, preemptionPolicy: 'PreemptLowerPriority' }
 
-/** @throws ApiError 403 for a class that does not exist */
+/** @throws ApiError 403 for a class that does not exist, or that the pod contradicts */
 export function admitPriority(pod: StoredObject, classes: PriorityClasses): void {
   const spec = ensureFields(pod, 'spec')
   const name = textAt(spec, 'priorityClassName')
@@ -32,9 +32,21 @@ export function admitPriority(pod: StoredObject, classes: PriorityClasses): void
   if (found === undefined) {
     throw forbidden({ group: '', plural: 'pods' }, pod.metadata.name, `no PriorityClass with name ${name} was found`)
   }
+  const conflict = conflictOf(spec, found)
+  if (conflict !== undefined) throw forbidden({ group: '', plural: 'pods' }, pod.metadata.name, conflict)
   if (found.name !== '') spec['priorityClassName'] = found.name
   setDefault(spec, 'priority', found.value)
   setDefault(spec, 'preemptionPolicy', found.preemptionPolicy)
+}
+
+function conflictOf(spec: Fields, { value, preemptionPolicy }: PriorityOfClass): string | undefined {
+  const { priority = value, preemptionPolicy: policy = preemptionPolicy } = spec
+  const problem = (what: string, computed: unknown) =>
+    `the ${what} must not be provided in pod spec; priority admission controller computed ${computed} from the given PriorityClass name`
+  if (priority !== value) return problem(`integer value of priority (${priority})`, value)
+  return policy === preemptionPolicy
+    ? undefined
+    : problem(`string value of PreemptionPolicy (${policy})`, preemptionPolicy)
 }
 
 function systemClass(name: string): PriorityOfClass | undefined {

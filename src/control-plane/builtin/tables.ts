@@ -48,6 +48,25 @@ export function generated<T>(name: string): T {
 
 export const resourceTable = (): ResourceTable => generated<ResourceTable>('resources.json')
 
+interface ServedRelease {
+  /** Such as `v1.36.3`. */
+  readonly version: string
+  /** Such as `apps/v1` and `apps/v1/deployments`. */
+  readonly apis: readonly string[]
+  /** The default of each gate in that release. */
+  readonly featureGates: Readonly<Record<string, boolean>>
+}
+
+/** The release of Kubernetes whose API the server implements. */
+export function servedRelease(): ServedRelease {
+  const { kubernetes, groupVersions } = resourceTable()
+  const apis = groupVersions.flatMap(({ group, version, resources }) => {
+    const name = group === '' ? version : `${group}/${version}`
+    return [name, ...resources.map(({ plural }) => `${name}/${plural}`)]
+  })
+  return { version: kubernetes, apis, featureGates: generated('feature-gates.json') }
+}
+
 /** `apiVersion` and `kind` as an object states them. */
 export function isBuiltinKind(apiVersion: string, kind: string): boolean {
   const groupVersion = apiVersion.includes('/') ? apiVersion : `/${apiVersion}`

@@ -1,5 +1,14 @@
 /** Evaluates one rule on one value, and reports a failure with the wording of kube-apiserver. */
-import { childPath, duplicateError, forbiddenError, invalidError, requiredError } from '../schema/field-error.ts'
+
+import {
+  childPath,
+  duplicateError,
+  forbiddenError,
+  invalidError,
+  keyPath,
+  requiredError,
+} from '../schema/field-error.ts'
+import { own } from '../schema/json.ts'
 import type { FieldError, Schema, ValidationRule } from '../schema/schema.ts'
 import { CelCostError, CelError } from './cel-error.ts'
 import { type CelValue, NONE, OptionalValue } from './cel-value.ts'
@@ -41,7 +50,7 @@ export function judge(compiled: CompiledRule, subject: Subject, meter: CostMeter
   if (outcome instanceof CelCostError) return outOfBudget(rule, subject, type)
   if (outcome instanceof CelError)
     return { error: invalidError(subject.path, type, problemOf(outcome, rule)), isFault: true }
-  const path = rule.fieldPath === undefined ? subject.path : joinFieldPath(subject.path, rule.fieldPath)
+  const path = rule.fieldPath === undefined ? subject.path : joinFieldPath(subject, rule.fieldPath)
   const message = messageOf(compiled, subject, meter)
   if (message instanceof CelCostError) return outOfBudget(rule, subject, type)
   return { error: findingOf(rule, path, subject.value, message) }
@@ -124,13 +133,16 @@ function isScalar(value: unknown): boolean {
   return typeof value !== 'object'
 }
 
-/** The `fieldPath` of a rule, `.a['b']`, as findings show it: `a.b`. */
 const SEGMENT = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]/g
 
-function joinFieldPath(parent: string, fieldPath: string): string {
-  let path = parent
+/** Findings show a field after a dot and a map's key in brackets, however the rule wrote them. */
+function joinFieldPath(subject: Subject, fieldPath: string): string {
+  let [path, schema]: [string, Schema | undefined] = ['', subject.schema]
   for (const [, name, quoted = ''] of fieldPath.matchAll(SEGMENT)) {
-    path = childPath(path, name ?? quoted.replace(/\\(.)/g, '$1'))
+    const key = name ?? quoted.replace(/\\(.)/g, '$1')
+    const entries: Schema['additionalProperties'] = schema?.additionalProperties
+    path = typeof entries === 'object' ? keyPath(path, key) : childPath(path, key)
+    schema = typeof entries === 'object' ? entries : own(schema?.properties, key)
   }
-  return path
+  return childPath(subject.path, path)
 }

@@ -1,9 +1,11 @@
 /** Converts JSON to CEL values according to its schema. Containers are converted lazily. */
+
 import { memoize } from '../../base/memoize.ts'
 import { type ExactInteger, isExactInteger } from '../schema/exact-integer.ts'
+import { looseDuration } from '../schema/formats.ts'
 import { isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'
-import { type CelValue, ListValue, MapValue, ObjectValue } from './cel-value.ts'
+import { type CelValue, Duration, ListValue, MapValue, ObjectValue } from './cel-value.ts'
 import { isEmbedded, withResourceFields } from './declare.ts'
 import { escapeFieldName } from './field-names.ts'
 import { parseDuration, parseTimestamp } from './time-text.ts'
@@ -28,7 +30,7 @@ function toTextValue(value: string, schema: Schema): CelValue {
     case 'byte':
       return new Uint8Array(Buffer.from(value, 'base64'))
     case 'duration':
-      return parseDuration(value) ?? value
+      return toDuration(value) ?? value
     case 'date':
       return parseTimestamp(`${value}T00:00:00Z`) ?? value
     case 'date-time':
@@ -36,6 +38,11 @@ function toTextValue(value: string, schema: Schema): CelValue {
     default:
       return value
   }
+}
+
+function toDuration(text: string): Duration | undefined {
+  const nanos = parseDuration(text)?.nanos ?? looseDuration(text)
+  return nanos === undefined ? undefined : new Duration(nanos)
 }
 
 function toList(value: readonly unknown[], schema: Schema): ListValue {

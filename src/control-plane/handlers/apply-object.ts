@@ -3,18 +3,21 @@
 import { conflictError } from '../apply/conflict-error.ts'
 import { applyForManager } from '../apply/last-applied.ts'
 import { nullErrors } from '../apply/null-fields.ts'
+import { comparable } from '../apply/update-ownership.ts'
 import { badRequest, conflict, invalid, invalidOptions, notFound } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'
-import { createObject } from '../registry/create-object.ts'
+import { createObject, validateObject } from '../registry/create-object.ts'
+import { fillDefaults } from '../registry/decode-object.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import type { FieldOwners } from '../registry/field-owners.ts'
 import { storageName } from '../registry/kind-traits.ts'
+import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { updateObject } from '../registry/update-object.ts'
 import { viewOf } from '../registry/view.ts'
 import { acrossVersions, prepareViews } from '../registry/webhook-conversion.ts'
 import type { Written } from '../registry/write-request.ts'
 import { requiredError } from '../schema/field-error.ts'
-import { isObject, type JsonObject } from '../schema/json.ts'
+import { cloneJson, equalJson, isObject, type JsonObject } from '../schema/json.ts'
 import { type Entry, keyOf } from '../store/entry.ts'
 import { type Steps, step } from '../turns.ts'
 import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-request.ts'
@@ -87,9 +90,17 @@ function* writeApplied(request: ApiRequest, apply: Apply): Steps<Written> {
   if (outcome.kind === 'conflict') throw conflictError(outcome.conflicts)
   const owners: FieldOwners = () => step(outcome.managedFields)
   const write = { definition, namespace, findings, dryRun, owners, caller: callerOf(request) }
-  refuseNulls(request, outcome.object)
+  yield* refuseNulls(request, outcome.object, live)
   if (current === undefined) return yield* createObject(core, write, newObject(request, outcome.object))
-  return yield* updateObject(core, { ...write, current, target: targetOf(request), isPatch: true }, outcome.object)
+  const object = withoutNewDefaults(definition, current, outcome.object)
+  return yield* updateObject(core, { ...write, current, target: targetOf(request), isPatch: true }, object)
+}
+
+/** An apply that changes nothing gets no defaults of its version `[k8s]`. Parts that are shared with the live object are not defaulted. */
+function withoutNewDefaults(definition: ResourceDefinition, current: Entry, applied: JsonObject): JsonObject {
+  if (definition.storageSchema === undefined) return applied
+  const { object } = viewOf(definition, current)
+  return equalJson(applied, comparable(object)) ? { ...object, metadata: applied['metadata'] } : applied
 }
 
 /**
@@ -115,13 +126,17 @@ function newObject({ definition, name = '' }: ApiRequest, object: JsonObject): J
  * Rejects invalid nulls in a custom resource. Built-in kinds treat null as absent.
  * @throws ApiError 422
  */
-function refuseNulls(request: ApiRequest, object: JsonObject): void {
+function* refuseNulls(request: ApiRequest, applied: JsonObject, old: StoredObject | undefined): Steps {
   const { definition, name = '' } = request
   if (definition.origin === 'builtin') return
   const schema = definition.schema()
   const isStatus = targetOf(request) === 'status'
-  const errors = isStatus
-    ? nullErrors(schema.properties?.['status'] ?? {}, object['status'], 'status')
-    : nullErrors(schema, object)
-  if (errors.length > 0) throw invalid(definition, name, errors)
+  const found = isStatus
+    ? nullErrors(schema.properties?.['status'] ?? {}, applied['status'], 'status')
+    : nullErrors(schema, applied)
+  if (found.length === 0) return
+  // An applied object has its type and metadata.
+  const object = cloneJson(applied) as StoredObject
+  fillDefaults(definition, object)
+  throw invalid(definition, name, yield* validateObject(definition, object, { old, isStatus, found }))
 }

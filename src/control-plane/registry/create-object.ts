@@ -9,9 +9,8 @@ import { ApiError, alreadyExists, forbidden, invalid, noSuchPath } from '../erro
 import { conforms } from '../schema/conforms.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
-import { validateUpdate } from '../schema/validate-update.ts'
+import { validateStatusUpdate, validateUpdate } from '../schema/validate-update.ts'
 import { keyOf } from '../store/entry.ts'
-import { prepareText } from '../store/object-text.ts'
 import { type Steps, step } from '../turns.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { CRD_RESOURCE } from './crd-conditions.ts'
@@ -20,11 +19,13 @@ import { isNewEvent } from './event-versions.ts'
 import { FieldFindings } from './field-findings.ts'
 import { sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, keepsStatusOnCreate, storageName } from './kind-traits.ts'
+import { refuseOtherPrecision } from './micro-times.ts'
 import { generateName } from './names.ts'
 import { admitToNamespace } from './namespace-admission.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
-import { validateEmbeddedMetadata, validateMetadata } from './validate-metadata.ts'
+import { prepareToStore } from './storable-size.ts'
+import { validateDeletionFinalizers, validateEmbeddedMetadata, validateMetadata } from './validate-metadata.ts'
 import { markWritten, writtenView } from './view.ts'
 import { toStoredForm } from './webhook-conversion.ts'
 import { admitValid, changeOf, orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
@@ -35,6 +36,7 @@ const NAME_ATTEMPTS = 8
 export function* createObject(core: WriteCore, request: WriteRequest, body: unknown): Steps<Written> {
   const { definition, findings } = request
   const sent = yield* decodeObject(definition, body, findings)
+  refuseOtherPrecision(definition, sent.fields)
   findings.refuse(cannotBeHandled(definition))
   const namespace = placeInNamespace(request, sent.meta)
   if (namespace !== undefined) admitToNamespace(core, definition, namespace, sent.meta.name ?? '')
@@ -42,7 +44,9 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   const { draft, object } = yield* prepareObject(core, request, { draft: sent, body, namespace })
   const errors = [
     ...(yield* step(validateMetadata(definition, object.metadata))),
+    ...validateDeletionFinalizers(object),
     ...withDecodingErrors(draft, yield* validateObject(definition, object)),
+    ...(definition.strategy?.validateWrite?.(object) ?? []),
     ...(definition.strategy?.validateCreate?.(object) ?? []),
   ]
   if (errors.length > 0)
@@ -53,7 +57,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   }
   const commit = yield* admitValid(core, request, object)
   const stored = yield* toStoredForm(core, definition, object)
-  yield* prepareText(stored)
+  if (!request.dryRun) yield* prepareToStore(definition, stored)
   commit()
   return storeNew(core, request, object, stored)
 }
@@ -181,13 +185,20 @@ function nameFrom(prefix: string | undefined): string {
   return prefix === undefined ? '' : generateName(prefix)
 }
 
-/** `old` is the object that an update replaces. Existing errors in unchanged fields are tolerated. */
+interface Validation {
+  /** The object that an update replaces. Existing errors in unchanged fields are tolerated. */
+  readonly old?: StoredObject | undefined
+  readonly isStatus?: boolean
+  /** Errors in fields that defaulting has removed since. */
+  readonly found?: readonly FieldError[]
+}
+
 export function* validateObject(
   definition: ResourceDefinition,
   object: StoredObject,
-  old?: StoredObject,
+  validation: Validation = {},
 ): Steps<FieldError[]> {
-  const custom = yield* validateCustom(definition, object, old)
+  const custom = yield* validateCustom(definition, object, validation)
   return yield* step([...custom, ...(definition.strategy?.validate?.(object) ?? [])])
 }
 
@@ -195,16 +206,19 @@ export function* validateObject(
 function* validateCustom(
   definition: ResourceDefinition,
   object: StoredObject,
-  old?: StoredObject,
+  { old, isStatus, found = [] }: Validation,
 ): Steps<FieldError[]> {
   const { origin, schema, resolve } = definition
   if (origin === 'builtin') return []
-  if (yield* step(conforms(schema(), object, old))) return [...(yield* validateRules(schema(), object, [], old))]
-  const errors =
+  if (yield* step(conforms(schema(), object, old)))
+    return [...found, ...(yield* validateRules(schema(), object, found, old))]
+  const own =
     old === undefined
       ? yield* validateInSteps(schema(), object, resolve)
-      : validateUpdate(schema(), object, old, resolve)
+      : (isStatus ? validateStatusUpdate : validateUpdate)(schema(), object, old, resolve)
   yield
+  const named = new Set(found.map(({ field }) => field))
+  const errors = [...found, ...own.filter(({ field }) => !named.has(field))]
   const embedded = validateEmbeddedMetadata(definition, object, old)
   return [...errors, ...embedded, ...(yield* validateRules(schema(), object, errors, old))]
 }

@@ -4,7 +4,7 @@ import { isBuiltinKind } from '../builtin/tables.ts'
 import { ApiError, badRequest, invalid } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
 import { invalidError } from '../schema/field-error.ts'
-import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
+import { fieldIn, isObject, type JsonObject, setOwn, sortedKeys } from '../schema/json.ts'
 import { pruneInSteps, RESOURCE_FIELDS } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
@@ -141,6 +141,11 @@ function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps
 
 /** `old`: the object that an update replaces. */
 export function fillDefaults(definition: ResourceDefinition, object: StoredObject, old?: StoredObject): void {
-  if (definition.origin === 'custom') applyDefaults(definition.schema(), object, definition.resolve, old)
+  if (definition.origin === 'custom') {
+    applyDefaults(definition.schema(), object, definition.resolve, old)
+    // kube-apiserver holds a custom object in Go maps, which are written in the order of their keys.
+    for (const name of Object.keys(object))
+      if (!RESOURCE_FIELDS.has(name)) setOwn(object, name, sortedKeys(object[name], fieldIn(old, name)))
+  }
   definition.strategy?.defaults?.(object)
 }

@@ -63,6 +63,11 @@ function checkPrefix(prefix: string): string[] {
   return checkPattern(prefix, SUBDOMAIN).map((text) => `prefix part ${text}`)
 }
 
+export const finalizerProblems = (name: string): string[] =>
+  /\/|^(kubernetes|orphan|foregroundDeletion)$/.test(name)
+    ? []
+    : ['name is neither a standard finalizer name nor is it fully qualified']
+
 export function checkLabelValue(value: string): string[] {
   return checkPattern(value, LABEL_VALUE)
 }

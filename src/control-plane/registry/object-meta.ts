@@ -109,7 +109,8 @@ function readOwners(meta: JsonObject, value: unknown, findings: FieldFindings): 
     for (const [key, field] of Object.entries(item)) {
       readField(OWNER_FIELDS, owner, { key, item: field, path: `${path}.${key}` }, findings)
     }
-    return owner
+    // In the order of the Go struct, so that equal references have equal texts.
+    return Object.fromEntries(Object.keys(OWNER_FIELDS).flatMap((key) => (key in owner ? [[key, owner[key]]] : [])))
   })
   if (owners.length > 0)
     meta['ownerReferences'] = [...new Map(owners.map((owner) => [JSON.stringify(owner), owner])).values()]

@@ -85,6 +85,8 @@ export interface Strategy {
   /** Defaults, applied on create and on update. */
   defaults?(object: StoredObject): void
   validate?(object: StoredObject): FieldError[]
+  /** Like `validate`, but objects that are loaded from a file need not pass it. */
+  validateWrite?(object: StoredObject): FieldError[]
   validateUpdate?(object: StoredObject, old: StoredObject): FieldError[]
   validateCreate?(object: StoredObject): FieldError[]
   /** These three are for writes of the status. */

@@ -1,10 +1,9 @@
 /** Replacement of an object or of its status: PUT and the result of a PATCH. */
 
-import { ApiError, badRequest, conflict, invalid, MODIFIED, tooLarge } from '../errors.ts'
+import { ApiError, badRequest, conflict, invalid, MODIFIED } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { asObject, canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
-import { prepareText } from '../store/object-text.ts'
 import { type Steps, step } from '../turns.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import type { Prepared } from './create-object.ts'
@@ -13,10 +12,12 @@ import { isReadyToGo } from './delete-object.ts'
 import { FieldFindings } from './field-findings.ts'
 import { keepTimes, sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, needsRevisionOnUpdate, statusWriteKeepsMetadata, storageName } from './kind-traits.ts'
+import { refuseOtherPrecision } from './micro-times.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
+import { prepareToStore, refuseGrowth } from './storable-size.ts'
 import { type UpdateTarget, validateChange } from './validate-change.ts'
-import { liveObject, markWritten, writtenView } from './view.ts'
+import { liveObject, markWritten, toStorageVersion, writtenView } from './view.ts'
 import { prepareViews, toStoredForm } from './webhook-conversion.ts'
 import { admitValid, changeOf, orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
 
@@ -39,7 +40,8 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   const sent = yield* decode(request, body, old)
   const first = defaulted(request, sent, old)
   yield
-  if (owners !== undefined) setOwners(first, yield* owners({ live: old, next: first, sent: sentOwners(body) }))
+  if (owners !== undefined)
+    setOwners(first, yield* owners({ live: old, next: asCompared(request, first, sent, old), sent: sentOwners(body) }))
   const { draft, object } = yield* mutate(request, { draft: sent, object: first }, old)
   const subresource = request.caller?.subresource ?? ''
   if (request.target === 'status')
@@ -53,6 +55,18 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   return yield* storeChanged(core, request, object, old)
 }
 
+/** To managers in other versions of a custom kind, a write also seems to change the parts that its endpoint ignores `[k8s]`. */
+function asCompared({ definition }: UpdateRequest, next: StoredObject, sent: Draft, old: StoredObject): StoredObject {
+  const { apiVersion, kind, metadata } = next
+  const isMixed =
+    definition.origin === 'custom' &&
+    old.metadata.managedFields?.some((one) => asObject(one)['apiVersion'] !== apiVersion)
+  if (!isMixed) return next
+  const whole = { apiVersion, kind, metadata, ...cloneJson(sent.fields) }
+  fillDefaults(definition, whole)
+  return whole
+}
+
 function* decode(
   { definition, findings, isPatch, printPatch }: UpdateRequest,
   body: unknown,
@@ -62,6 +76,7 @@ function* decode(
   const print = printPatch ?? printerOf(body, isPatch && findings.mode === 'Strict')
   try {
     const draft = yield* decodeObject(definition, body, findings, old)
+    refuseOtherPrecision(definition, draft.fields, old)
     findings.refuse(isPatch ? '' : cannotBeHandled(definition))
     return draft
   } catch (error) {
@@ -261,11 +276,11 @@ function* storeChanged(
     // The update allowed the deletion to finish, so return the object's final state.
     return { object, changed: true }
   }
-  if (equalJson(object, old) && !awaitsMigration(definition, current))
+  if (equalJson(object, old) && !awaitsMigration(definition, current) && !losesFields(definition, current, object))
     return { object: old, entry: current, changed: false }
   refuseGrowth(current, object)
   const stored = yield* toStoredForm(core, definition, object)
-  if (!request.dryRun) yield* prepareText(stored)
+  if (!request.dryRun) yield* prepareToStore(definition, stored, current)
   commit()
   if (request.dryRun) return { object, changed: true }
   markWritten(definition, object)
@@ -278,10 +293,8 @@ function awaitsMigration({ conversionWebhook, group, storageVersion }: ResourceD
   return conversionWebhook !== undefined && object.apiVersion !== apiVersionOf(group, storageVersion)
 }
 
-/** Four times what etcd takes by default. Without a limit, patches could grow an object until every write to it is slow. */
-const MAX_OBJECT_LENGTH = 6 * 1024 * 1024
-
-/** An object that is past the limit may still shrink, so that its finalizers can be removed. @throws ApiError 413 */
-function refuseGrowth({ text }: Entry, object: StoredObject): void {
-  if (text.length > MAX_OBJECT_LENGTH && JSON.stringify(object).length > text.length) throw tooLarge(MAX_OBJECT_LENGTH)
+/** Without a webhook, even an unchanged write drops the stored fields that its version does not have. */
+function losesFields(definition: ResourceDefinition, current: Entry, object: StoredObject): boolean {
+  if (definition.storageSchema === undefined || definition.conversionWebhook !== undefined) return false
+  return !equalJson(toStorageVersion(definition, cloneJson(object)), current.object)
 }

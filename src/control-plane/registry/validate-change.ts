@@ -6,7 +6,7 @@ import type { Steps } from '../turns.ts'
 import { validateObject, withDecodingErrors } from './create-object.ts'
 import type { Draft } from './decode-object.ts'
 import type { ResourceDefinition, SpecPart, StoredObject, Strategy } from './resource-definition.ts'
-import { validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
+import { validateDeletionFinalizers, validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
 
 export type UpdateTarget = 'object' | 'status' | 'finalize' | SpecPart
 
@@ -28,6 +28,7 @@ export function* validateChange(definition: ResourceDefinition, change: Change):
   return [
     ...updated,
     ...(keepsMeta ? [] : newErrors(change, ({ metadata }) => validateMetadata(definition, metadata))),
+    ...newErrors(change, validateDeletionFinalizers),
     // Reported twice, as in kube-apiserver: by the generic validation and again by that of the kind `[k8s]`.
     ...updated,
     ...(yield* validateFields(definition, change)),
@@ -38,14 +39,18 @@ function* validateFields(definition: ResourceDefinition, change: Change): Steps<
   const { target, draft, object, old } = change
   const { strategy = {} } = definition
   yield
-  if (definition.origin === 'custom') return yield* validateObject(definition, object, old)
+  if (definition.origin === 'custom')
+    return yield* validateObject(definition, object, { old, isStatus: target === 'status' })
   // A status or finalize write is not rejected for errors in the rest of the object.
   if (target === 'status' || target === 'finalize') return validateStatus(strategy, change)
   // Nor does it matter what is wrong with a spec that was ignored.
   const relevant = draft.errors.filter(
     ({ field }) => !field.startsWith('spec.') || !equalJson(object['spec'], old['spec']),
   )
-  const errors = withDecodingErrors({ ...draft, errors: relevant }, newErrors(change, strategy.validate))
+  const errors = withDecodingErrors({ ...draft, errors: relevant }, [
+    ...newErrors(change, strategy.validate),
+    ...newErrors(change, strategy.validateWrite),
+  ])
   return [...errors, ...((target === 'object' ? strategy : target).validateUpdate?.(object, old) ?? [])]
 }
 

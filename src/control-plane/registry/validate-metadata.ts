@@ -6,7 +6,7 @@ import type { FieldError } from '../schema/schema.ts'
 import { checkWhere } from '../schema/schema-search.ts'
 import { FieldFindings } from './field-findings.ts'
 import { nameRuleOf } from './kind-traits.ts'
-import { checkGenerateName, checkLabelValue, checkName, checkQualifiedName } from './names.ts'
+import { checkGenerateName, checkLabelValue, checkName, checkQualifiedName, finalizerProblems } from './names.ts'
 import { readMeta } from './object-meta.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 
@@ -139,15 +139,18 @@ function checkOwners(owners: NonNullable<StoredMeta['ownerReferences']>): FieldE
   return errors
 }
 
-const STANDARD_FINALIZERS: ReadonlySet<string> = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
-
 function checkFinalizers(finalizers: readonly string[], strict: boolean): FieldError[] {
   return findingsOf(finalizers, (finalizer, index) => {
     const broken = checkQualifiedName(finalizer).map((text) => invalidError('metadata.finalizers', finalizer, text))
-    if (broken.length > 0 || !strict || finalizer.includes('/') || STANDARD_FINALIZERS.has(finalizer)) return broken
-    const rule = 'name is neither a standard finalizer name nor is it fully qualified'
-    return [invalidError(`metadata.finalizers[${index}]`, finalizer, rule)]
+    if (broken.length > 0 || !strict) return broken
+    return finalizerProblems(finalizer).map((text) => invalidError(`metadata.finalizers[${index}]`, finalizer, text))
   })
+}
+
+/** Only for writes, because earlier releases stored such objects. */
+export function validateDeletionFinalizers({ metadata: { finalizers } }: StoredObject): FieldError[] {
+  if (!finalizers?.includes('orphan') || !finalizers.includes('foregroundDeletion')) return []
+  return [invalidError('metadata.finalizers', finalizers, 'finalizer orphan and foregroundDeletion cannot be both set')]
 }
 
 /** Validates the changes that an update makes to `metadata`. */

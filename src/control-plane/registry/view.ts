@@ -3,9 +3,9 @@
  * defaulted on read. The result is cached per definition, not computed per request.
  */
 import { ApiError } from '../errors.ts'
-import { applyDefaults } from '../schema/default.ts'
 import { pruneUnknown } from '../schema/prune.ts'
 import { Entry } from '../store/entry.ts'
+import { fillDefaults } from './decode-object.ts'
 import { fromCoreEvent, isNewEvent, toCoreEvent } from './event-versions.ts'
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
@@ -112,14 +112,20 @@ function convert(definition: ResourceDefinition, entry: Entry): Entry {
   if (definition.conversion !== undefined) return converted(entry, definition.conversion.fromStorage(entry.copy()))
   const object = entry.copy()
   requireShowable(definition, object)
-  return converted(entry, normalised(definition, object))
+  const { storageSchema, group, storageVersion } = definition
+  if (storageSchema === undefined || object.apiVersion !== apiVersionOf(group, storageVersion))
+    return converted(entry, normalised(definition, object))
+  // The defaults are those of the version in which the object is stored.
+  fillDefaults({ ...definition, schema: storageSchema }, object)
+  if (definition.prune) pruneUnknown(definition.schema(), object, definition.resolve)
+  return converted(entry, { ...object, apiVersion: apiVersionOf(group, definition.version) })
 }
 
 function normalised(definition: ResourceDefinition, object: StoredObject): StoredObject {
   object.apiVersion = apiVersionOf(definition.group, definition.version)
   if (definition.origin === 'custom') {
     if (definition.prune) pruneUnknown(definition.schema(), object, definition.resolve)
-    applyDefaults(definition.schema(), object, definition.resolve)
+    fillDefaults(definition, object)
   }
   return object
 }

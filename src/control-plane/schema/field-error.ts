@@ -24,8 +24,8 @@ export function notSupportedError(field: string, value: unknown, supported: read
   }
 }
 
-export function duplicateError(field: string, value: unknown): FieldError {
-  return { reason: 'FieldValueDuplicate', field, message: `Duplicate value: ${printValue(value)}` }
+export function duplicateError(field: string, value: unknown, detail = ''): FieldError {
+  return { reason: 'FieldValueDuplicate', field, message: withDetail(`Duplicate value: ${printValue(value)}`, detail) }
 }
 
 export function forbiddenError(field: string, detail: string): FieldError {
@@ -84,7 +84,20 @@ export function printNumber(value: number): string {
   return text.replace(/e([+-])(\d)$/, 'e$10$2')
 }
 
+/** A value whose text is ready. */
+class Printed {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+/** Stands for a Go struct, which is printed with all its fields, in their order. */
+export const goStruct = (value: object): object => new Printed(JSON.stringify(value, (_key, part) => part ?? null))
+
 function printValue(value: unknown): string {
+  if (value instanceof Printed) return value.text
   if (typeof value === 'string') return quoteGo(value)
   if (typeof value === 'number') return printNumber(value)
   return printJson(value)

@@ -99,17 +99,34 @@ function isDateTime(text: string): boolean {
   return match !== null && Number(match[1]) <= 23 && Number(match[2]) <= 59 && Number(match[3]) <= 59
 }
 
-const UNIT_NAMES = new Set(['ns', 'us', 'µs', 'ms', 's', 'sec', 'm', 'min', 'h', 'hr', 'd', 'w', 'wk'])
-const UNIT_PREFIXES = ['nano', 'micro', 'milli', 's', 'sec', 'min', 'hour', 'day', 'week']
+const SECOND = 1_000_000_000n
+const LOOSE_UNITS: readonly (readonly [RegExp, bigint])[] = [
+  [/^(ns$|nano)/, 1n],
+  [/^([uµ]s$|micro)/, 1000n],
+  [/^(ms$|milli)/, 1_000_000n],
+  [/^(s$|sec)/, SECOND],
+  [/^(m$|min)/, 60n * SECOND],
+  [/^(hr?$|hour)/, 3600n * SECOND],
+  [/^(d$|day)/, 86_400n * SECOND],
+  [/^(wk?$|week)/, 604_800n * SECOND],
+]
 
-/** Go's syntax (`1h30m`), or the looser one of Scala (`5 minutes`), anywhere in the text. */
-function isDuration(text: string): boolean {
-  if (text === '0' || /^[+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(text)) return true
-  for (const match of text.matchAll(/(?<!\d)\d+\s*([A-Za-zµ]+)/g)) {
-    const unit = match[1]?.toLowerCase() ?? ''
-    if (UNIT_NAMES.has(unit) || UNIT_PREFIXES.some((prefix) => unit.startsWith(prefix))) return true
+/** Adds up the amounts such as `3d` or `5 minutes` anywhere in the text, in nanoseconds. Returns undefined if there are none. */
+export function looseDuration(text: string): bigint | undefined {
+  let total: bigint | undefined
+  for (const [, count = '', unit = ''] of text.matchAll(/(?<!\d)(\d+)\s*([A-Za-zµ]+)/g)) {
+    if (Number(count) >= 2 ** 63) return undefined
+    const scale = LOOSE_UNITS.find(([name]) => name.test(unit.toLowerCase()))?.[1]
+    if (scale !== undefined) total = BigInt.asIntN(64, (total ?? 0n) + BigInt(count) * scale)
   }
-  return false
+  return total
+}
+
+/** Go's syntax (`1h30m`), or the looser one. */
+function isDuration(text: string): boolean {
+  return (
+    /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/.test(text) || looseDuration(text) !== undefined
+  )
 }
 
 /** One address as in a mail header: `a@b` or `Name <a@b>`. */

@@ -50,6 +50,26 @@ function cloneAt(value: unknown, depth: number): unknown {
   return copy
 }
 
+/** Returns `value` with the keys of its objects sorted. What is in order already is shared, as is `known`, which must be in order. */
+export function sortedKeys(value: unknown, known?: unknown, depth = 0): unknown {
+  if (value === known || typeof value !== 'object' || depth > MAX_DEPTH) return value
+  if (Array.isArray(value)) {
+    const items = value.map((item) => sortedKeys(item, undefined, depth + 1))
+    return items.every((item, index) => item === value[index]) ? value : items
+  }
+  return isObject(value) ? sortedFields(value, known, depth + 1) : value
+}
+
+function sortedFields(value: JsonObject, known: unknown, depth: number): JsonObject {
+  const keys = Object.keys(value)
+  const isSorted = keys.every((key, index) => (keys[index - 1] ?? '') <= key)
+  const parts = (isSorted ? keys : keys.sort()).map((key) => sortedKeys(value[key], fieldIn(known, key), depth))
+  if (isSorted && keys.every((key, index) => parts[index] === value[key])) return value
+  const sorted: JsonObject = {}
+  for (const [index, key] of keys.entries()) setOwn(sorted, key, parts[index])
+  return sorted
+}
+
 /** Deep equality of JSON values; the order of an object's keys does not matter. */
 export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
   if (left === right) return true

@@ -18,6 +18,20 @@ export function validateUpdate(schema: Schema, value: unknown, old: unknown, res
   return [...errors, ...checkEmbeddedResources(schema, value, resolve), ...newInLists(schema, changed, old, resolve)]
 }
 
+/** A write of the status is checked against the status's schema alone, so its messages name fields from there. */
+export function validateStatusUpdate(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
+  const [own, status, before] = [schema.properties?.['status'], fieldIn(value, 'status'), fieldIn(old, 'status')]
+  if (own === undefined || status === undefined) return []
+  if (isDeeperThan(status, MAX_DEPTH - 1))
+    return [forbiddenError('', `must not be nested deeper than ${MAX_DEPTH} levels`)]
+  const correlated = before === undefined ? undefined : { value: before, schema: own }
+  const { errors } = validateNode(own, status, { resolve, depth: 1, old: correlated }, '')
+  return [
+    ...errors.map((error) => ({ ...error, field: error.field === '<nil>' ? 'status' : `status.${error.field}` })),
+    ...newInLists(schema, { status }, old, resolve),
+  ]
+}
+
 /** Leaves out the top-level fields that the update shares with the old object, such as the spec in a status write. */
 function changedFields(value: unknown, old: unknown): unknown {
   if (!isObject(value)) return value

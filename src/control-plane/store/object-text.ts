@@ -14,8 +14,10 @@ const prepared = new WeakMap<StoredObject, LargeParts>()
  * Does most of the work of the next `objectText` ahead, in steps, because the write itself cannot pause.
  * IMPORTANT: until then, only metadata other than `managedFields` may change.
  */
-export function* prepareText(object: StoredObject): Steps {
-  prepared.set(object, yield* largeParts(object))
+export function* prepareText(object: StoredObject): Steps<LargeParts> {
+  const parts = yield* largeParts(object)
+  prepared.set(object, parts)
+  return parts
 }
 
 export function objectText(object: StoredObject): string {

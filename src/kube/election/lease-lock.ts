@@ -32,7 +32,7 @@ interface ClockReading {
 }
 
 /** RFC 3339 with microseconds, as the API wants it. */
-function microTime(epochMs: number): string {
+export function microTime(epochMs: number): string {
   return `${new Date(epochMs).toISOString().slice(0, -1)}000Z`
 }
 

@@ -77,6 +77,44 @@ test('refuses what the API would not store, and then keeps its objects', async (
   expect([(await server.get(`${CONFIGMAPS}/kept`)).status, server.errors]).toEqual([200, []])
 })
 
+test('objects of an earlier release that break a newer rule open, can be changed and deleted, and do not roll', async () => {
+  const server = await start()
+  const podSpec = (hostPort?: number) => ({
+    hostUsers: false,
+    hostNetwork: true,
+    containers: [{ name: 'a', image: 'i', ports: [{ containerPort: 80, hostPort }] }],
+  })
+  const labels = { a: 'b' }
+  const workload = (hostPort?: number) => ({
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec(hostPort) } },
+  })
+  const large = { apiVersion: 'example.com/v1', kind: 'Thing', spec: { a: 'a'.repeat(1_700_000) } }
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+  const versions = [{ name: 'v1', served: true, storage: true, schema }]
+  const crd = {
+    spec: { group: 'example.com', scope: 'Cluster', names: { plural: 'things', kind: 'Thing' }, versions },
+    status: { storedVersions: ['v1'] },
+  }
+  const deployment = '/apis/apps/v1/namespaces/default/deployments/a'
+  const rows = {
+    [deployment]: row('deployments.apps', 'default/a', workload(80), { generation: 1 }),
+    '/api/v1/namespaces/default/pods/a': row('pods', 'default/a', { spec: podSpec(80) }),
+    '/apis/coordination.k8s.io/v1/namespaces/default/leases/a': row('leases.coordination.k8s.io', 'default/a', {
+      spec: { renewTime: '2020-01-01T00:00:00Z' },
+    }),
+    '/apis/example.com/v1/things/a': row('things.example.com', 'a', large),
+  }
+  const definition = row('customresourcedefinitions.apiextensions.k8s.io', 'things.example.com', crd)
+  const opened = await server.put('/content', contentOf(definition + Object.values(rows).join('')))
+  expect(opened.status, opened.text).toBe(200)
+  const replaced = await server.put(deployment, { metadata: { name: 'a' }, ...workload() })
+  expect(replaced.json.metadata.generation, replaced.text).toBe(1)
+  for (const path of Object.keys(rows)) {
+    expect((await server.patch(path, { metadata: { labels } })).status, path).toBe(200)
+    expect((await server.delete(path)).status, path).toBe(200)
+  }
+})
+
 test('does not save what it could not open', async () => {
   const server = await start({ ...REPLACEABLE, copy: Buffer.from(contentOf(row('pods', 'default/a'))) })
   expect((await server.get('/content')).json.message).toContain('pods default/a: ')

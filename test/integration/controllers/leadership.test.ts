@@ -1,7 +1,9 @@
 /** Several operators: one leads and works, another goes on when it stops or loses the lead, and nothing is done twice. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
+import { microTime } from '../../../src/kube/election/lease-lock.ts'
 import { type RunningOperator, startOperator } from '../../../src/operator/operator.ts'
 import { createFaultyClient, type FaultyClient } from '../../support/fakes/faulty-client.ts'
 import {
@@ -78,7 +80,7 @@ describe('of two operators', () => {
     await world.untilWarm('a', 1)
     const ref = { name: 'kobe-operator', namespace: world.namespace }
     const lost = world.untilLogged('stopped leading')
-    const body = { spec: { holderIdentity: 'somebody else', renewTime: new Date(world.clock.now()).toISOString() } }
+    const body = { spec: { holderIdentity: 'somebody else', renewTime: microTime(world.clock.now()) } }
     await host.client.patch(LEASES, ref, { type: 'merge', body })
     world.clock.skip(3_000)
     await lost

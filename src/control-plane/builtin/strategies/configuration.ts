@@ -12,7 +12,7 @@ import { dataKey, labels, oneOf, unchanged } from './checks.ts'
 
 export const namespaceStrategy: Strategy = {
   prepareForCreate(namespace) {
-    namespace['spec'] = { finalizers: ['kubernetes'] }
+    namespace['spec'] = { finalizers: [...new Set([...listAt(namespace, 'spec.finalizers'), 'kubernetes'])] }
     namespace['status'] = { phase: 'Active' }
   },
   defaults({ metadata }) {

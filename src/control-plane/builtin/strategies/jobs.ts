@@ -4,7 +4,7 @@ import type { StoredObject, Strategy } from '../../registry/resource-definition.
 import { invalidError, notSupportedError, requiredError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
-import { isCronSchedule } from '../cron-schedule.ts'
+import { canonicalZone, scheduleFault } from '../cron-schedule.ts'
 import {
   at,
   ensureFields,
@@ -233,27 +233,16 @@ function validateSchedule(schedule: string): FieldError[] {
   if (schedule.includes('TZ')) {
     return [invalidError('spec.schedule', schedule, 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead')]
   }
-  if (isCronSchedule(schedule)) return []
-  const parts = schedule.trim().split(/\s+/)
-  if (parts.length !== 5 && !schedule.startsWith('@')) {
-    const detail = `expected exactly 5 fields, found ${parts.length}: [${parts.join(' ')}]`
-    return [invalidError('spec.schedule', schedule, detail)]
-  }
-  return [
-    invalidError(
-      'spec.schedule',
-      schedule,
-      'expected five fields (minute, hour, day of month, month, day of week) or a word such as @daily',
-    ),
-  ]
+  const fault = scheduleFault(schedule)
+  return fault === undefined ? [] : [invalidError('spec.schedule', schedule, fault)]
 }
 
+const NO_ZONES = new Map([
+  ['', 'timeZone must be nil or non-empty string'],
+  ['local', 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones'],
+])
+
 function validateTimeZone(zone: unknown): FieldError[] {
-  if (typeof zone !== 'string') return []
-  try {
-    Intl.DateTimeFormat('en', { timeZone: zone })
-    return []
-  } catch {
-    return [invalidError('spec.timeZone', zone, `unknown time zone ${zone}`)]
-  }
+  if (typeof zone !== 'string' || canonicalZone(zone) !== undefined) return []
+  return [invalidError('spec.timeZone', zone, NO_ZONES.get(zone.toLowerCase()) ?? `unknown time zone ${zone}`)]
 }

@@ -26,7 +26,7 @@ export const podDisruptionBudgetStrategy: Strategy = {
   }),
   validate: (budget) => [
     ...(at(budget, 'spec.minAvailable') !== undefined && at(budget, 'spec.maxUnavailable') !== undefined
-      ? [invalidError('spec', budget['spec'], 'minAvailable and maxUnavailable cannot be both set')]
+      ? errorsOf(refuseBothBounds, budget['spec'], 'spec')
       : []),
     ...['minAvailable', 'maxUnavailable'].flatMap((name) =>
       intOrPercent(at(budget, `spec.${name}`), `spec.${name}`, true),
@@ -36,6 +36,12 @@ export const podDisruptionBudgetStrategy: Strategy = {
   ],
 }
 
+function refuseBothBounds(spec: Field): void {
+  spec
+    .asStruct('MinAvailable', 'Selector', 'MaxUnavailable', 'UnhealthyPodEvictionPolicy')
+    .invalid('minAvailable and maxUnavailable cannot be both set')
+}
+
 /** The timestamps of an Event are always serialized, as null if unset. */
 export const eventStrategy: Strategy = {
   defaults(event) {
@@ -43,15 +49,19 @@ export const eventStrategy: Strategy = {
   },
   validate(event) {
     const missing = errorsOf(validateReporter, event)
-    // Events about cluster-scoped objects belong in the `default` namespace.
+    // Events about cluster-scoped objects belong in the `default` namespace. Those with an `eventTime` have more choice.
     const { namespace = '' } = event.metadata
     const about = textAt(event, 'involvedObject.namespace')
-    if (namespace === (about === '' ? 'default' : about)) return missing
+    const isFree = at(event, 'eventTime') && (about !== '' || namespace === 'kube-system')
+    if (isFree || namespace === (about === '' ? 'default' : about)) return missing
     return [...missing, invalidError('involvedObject.namespace', about, 'does not match event.namespace')]
   },
 }
 
 export const newEventStrategy: Strategy = {
+  defaults(event) {
+    for (const name of ['deprecatedFirstTimestamp', 'deprecatedLastTimestamp']) setDefault(event, name, null)
+  },
   validate: (event) => errorsOf(validateNewEvent, event),
   validateUpdate: comparing(validateEventUpdate),
 }

@@ -1,5 +1,6 @@
 /** Defaults of a pod's spec, in a Pod and in every pod template [k8s core/v1 defaults]. */
-import { at, ensureFields, type Fields, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { cloneJson, equalJson } from '../../schema/json.ts'
+import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
 
 export function defaultPodTemplate(owner: Fields): void {
   const template = ensureFields(owner, 'template')
@@ -16,7 +17,6 @@ export function defaultPodSpec(spec: Fields): void {
   mirrorServiceAccount(spec)
   for (const container of containersOf(spec)) defaultContainer(container)
   for (const volume of listAt(spec, 'volumes').filter(isFields)) defaultVolume(volume)
-  if (spec['hostNetwork'] === true) exposeHostPorts(spec)
 }
 
 /** All containers: init ones, the main ones, ephemeral ones. */
@@ -44,11 +44,11 @@ function defaultContainer(container: Fields): void {
   for (const variable of listAt(container, 'env')) defaultFieldRef(at(variable, 'valueFrom'))
 }
 
-/** An image tagged `latest`, or with neither tag nor digest, is pulled each time. */
+/** An image tagged `latest`, or with neither tag nor digest, is pulled each time, unless its name is malformed. */
 function pullPolicy(image: string): string {
   const [name = '', digest] = image.split('@')
   const tag = /:([^/:]+)$/.exec(name)?.[1] ?? digest ?? 'latest'
-  return tag === 'latest' ? 'Always' : 'IfNotPresent'
+  return tag === 'latest' && /^([\w.:[\]-]+\/)?[a-z\d][a-z\d._/-]*(:latest)?$/.test(name) ? 'Always' : 'IfNotPresent'
 }
 
 function defaultProbe(probe: unknown): void {
@@ -109,9 +109,22 @@ function defaultProjection(source: unknown): void {
   for (const item of listAt(source, 'downwardAPI.items')) defaultFieldRef(item)
 }
 
-/** With `hostNetwork`, each host port defaults to the container port. */
-function exposeHostPorts(spec: Fields): void {
-  for (const container of containersOf(spec)) {
+/**
+ * Earlier releases gave templates the host ports of `exposeHostPorts` too. A write that differs from the stored template only in leaving
+ * them out keeps them, so that an unchanged manifest starts no rollout.
+ */
+export function keepHostPorts(object: unknown, old: unknown): void {
+  const path = 'spec.template.spec'
+  const spec = fieldsAt(object, path)
+  if (spec['hostNetwork'] !== true) return
+  const exposed = cloneJson(spec)
+  exposeHostPorts(exposed)
+  if (equalJson(exposed, at(old, path))) exposeHostPorts(spec)
+}
+
+/** With `hostNetwork`, each host port of a pod defaults to the container port. */
+export function exposeHostPorts(spec: Fields): void {
+  for (const container of spec['hostNetwork'] === true ? containersOf(spec) : []) {
     for (const port of listAt(container, 'ports').filter(isFields)) {
       if (numberAt(port, 'hostPort') === 0) port['hostPort'] = port['containerPort']
     }

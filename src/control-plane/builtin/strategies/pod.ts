@@ -1,15 +1,18 @@
 /** The Pod strategy: defaults, admission, the initial status, and the fields that an update may change [k8s core/pod]. */
 
+import { podResources } from '../../admission/resource-list.ts'
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError, invalidError } from '../../schema/field-error.ts'
 import { cloneJson, equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, except, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
 import { admitPriority, type PriorityClasses } from '../priority-classes.ts'
+import { quantityText } from '../quantity.ts'
+import { APP_ARMOR, profileOf } from '../rules/pod-annotations.ts'
 import { comparing, errorsOf, type Field } from '../validation/field.ts'
 import { validatePodSpec } from '../validation/pod-spec.ts'
 import { POD_PARTS } from './pod-parts.ts'
-import { containersOf, defaultPodSpec } from './pod-spec-defaults.ts'
+import { containersOf, defaultPodSpec, exposeHostPorts } from './pod-spec-defaults.ts'
 import { initialStatus, podStatusStrategy } from './pod-status.ts'
 
 export function createPodStrategy(classes: PriorityClasses, namesAccount = true): Strategy {
@@ -26,6 +29,7 @@ export function createPodStrategy(classes: PriorityClasses, namesAccount = true)
       admit(pod)
       completeRequests(fieldsAt(pod, 'spec'))
       mergeLabelKeys(pod)
+      copyAppArmorAnnotations(pod)
       pod['status'] = initialStatus(pod)
     },
   }
@@ -46,6 +50,10 @@ const podStrategy: Strategy = {
     const spec = ensureFields(pod, 'spec')
     completeRequests(spec)
     defaultPodSpec(spec)
+    exposeHostPorts(spec)
+    completePodRequests(spec)
+    for (const variable of containersOf(spec).flatMap((container) => listAt(container, 'env')))
+      setDefault(fieldsAt(variable, 'valueFrom.fileKeyRef'), 'optional', false)
     setDefault(spec, 'enableServiceLinks', true)
     if (Number(spec['terminationGracePeriodSeconds']) < 0) spec['terminationGracePeriodSeconds'] = 1
   },
@@ -63,6 +71,24 @@ function completeRequests(spec: Fields): void {
     if (!isFields(limits)) continue
     const requests = ensureFields(fieldsAt(container, 'resources'), 'requests')
     for (const [name, limit] of Object.entries(limits)) setDefault(requests, name, limit)
+  }
+}
+
+/** A pod with limits of its own requests what its containers do, or else its limit. */
+function completePodRequests(spec: Fields): void {
+  const limits = at(spec, 'resources.limits')
+  if (!isFields(limits)) return
+  const requests = ensureFields(fieldsAt(spec, 'resources'), 'requests')
+  for (const [name, total] of podResources({ spec: except(spec, 'resources') }, 'requests'))
+    if (name === 'cpu' || name === 'memory') setDefault(requests, name, quantityText(total))
+  for (const [name, limit] of Object.entries(limits)) setDefault(requests, name, limit)
+}
+
+function copyAppArmorAnnotations({ spec, metadata: { annotations } }: StoredObject): void {
+  for (const container of annotations ? containersOf(spec) : []) {
+    const profile = profileOf(annotations?.[APP_ARMOR + textAt(container, 'name')] ?? '')
+    if (profile !== undefined && !equalJson(profile, at(spec, 'securityContext.appArmorProfile')))
+      setDefault(ensureFields(container, 'securityContext'), 'appArmorProfile', profile)
   }
 }
 

@@ -81,10 +81,10 @@ const isHeadless = (spec: unknown): boolean => textAt(spec, 'clusterIP') === 'No
 function allocate(service: StoredObject, addresses: ServiceAddresses): void {
   const spec = ensureFields(service, 'spec')
   if (textAt(spec, 'type') === 'ExternalName') return
-  const given = textAt(spec, 'clusterIP', String(listAt(spec, 'clusterIPs')[0] ?? ''))
-  const primary = given === '' ? pickClusterIp(service.metadata.uid, addresses) : given
-  spec['clusterIP'] = primary
-  if (listAt(spec, 'clusterIPs').length === 0) spec['clusterIPs'] = [primary]
+  if (listAt(spec, 'clusterIPs').length === 0) {
+    spec['clusterIP'] ||= pickClusterIp(service.metadata.uid, addresses)
+    spec['clusterIPs'] = [spec['clusterIP']]
+  }
   allocateFamilies(spec)
   allocateNodePorts(service, addresses)
 }

@@ -44,7 +44,7 @@ export const statefulSetStrategy: Strategy = {
       'spec.updateStrategy.rollingUpdate.partition',
     ]),
     ...errorsOf(validateIdentities, statefulSet),
-    ...validateTemplate(withClaimVolumes(statefulSet), 'statefulset'),
+    ...validateTemplate(withClaimVolumes(statefulSet), 'StatefulSet'),
   ],
   validateCreate: checking((statefulSet) => {
     for (const claim of statefulSet.items('spec.volumeClaimTemplates')) validateClaimSpec(claim.get('spec'))

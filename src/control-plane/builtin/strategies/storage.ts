@@ -3,7 +3,7 @@
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
-import { at, ensureFields, type Fields, fieldsAt, isFields, setDefault, textAt } from '../fields.ts'
+import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
 import { checking, comparing, errorsOf } from '../validation/field.ts'
 import {
   validateClaimSpec,
@@ -25,6 +25,7 @@ export const persistentVolumeClaimStrategy: Strategy = {
   },
   defaults(claim) {
     setDefault(ensureFields(claim, 'spec'), 'volumeMode', 'Filesystem')
+    dropUnknownSource(fieldsAt(claim, 'spec'))
     mirrorDataSource(fieldsAt(claim, 'spec'))
   },
   validate: (claim) => errorsOf(validateClaimSpec, claim['spec'], 'spec'),
@@ -33,9 +34,18 @@ export const persistentVolumeClaimStrategy: Strategy = {
   validateStatus: checking(validateClaimStatus),
 }
 
+/** On its own, `dataSource` can name only a claim or a snapshot. A stored claim has both fields. */
+function dropUnknownSource(spec: Fields): void {
+  const source = `${textAt(spec, 'dataSource.apiGroup')}/${textAt(spec, 'dataSource.kind')}`
+  const isKnown = source === '/PersistentVolumeClaim' || source === 'snapshot.storage.k8s.io/VolumeSnapshot'
+  if (!isKnown && spec['dataSourceRef'] === undefined) delete spec['dataSource']
+}
+
 /** Keeps `dataSource` and `dataSourceRef` in sync. A cross-namespace reference appears only in `dataSourceRef`. */
 function mirrorDataSource(spec: Fields): void {
   if (isFields(spec['dataSource'])) setDefault(spec, 'dataSourceRef', { ...spec['dataSource'] })
+  for (const source of [spec['dataSource'], spec['dataSourceRef']].filter(isFields))
+    setDefault(source, 'apiGroup', null)
   const reference = spec['dataSourceRef']
   if (isFields(reference) && reference['namespace'] === undefined) setDefault(spec, 'dataSource', { ...reference })
 }
@@ -119,6 +129,9 @@ export const volumeAttachmentStrategy: Strategy = {
 }
 
 export const csiNodeStrategy: Strategy = {
+  defaults(node) {
+    for (const driver of listAt(node, 'spec.drivers').filter(isFields)) setDefault(driver, 'topologyKeys', null)
+  },
   validate: checking((node) => {
     for (const driver of node.items('spec.drivers')) driver.get('allocatable.count').atLeast(0)
   }),

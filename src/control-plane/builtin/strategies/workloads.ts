@@ -42,7 +42,7 @@ export const deploymentStrategy: Strategy = {
   },
   validate: (deployment) => [
     ...notNegative(deployment, COUNTS),
-    ...validateTemplate(deployment, 'deployment'),
+    ...validateTemplate(deployment, 'ReplicaSet'),
     ...validateDeploymentStrategy(at(deployment, 'spec.strategy')),
     ...validateProgressDeadline(deployment),
   ],
@@ -75,20 +75,26 @@ function validateProgressDeadline(deployment: StoredObject): FieldError[] {
 }
 
 /** Validates the selector and the template, and checks that the selector matches the template's labels. */
-export function validateTemplate(object: StoredObject, kind: 'deployment' | 'statefulset' | 'daemonset'): FieldError[] {
+export function validateTemplate(object: StoredObject, kind: 'ReplicaSet' | 'StatefulSet' | 'DaemonSet'): FieldError[] {
   const template = at(object, 'spec.template')
   const selector = at(object, 'spec.selector')
   const malformed = labelSelector(selector, 'spec.selector')
   return [
     ...malformed,
     ...(isFields(selector) && isEmptySelector(selector)
-      ? [invalidError('spec.selector', selector, `empty selector is invalid for ${kind}`)]
+      ? [
+          invalidError(
+            'spec.selector',
+            selector,
+            `empty selector is invalid for ${kind === 'ReplicaSet' ? 'deployment' : kind.toLowerCase()}`,
+          ),
+        ]
       : []),
     ...(malformed.length > 0
       ? [invalidError('spec.selector', selector, 'invalid label selector')]
       : validateMatch(selector, fieldsAt(template, 'metadata.labels'))),
     ...validatePodTemplate(template, 'spec.template'),
-    ...validateLongRunning(template),
+    ...validateLongRunning(template, kind),
   ]
 }
 
@@ -98,11 +104,11 @@ function validateMatch(selector: unknown, podLabels: Fields): FieldError[] {
   return [invalidError('spec.template.metadata.labels', podLabels, '`selector` does not match template `labels`')]
 }
 
-function validateLongRunning(template: unknown): FieldError[] {
+function validateLongRunning(template: unknown, kind: string): FieldError[] {
   const policy = textAt(template, 'spec.restartPolicy')
   const errors = policy === 'Always' ? [] : [notSupportedError('spec.template.spec.restartPolicy', policy, ['Always'])]
   if (at(template, 'spec.activeDeadlineSeconds') === undefined) return errors
-  const detail = 'activeDeadlineSeconds in ReplicaSet is not Supported'
+  const detail = `activeDeadlineSeconds in ${kind} is not Supported`
   return [...errors, forbiddenError('spec.template.spec.activeDeadlineSeconds', detail)]
 }
 
@@ -112,7 +118,7 @@ export const replicaSetStrategy: Strategy = {
     setDefault(specOf(replicaSet), 'replicas', 1)
     defaultPodTemplate(specOf(replicaSet))
   },
-  validate: (replicaSet) => [...notNegative(replicaSet, COUNTS), ...validateTemplate(replicaSet, 'deployment')],
+  validate: (replicaSet) => [...notNegative(replicaSet, COUNTS), ...validateTemplate(replicaSet, 'ReplicaSet')],
   validateUpdate: (replicaSet, old) => unchanged(replicaSet, old, ['spec.selector']),
 }
 
@@ -137,7 +143,7 @@ export const replicationControllerStrategy: Strategy = {
       ...(isFields(template)
         ? [
             ...validatePodTemplate(template, 'spec.template'),
-            ...validateLongRunning(template),
+            ...validateLongRunning(template, 'ReplicationController'),
             ...validateMatch({ matchLabels: selector }, fieldsAt(template, 'metadata.labels')),
           ]
         : [requiredError('spec.template')]),
@@ -172,14 +178,14 @@ export const daemonSetStrategy: Strategy = {
     const strategy = ensureFields(spec, 'updateStrategy')
     setDefault(strategy, 'type', 'RollingUpdate')
     if (strategy['type'] === 'RollingUpdate') {
-      const rolling = ensureFields(strategy, 'rollingUpdate')
-      setDefault(rolling, 'maxUnavailable', 1)
-      setDefault(rolling, 'maxSurge', 0)
+      setDefault(ensureFields(strategy, 'rollingUpdate'), 'maxUnavailable', 1)
     }
+    const given = strategy['rollingUpdate']
+    if (isFields(given)) for (const name of ['maxUnavailable', 'maxSurge']) setDefault(given, name, 0)
     defaultPodTemplate(spec)
   },
   validate: (daemonSet) => [
-    ...validateTemplate(daemonSet, 'daemonset'),
+    ...validateTemplate(daemonSet, 'DaemonSet'),
     ...notNegative(daemonSet, COUNTS),
     ...validateDaemonSetStrategy(at(daemonSet, 'spec.updateStrategy')),
   ],

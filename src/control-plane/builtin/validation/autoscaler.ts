@@ -9,11 +9,14 @@ interface Source {
   /** One of these fields must be set. If none is, the error names the first. */
   readonly targets: readonly [string, ...string[]]
   readonly noTarget: string
+  /** Set if the two targets exclude each other. */
+  readonly bothTargets?: string
 }
 
 const UTILIZATION = {
   targets: ['averageUtilization', 'averageValue'],
   noTarget: 'must set either a target raw value or a target utilization',
+  bothTargets: 'may not set both a target raw value and a target utilization',
 } as const
 const SOURCES: ReadonlyMap<string, Source> = new Map<string, Source>([
   ['ContainerResource', { field: 'containerResource', ...UTILIZATION }],
@@ -23,6 +26,7 @@ const SOURCES: ReadonlyMap<string, Source> = new Map<string, Source>([
       field: 'external',
       targets: ['averageValue', 'value'],
       noTarget: 'must set either a target value for metric or a per-pod target',
+      bothTargets: 'may not set both a target value for metric and a per-pod target',
     },
   ],
   [
@@ -67,7 +71,7 @@ function validateMetric(metric: Field): void {
   validateTarget(source.get('target'), kind)
 }
 
-function validateTarget(target: Field, { field, targets, noTarget }: Source): void {
+function validateTarget(target: Field, { targets, noTarget, bothTargets }: Source): void {
   target
     .get('type')
     .required('must specify a metric target type')
@@ -75,7 +79,7 @@ function validateTarget(target: Field, { field, targets, noTarget }: Source): vo
   for (const value of target.present('value', 'averageValue')) if (value.amount <= 0) value.invalid('must be positive')
   target.get('averageUtilization').atLeast(1, 'must be greater than 0')
   if (target.present(...targets).length === 0) target.get(targets[0]).missing(noTarget)
-  if (field !== 'object') target.present(...targets)[1]?.forbidden(`may not be set together with ${targets[0]}`)
+  if (bothTargets) target.present(...targets)[1]?.forbidden(bothTargets)
 }
 
 function validateRules(rules: Field): void {

@@ -95,7 +95,7 @@ function validateResizePolicy(container: Field, spec: Field): void {
     list.with(policy.get('resourceName').value).required()?.oneOf('cpu', 'memory')
     list.with(policy.get('restartPolicy').value).required()?.oneOf('NotRequired', 'RestartContainer')
     if (spec.get('restartPolicy').text === 'Never' && policy.get('restartPolicy').text === 'RestartContainer')
-      list.with('RestartContainer').invalid("must be 'NotRequired' when `restartPolicy` is 'Never'")
+      list.with('RestartContainer').invalid("must be 'NotRequired' when pod `restartPolicy` is 'Never'")
   }
 }
 

@@ -90,14 +90,18 @@ const RESOURCES = ['limits', 'requests'].flatMap((kind) =>
 const BYTE_DIVISORS = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei']
 
 function validateResourceFieldRef(reference: Field): void {
-  const [resource, divisor] = [reference.get('resource'), reference.get('divisor')]
+  const resource = reference.get('resource')
   if (!/^(limits|requests)\.hugepages-/.test(resource.text)) resource.required()?.oneOf(...RESOURCES)
-  const [, name] = resource.text.split('.')
-  const allowed = name === 'cpu' ? ['1m', '1'] : BYTE_DIVISORS
-  if (!RESOURCES.includes(resource.text) || ['', '0', ...allowed].includes(divisor.text)) return
+  const [, name = ''] = resource.text.split('.')
+  if (RESOURCES.includes(resource.text))
+    validateDivisor(reference, name === 'ephemeral-storage' ? 'local ephemeral storage' : name)
+}
+
+export function validateDivisor(reference: Field, title: string): void {
+  const divisor = reference.get('divisor')
+  const [allowed, separator] = title === 'cpu' ? [['1m', '1'], ' and '] : [BYTE_DIVISORS, ', ']
+  if (['', '0', ...allowed].includes(divisor.text)) return
   divisor
-    .with(resource.text)
-    .invalid(
-      `only divisor's values ${allowed.join(name === 'cpu' ? ' and ' : ', ')} are supported with the ${name} resource`,
-    )
+    .with(reference.get('resource').text)
+    .invalid(`only divisor's values ${allowed.join(separator)} are supported with the ${title} resource`)
 }

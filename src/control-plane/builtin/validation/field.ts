@@ -5,12 +5,15 @@ import {
   childPath,
   duplicateError,
   forbiddenError,
+  goStruct,
   indexPath,
   invalidError,
   keyPath,
   notSupportedError,
   quoteGo,
   requiredError,
+  tooLongError,
+  tooManyError,
 } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
@@ -101,6 +104,17 @@ export class Field {
     return new Field(value, keyPath(this.path, key), this.#errors)
   }
 
+  /** Like `entry`, where kube-apiserver reports the key after a dot. */
+  child(key: string): Field {
+    return new Field(this.entry(key).value, childPath(this.path, key), this.#errors)
+  }
+
+  /** Returns this field as errors show the Go struct with these fields. */
+  asStruct(...names: readonly string[]): Field {
+    const values = new Map(this.keys().map((key) => [key.toLowerCase(), this.entry(key).value]))
+    return this.with(goStruct(Object.fromEntries(names.map((name) => [name, values.get(name.toLowerCase())]))))
+  }
+
   /** Returns a field with this path and another value. kube-apiserver reports some errors at a parent of the field. */
   with(value: unknown): Field {
     return new Field(value, this.path, this.#errors)
@@ -133,8 +147,18 @@ export class Field {
     this.add(requiredError(this.path, detail))
   }
 
-  notFound(): void {
-    this.add({ reason: 'FieldValueNotFound', field: this.path, message: `Not found: ${quoteGo(this.text)}` })
+  /** Like `invalid`, without showing the value. */
+  wrong(detail: string): void {
+    this.add({ reason: 'FieldValueInvalid', field: this.path, message: `Invalid value: ${detail}` })
+  }
+
+  duplicate(detail = ''): void {
+    this.add(duplicateError(this.path, this.value, detail))
+  }
+
+  notFound(detail = ''): void {
+    const message = `Not found: ${quoteGo(this.text)}${detail && ': '}${detail}`
+    this.add({ reason: 'FieldValueNotFound', field: this.path, message })
   }
 
   forbidden(detail: string): void {
@@ -181,6 +205,20 @@ export class Field {
   atMost(max: number, detail = `must be less than or equal to ${max}`): void {
     if (this.number > max) this.invalid(detail)
   }
+
+  notNegativeAmount(): void {
+    if (this.amount < 0) this.invalid('must be greater than or equal to 0')
+  }
+
+  atMostItems(max: number): void {
+    if (Array.isArray(this.value) && this.value.length > max) this.add(tooManyError(this.path, this.value.length, max))
+  }
+
+  /** For a text, or for the keys and values of a map together. */
+  atMostBytes(max: number): void {
+    const text = isFields(this.value) ? Object.entries(this.value).flat().join('') : this.text
+    if (Buffer.byteLength(text) > max) this.add(tooLongError(this.path, max))
+  }
 }
 
 /** Reports each repeated value as a duplicate, or as invalid if `detail` is given. */
@@ -189,7 +227,7 @@ export function unique(fields: readonly Field[], detail?: string): void {
   for (const field of fields.filter(({ isEmpty }) => !isEmpty)) {
     const key = JSON.stringify(field.value)
     if (!seen.has(key)) seen.add(key)
-    else if (detail === undefined) field.add(duplicateError(field.path, field.value))
+    else if (detail === undefined) field.duplicate()
     else field.invalid(detail)
   }
 }

@@ -35,8 +35,8 @@ function validateFailurePolicy(spec: Field): void {
       condition.get('status').oneOf('False', 'True', 'Unknown')
     }
     const count = rule.present('onExitCodes', 'onPodConditions').filter(({ isEmpty }) => !isEmpty).length
-    if (count === 0) rule.with('').invalid('specifying one of OnExitCodes and OnPodConditions is required')
-    if (count > 1) rule.with('').invalid('specifying both OnExitCodes and OnPodConditions is not supported')
+    if (count === 0) rule.wrong('specifying one of OnExitCodes and OnPodConditions is required')
+    if (count > 1) rule.wrong('specifying both OnExitCodes and OnPodConditions is not supported')
   }
 }
 

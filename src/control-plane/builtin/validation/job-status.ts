@@ -1,7 +1,6 @@
 /** The status of a Job, which other controllers than Kubernetes' own may write. */
 import { type Field, unique } from './field.ts'
 import { countAt, validateCounters } from './status.ts'
-import { matching } from './syntax.ts'
 
 export const hasCondition = (job: Field, type: string, status = 'True'): boolean =>
   job.items('status.conditions').some((one) => one.get('type').text === type && one.get('status').text === status)
@@ -9,8 +8,6 @@ export const hasCondition = (job: Field, type: string, status = 'True'): boolean
 /** Each final condition, with the one that must announce it. */
 const SUCCESS = ['Complete', 'SuccessCriteriaMet'] as const
 const FAILURE = ['Failed', 'FailureTarget'] as const
-
-const indexList = matching([/^(\d+(-\d+)?(,|$))*$/, 'must be a list of indexes and ranges, such as 1,3-5'])
 
 const uncountedOf = (status: Field): Field[] => status.get('uncountedTerminatedPods').items('succeeded', 'failed')
 
@@ -21,7 +18,6 @@ export function validateJobStatus(job: Field): void {
   validateOutcome(job)
   validateCompletionTime(job)
   if (hasCondition(job, 'Complete') || hasCondition(job, 'Failed')) validateFinished(job)
-  for (const list of status.present('completedIndexes', 'failedIndexes')) list.is(indexList)
   if (job.get('spec.completionMode').text !== 'Indexed')
     status
       .get('completedIndexes')
@@ -34,13 +30,13 @@ export function validateJobStatus(job: Field): void {
 }
 
 function validateOutcome(job: Field): void {
-  const conditions = job.get('status.conditions').with('')
+  const conditions = job.get('status.conditions')
   const holds = (type: string) => hasCondition(job, type)
   const [success, failure] = [SUCCESS.find(holds), FAILURE.find(holds)]
-  if (success && failure) conditions.invalid(`cannot set ${success}=True and ${failure}=true conditions`)
+  if (success && failure) conditions.wrong(`cannot set ${success}=True and ${failure}=true conditions`)
   for (const [final, announced] of [SUCCESS, FAILURE])
     if (holds(final) && !holds(announced))
-      conditions.invalid(`cannot set ${final}=True condition without the ${announced}=true condition`)
+      conditions.wrong(`cannot set ${final}=True condition without the ${announced}=true condition`)
 }
 
 function validateCompletionTime(job: Field): void {
@@ -65,7 +61,7 @@ function validateFinished(job: Field): void {
 export function validateJobProgress(job: Field, old: Field): void {
   for (const type of [...SUCCESS, ...FAILURE])
     if (hasCondition(old, type) && !hasCondition(job, type))
-      job.get('status.conditions').with('').invalid(`cannot disable the terminal ${type}=True condition`)
+      job.get('status.conditions').wrong(`cannot disable the terminal ${type}=True condition`)
   const spec = job.get('spec')
   const isElastic =
     spec.get('completionMode').text === 'Indexed' && spec.get('completions').value === spec.get('parallelism').value

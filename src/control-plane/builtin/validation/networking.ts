@@ -18,7 +18,10 @@ import {
   validatePort,
 } from './syntax.ts'
 
-const hostName: Syntax = (text) => subdomain(text.replace(/^\*\./, ''))
+const WILDCARD_RULE =
+  "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character (e.g. '*.example.com', regex used for validation is '\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
+const hostName: Syntax = (text) =>
+  subdomain(text.replace(/^\*\./, '')).map((problem) => (text.includes('*') ? WILDCARD_RULE : problem))
 const literalPath: Syntax = (text) => [
   ...absolutePath(text),
   ...['//', '/./', '/../', '%2f', '%2F']
@@ -92,8 +95,8 @@ function validatePortRange(range: Field): void {
   const [first, last] = [range.get('port'), range.get('endPort')]
   range.get('protocol').oneOf('TCP', 'UDP', 'SCTP')
   range.present('port', 'endPort').forEach(validatePort)
-  if (typeof first.value === 'number') last.atLeast(first.value, 'must be greater than or equal to `port`')
-  else if (last.isSet)
+  if (last.number < first.number) last.with(first.value).invalid('must be greater than or equal to `port`')
+  if (typeof first.value !== 'number' && last.isSet)
     last.invalid(`may not be specified when \`port\` is ${first.isSet ? 'non-numeric' : 'not specified'}`)
 }
 

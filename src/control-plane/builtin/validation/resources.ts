@@ -35,9 +35,13 @@ export function validateAmounts(amounts: Field, names: Syntax): void {
   for (const name of amounts.keys()) {
     const entry = amounts.entry(name)
     entry.with(name).is(names)
-    if (entry.amount < 0) entry.invalid('must be greater than or equal to 0')
-    if ((isExtended(name) || COUNTED.test(name)) && !isMultiple(entry, ONE)) entry.invalid('must be an integer')
+    validateAmount(entry, name)
   }
+}
+
+export function validateAmount(amount: Field, name: string): void {
+  amount.notNegativeAmount()
+  if ((isExtended(name) || COUNTED.test(name)) && !isMultiple(amount, ONE)) amount.invalid('must be an integer')
 }
 
 function isMultiple({ amount }: Field, unit: bigint | number): boolean {
@@ -67,14 +71,14 @@ function validateRequest(resources: Field, name: string): void {
   else if (request.amount !== limit.amount) request.invalid(`must be equal to ${name} limit of ${limit.text}`)
 }
 
-/** Each pair must be in order. The last column is where the error is reported. */
+/** Each pair must be in order. The last columns are where the error is reported, and which value it shows. */
 const LIMIT_ORDER = [
-  ['min', 'max', 'min'],
-  ['min', 'defaultRequest', 'defaultRequest'],
-  ['defaultRequest', 'max', 'defaultRequest'],
-  ['defaultRequest', 'default', 'defaultRequest'],
-  ['min', 'default', 'default'],
-  ['default', 'max', 'default'],
+  ['min', 'max', 'min', 'min'],
+  ['min', 'defaultRequest', 'defaultRequest', 'defaultRequest'],
+  ['defaultRequest', 'max', 'defaultRequest', 'defaultRequest'],
+  ['defaultRequest', 'default', 'defaultRequest', 'defaultRequest'],
+  ['min', 'default', 'default', 'min'],
+  ['default', 'max', 'default', 'max'],
 ] as const
 const LIMIT_WORDS = { min: 'min', max: 'max', default: 'default', defaultRequest: 'default request' }
 
@@ -108,11 +112,13 @@ function validateLimitType(limit: Field): void {
 }
 
 function validateLimitOrder(limit: Field): void {
-  for (const [lower, upper, blamed] of LIMIT_ORDER) {
+  for (const [lower, upper, blamed, shown] of LIMIT_ORDER) {
+    const above = lower === 'defaultRequest' && upper === 'default' ? 'default limit' : LIMIT_WORDS[upper]
     for (const name of limit.get(lower).keys()) {
-      const [low, high] = [limit.get(lower).entry(name), limit.get(upper).entry(name)]
-      const detail = `${LIMIT_WORDS[lower]} value ${low.text} is greater than ${LIMIT_WORDS[upper]} value ${high.text}`
-      if (low.amount > high.amount) limit.get(blamed).entry(name).invalid(detail)
+      const entryOf = (side: string) => limit.get(side).entry(name)
+      const [low, high] = [entryOf(lower), entryOf(upper)]
+      const detail = `${LIMIT_WORDS[lower]} value ${low.text} is greater than ${above} value ${high.text}`
+      if (low.amount > high.amount) entryOf(blamed).with(entryOf(shown).value).invalid(detail)
     }
   }
 }

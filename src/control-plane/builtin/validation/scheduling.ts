@@ -71,7 +71,7 @@ function validatePodSelection(owner: Field): void {
     keys.forbidden('must not be specified when labelSelector is not set')
 }
 
-function validateToleration(toleration: Field): void {
+export function validateToleration(toleration: Field): void {
   const [key, operator, effect] = [toleration.get('key'), toleration.get('operator'), toleration.get('effect')]
   const value = operator.with(toleration.get('value').value)
   key.is(qualifiedName)

@@ -3,6 +3,20 @@ import { type Field, type Syntax, uniqueBy } from './field.ts'
 import { relativePath } from './syntax.ts'
 
 const MAX_ID = 2_147_483_647
+const CONTEXT_FIELDS = [
+  'Capabilities',
+  'Privileged',
+  'SELinuxOptions',
+  'WindowsOptions',
+  'RunAsUser',
+  'RunAsGroup',
+  'RunAsNonRoot',
+  'ReadOnlyRootFilesystem',
+  'AllowPrivilegeEscalation',
+  'ProcMount',
+  'SeccompProfile',
+  'AppArmorProfile',
+]
 const SYSCTL = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$'
 const sysctlName: Syntax = (name) =>
   name.length <= 253 && new RegExp(SYSCTL).test(name)
@@ -30,9 +44,10 @@ export function validateContainerSecurity(context: Field): void {
   context.get('procMount').oneOf('Default', 'Unmasked')
   if (context.get('allowPrivilegeEscalation').value !== false) return
   const conflict = 'cannot set `allowPrivilegeEscalation` to false and'
-  if (context.get('privileged').value === true) context.invalid(`${conflict} \`privileged\` to true`)
+  const shown = context.asStruct(...CONTEXT_FIELDS)
+  if (context.get('privileged').value === true) shown.invalid(`${conflict} \`privileged\` to true`)
   if (context.items('capabilities.add').some(({ text }) => text === 'CAP_SYS_ADMIN'))
-    context.invalid(`${conflict} \`capabilities.Add\` CAP_SYS_ADMIN`)
+    shown.invalid(`${conflict} \`capabilities.Add\` CAP_SYS_ADMIN`)
 }
 
 function validateShared(context: Field): void {

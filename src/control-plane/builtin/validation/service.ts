@@ -1,5 +1,6 @@
 /** Services. */
 
+import { goStruct } from '../../schema/field-error.ts'
 import { FIRST_NODE_PORT, isInRange, LAST_NODE_PORT, type ServiceAddresses } from '../service-addresses.ts'
 import { labels } from '../strategies/checks.ts'
 import { type Field, unique, uniqueBy } from './field.ts'
@@ -49,16 +50,23 @@ function validatePorts(spec: Field): void {
       port.get('nodePort').forbidden("may not be used when `type` is 'ClusterIP'")
     else port.get('nodePort').between(FIRST_NODE_PORT, LAST_NODE_PORT, range)
   }
-  for (const [protocol, group] of Map.groupBy(ports, (port) => port.get('protocol').text)) {
+  for (const [Protocol, group] of Map.groupBy(ports, (port) => port.get('protocol').text)) {
     uniqueBy(group, 'nodePort')
-    unique(group.map((port) => port.with({ port: port.get('port').value, protocol })))
+    const key = (Port: unknown) => goStruct({ Name: '', Protocol, AppProtocol: null, Port, TargetPort: 0, NodePort: 0 })
+    unique(group.map((port) => port.with(key(port.get('port').value))))
   }
 }
 
 function validateAddresses(spec: Field): void {
   const addresses = spec.get('type').text === 'ExternalName' ? [] : spec.items('clusterIPs')
   if (addresses.length > 0 && addresses[0]?.text !== spec.get('clusterIP').text)
-    spec.get('clusterIPs').invalid('first value must match `clusterIP`')
+    spec
+      .get('clusterIPs')
+      .invalid(
+        spec.get('clusterIP').isSet
+          ? 'first value must match `clusterIP`'
+          : 'must be empty when `clusterIP` is not specified',
+      )
   for (const address of addresses) if (address.text !== 'None') address.is(ipAddress)
   for (const address of spec.items('externalIPs')) address.is(routableAddress)
 }

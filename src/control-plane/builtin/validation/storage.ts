@@ -110,7 +110,7 @@ export function validateCsiDriver(driver: Field): void {
   if (!driver.get('spec.tokenRequests').isSet)
     driver
       .get('spec.serviceAccountTokenInSecrets')
-      .ifSet((field) => field.invalid('may only be set with tokenRequests'))
+      .ifSet((field) => field.invalid('serviceAccountTokenInSecrets is set but no tokenRequests are specified'))
   const modes = 'spec.volumeLifecycleModes'
   for (const { value } of driver.items(modes)) driver.get(modes).with(value).oneOf('Persistent', 'Ephemeral')
 }

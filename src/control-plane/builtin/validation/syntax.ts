@@ -37,8 +37,11 @@ export const relativePath: Syntax = (text) => [
   ...noBacksteps(text),
 ]
 
-export const ipAddress: Syntax = (text) =>
-  parseAddress(text) === undefined ? ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'] : []
+export const ipAddress: Syntax = (text) => {
+  if (parseAddress(text) !== undefined) return []
+  const hasZeros = parseAddress(text.replace(/(?<=^|\.)0+(?=\d)/g, '')) !== undefined
+  return [hasZeros ? 'must not have leading 0s' : 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)']
+}
 
 /** An address that other machines can reach. */
 export const routableAddress: Syntax = (text) => {
@@ -56,6 +59,13 @@ function parseCidr(text: string): (Address & { readonly prefix: number }) | unde
 
 export const cidr: Syntax = (text) =>
   parseCidr(text) === undefined ? ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'] : []
+
+/** Passes what is no CIDR at all. */
+export const networkAddress: Syntax = (text) => {
+  const range = parseCidr(text)
+  const hasHostBits = range !== undefined && maskAddress(range, range.prefix).value !== range.value
+  return hasHostBits ? ['must not have bits set beyond the prefix length'] : []
+}
 
 export function strictSubnetOf(network: string): Syntax {
   const outer = parseCidr(network)

@@ -96,7 +96,10 @@ function validateDevice(device: Field, volumes: Volumes): void {
   const name = device.get('name')
   if (volumes.get(name.text)?.present('persistentVolumeClaim', 'ephemeral').length === 0)
     name.invalid('can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode')
-  device.get('devicePath').required()?.is(noBacksteps)
+  device
+    .get('devicePath')
+    .required()
+    ?.is((path) => noBacksteps(path).map(() => "can not contain backsteps ('..')"))
 }
 
 function validateMountOptions(mount: Field, container: Field): void {
