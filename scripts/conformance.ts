@@ -4,7 +4,7 @@
  * (`npm run assets -- source`), or for the scenario `leased` a machine that can run the real test cluster.
  * `manifests` names the survey of mutated manifests; it and the scenarios `fromInstalledRelease` need only `npm run assets`.
  * `npm run conformance -- upstream [--focus REGEXP] [--verbose]` runs the upstream e2e suite instead, and `envtest` the tests of
- * controller-runtime. `updates` names the survey of changed fields.
+ * controller-runtime. `updates` names the survey of changed fields, `rules` that of validation rules, and `schemas` that of generated CRDs.
  * `npm run conformance -- vkobe [--control-plane embedded|upstream|host] [--resume] [--focus REGEXP]` runs the conformance suite.
  * `npm run conformance -- controllers [--record] [scenario...]` compares the workload controllers with kube-controller-manager.
  */
@@ -17,6 +17,7 @@ import {
   surprises,
   type Verdict,
 } from '../test/conformance/compare.ts'
+import { compareAnswers, recordAnswers, type SurveyName } from '../test/conformance/compare-answers.ts'
 import { compareControllers } from '../test/conformance/controllers/compare.ts'
 import { runEnvtest } from '../test/conformance/envtest/run-envtest.ts'
 import { compareLeased, LEASED, recordLeased } from '../test/conformance/leased/compare-leased.ts'
@@ -99,7 +100,25 @@ async function surveyUpdates(recordFirst: boolean): Promise<number> {
   return differences.some(({ topic }) => topic === undefined) ? 1 : 0
 }
 
-const SURVEYS = { manifests: surveyManifests, updates: surveyUpdates }
+const surveyOf = (name: SurveyName) => async (recordFirst: boolean) => {
+  if (recordFirst) await recordAnswers(name)
+  const { gitVersion, total, differences } = await compareAnswers(name)
+  for (const { request, real, ours, topic } of differences)
+    say(`${request}\n  real ${real}\n  ours ${ours}${topic ? `\n  expected: ${topic}` : ''}`)
+  const agree = total - differences.length
+  const verdicts = differences.filter(({ isOtherVerdict }) => isOtherVerdict).length
+  say(
+    `${agree} of ${total} requests of ${name} agree with ${gitVersion} (${((100 * agree) / total).toFixed(2)} %); ${verdicts} are accepted by only one server`,
+  )
+  return differences.some(({ topic }) => topic === undefined) ? 1 : 0
+}
+
+const SURVEYS = {
+  manifests: surveyManifests,
+  updates: surveyUpdates,
+  rules: surveyOf('rules'),
+  schemas: surveyOf('schemas'),
+}
 
 async function recordAll(names: readonly string[], leased: boolean): Promise<void> {
   if (chosen(names).length > 0) await record(chosen(names), say)

@@ -39,7 +39,7 @@ export function readManifests(
     .map((document) => document.toJS())
 }
 
-async function collectionOf(transport: Transport, apiVersion: string, kind: string): Promise<string> {
+export async function collectionOf(transport: Transport, apiVersion: string, kind: string): Promise<string> {
   const path = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`
   const { resources } = JSON.parse((await transport.send({ method: 'GET', path })).text)
   const { name, namespaced } = resources.find(

@@ -1,13 +1,10 @@
 /** Compares the survey of updates with its recording. Both servers run as under envtest: with its flags, and without controllers. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { recordedDigest, startRealPair } from '../../support/harness/real-pair.ts'
-import { identify } from '../record.ts'
-import { startOurs } from '../servers.ts'
+import { recordOutcomes, startBare } from '../outcomes.ts'
 import { type Outcomes, surveyUpdates } from './survey.ts'
 
 const RECORDING = join(import.meta.dirname, '..', 'recorded', 'updates.json')
-const RANGE = '10.96.0.0/12'
 
 /** Changes with another outcome here, each with its topic in `docs/reference/control-plane-differences.md`. */
 export const KNOWN_UPDATE_DIFFERENCES: readonly (readonly [change: RegExp, topic: string])[] = [
@@ -32,21 +29,7 @@ export const KNOWN_UPDATE_DIFFERENCES: readonly (readonly [change: RegExp, topic
   ].map((change) => [change, 'Errors'] as const),
 ]
 
-export async function recordUpdates(): Promise<void> {
-  const flags = [
-    '--allow-privileged',
-    `--service-cluster-ip-range=${RANGE}`,
-    '--disable-admission-plugins=ServiceAccount',
-  ]
-  const pair = await startRealPair({ recorded: true, flags })
-  try {
-    const endpoint = { url: pair.url, token: pair.token, ca: pair.caPem }
-    const server = { ...(await identify(endpoint)), sha256: await recordedDigest() }
-    writeFileSync(RECORDING, `${JSON.stringify({ server, outcomes: await surveyUpdates(endpoint) }, undefined, 2)}\n`)
-  } finally {
-    await pair.stop()
-  }
-}
+export const recordUpdates = (): Promise<void> => recordOutcomes(RECORDING, surveyUpdates)
 
 const byName = (outcomes: Outcomes) =>
   new Map<string, string>(
@@ -58,12 +41,7 @@ const byName = (outcomes: Outcomes) =>
 /** With `every` set to n, only every nth change is sent. */
 export async function compareUpdates(every = 1) {
   const recording = JSON.parse(readFileSync(RECORDING, 'utf8'))
-  const server = await startOurs({
-    controllers: false,
-    garbageCollection: false,
-    serviceRange: RANGE,
-    admissionPlugins: { ServiceAccount: false, TaintNodesByCondition: true, StorageObjectInUseProtection: true },
-  })
+  const server = await startBare()
   const found = byName(await surveyUpdates(server.endpoint, (index) => index % every === 0).finally(server.stop))
   const recorded = byName(recording.outcomes)
   const names = new Set([...found.keys(), ...(every === 1 ? recorded.keys() : [])])

@@ -123,15 +123,17 @@ function describe(answer: Answer, stored: object, sent: unknown): string {
   if (answer.status !== 200) return outcomeOf(answer)
   const result = objectOf(answer)
   if (isDeepStrictEqual(result, stored)) return '200 unchanged'
-  return ['200', ...deviations(sent, result, '')]
-    .join(' ')
-    .replace(/"20(?!19|20|21)[\d-]+T[\d:]+Z"/g, 'NOW')
-    .replace(/[\da-f]{8}-[\da-f-]{27}/g, 'UID')
+  return masked(['200', ...deviations(sent, result, '')].join(' '))
+    .replaceAll('"NOW"', 'NOW')
     .replace(/(odePort=)(?!3008[0-2])\d+/g, '$1ANY')
     .replace(/"10\.(9[6-9]|1[01]\d)\.[\d.]+"/g, 'IP')
 }
 
-function deviations(sent: unknown, result: unknown, path: string): string[] {
+/** Hides the times and UIDs that a server chose. */
+export const masked = (text: string): string =>
+  text.replace(/"20(?!19|20|21)[\d-]+T[\d:]+Z"/g, '"NOW"').replace(/[\da-f]{8}-[\da-f-]{27}/g, 'UID')
+
+export function deviations(sent: unknown, result: unknown, path: string): string[] {
   if (isDeepStrictEqual(sent, result)) return []
   if (!(result instanceof Object)) return [`${path}=${JSON.stringify(result)}`]
   const [before, after] = [{ ...Object(sent) }, { ...Object(result) }]
