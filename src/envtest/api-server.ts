@@ -5,11 +5,19 @@ import { codeOf } from '../base/error-code.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { processEnv, readWebhookAllow } from '../config.ts'
-import { ADMISSION_PLUGINS, type ControlPlaneOptions, createPki, startControlPlane } from '../standalone/index.ts'
+import {
+  ADMISSION_PLUGINS,
+  type ControlPlaneOptions,
+  createPki,
+  servedRelease,
+  startControlPlane,
+} from '../standalone/index.ts'
 import { askForDataDir, endWithEtcd } from './etcd.ts'
 import { type Flags, lastOf, listOf, required } from './flags.ts'
-import { SERVICE_RANGE, unsupportedFlags } from './server-flags.ts'
+import { missingParts, SERVICE_RANGE, unsupportedFlags } from './server-flags.ts'
 import { type Report, type Setup, Unsupported } from './setup.ts'
+
+const ON_REQUEST = 'OwnerReferencesPermissionEnforcement'
 
 export async function serveApi(flags: Flags, setup: Setup, report: Report): Promise<void> {
   const refused = unsupportedFlags(new Map([...flags].filter(([name]) => !setup.ignoredFlags.includes(name))))
@@ -21,11 +29,12 @@ export async function serveApi(flags: Flags, setup: Setup, report: Report): Prom
     ...(await optionsOf(flags, setup)),
     onError: (error: unknown, context: string) => report('failed', `${context}: ${errorMessage(error)}`),
   }
+  for (const part of missingParts(flags)) report('missing', part)
   endWithEtcd(flags)
   const { url } = await startControlPlane(options).catch((error: unknown) => {
     throw codeOf(error) === 'Locked' ? new Unsupported('two API servers cannot share one etcd') : error
   })
-  report('started', url)
+  report('started', `${servedRelease().version} ${url}`)
 }
 
 async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup): Promise<ControlPlaneOptions> {
@@ -35,6 +44,7 @@ async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup):
   const signingKey = lastOf(flags, 'service-account-signing-key-file')
   const disabled = [
     ...listOf(flags, 'disable-admission-plugins'),
+    ...[ON_REQUEST].filter((name) => !listOf(flags, 'enable-admission-plugins').includes(name)),
     // Nothing would remove these finalizers, so a namespace with a claim could never go.
     ...(garbageCollection && !workloads ? ['StorageObjectInUseProtection'] : []),
     // Simulated nodes do not lose the taint that this plugin adds.

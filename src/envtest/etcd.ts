@@ -14,7 +14,7 @@ const DIRECT_USE = 'a program connected to etcd, whose API the stand-in does not
 
 /** These concern addresses, logs, the disk or elections. Others, such as limits, change what a client of the API server sees. */
 const HARMLESS_FLAG =
-  /^(data-dir|name|.*-urls|initial-cluster.*|log.*|debug|unsafe-no-fsync|heartbeat-interval|election-timeout)$/
+  /^(data-dir|wal-dir|name|.*-urls|initial-cluster.*|log.*|debug|unsafe-no-fsync|heartbeat-interval|election-timeout)$/
 
 export function serveEtcd(flags: Flags, { ignoredFlags }: Setup, report: Report): void {
   const refused = [...flags.keys()].filter((name) => !HARMLESS_FLAG.test(name) && !ignoredFlags.includes(name))

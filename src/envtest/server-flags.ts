@@ -1,5 +1,5 @@
 /** Which flags of kube-apiserver the embedded server can honour. */
-import { ADMISSION_PLUGINS } from '../standalone/index.ts'
+import { ADMISSION_PLUGINS, servedRelease } from '../standalone/index.ts'
 import { type Flags, listOf } from './flags.ts'
 
 /** `api-server.ts` turns these into options. */
@@ -36,7 +36,9 @@ const anyOf = (...values: readonly string[]): RegExp => new RegExp(`^(${values.j
 export const SERVICE_RANGE = /^[\d.]+\/(1[2-9]|2\d)$/
 
 /** Each item of these flags must match. */
-const LIMITED = new Map([
+const LIMITED = new Map<string, { test(item: string): boolean }>([
+  ['feature-gates', { test: isUsualGate }],
+  ['runtime-config', { test: isUsualApi }],
   ['allow-privileged', anyOf('true')],
   ['anonymous-auth', anyOf('true')],
   ['authorization-mode', anyOf('RBAC')],
@@ -44,14 +46,42 @@ const LIMITED = new Map([
   ['service-cluster-ip-range', SERVICE_RANGE],
   ['enable-admission-plugins', anyOf(...ADMISSION_PLUGINS, ...ALWAYS_ON)],
   ['disable-admission-plugins', anyOf(...ADMISSION_PLUGINS)],
-  ['feature-gates', anyOf()],
-  ['runtime-config', anyOf()],
 ])
+
+const AUDIT = /^audit-/
+const ALL_APIS = /^api\/(all|alpha|beta)(=true)?$/
+
+/** Returns what the flags ask for in vain, although the server starts. */
+export function missingParts(flags: Flags): string[] {
+  return [
+    ...([...flags.keys()].some((name) => AUDIT.test(name))
+      ? ['the audit flags have no effect: no audit log is written or sent']
+      : []),
+    ...listOf(flags, 'runtime-config')
+      .filter((item) => ALL_APIS.test(item))
+      .map((item) => `--runtime-config=${item} has no effect: no alpha or beta API is served`),
+  ]
+}
+
+/** An item such as `batch/v1=true` may say what is so anyway. */
+function isUsualApi(item: string): boolean {
+  const [name = '', value = 'true'] = item.split('=')
+  if (ALL_APIS.test(item)) return true
+  if (/^api\/(all|ga|v1)$/.test(name)) return value === 'true'
+  const isServed = servedRelease().apis.includes(name)
+  return value === String(isServed)
+}
+
+function isUsualGate(item: string): boolean {
+  const [name = '', value = ''] = item.split('=').map((part) => part.trim())
+  const isOn = /^(1|t|true)$/i.test(value)
+  return (isOn || /^(0|f|false)$/i.test(value)) && servedRelease().featureGates[name] === isOn
+}
 
 /** The value of an unknown flag is left out, because it may be a secret. */
 export function unsupportedFlags(flags: Flags): string[] {
   return [...flags.keys()].flatMap((name) => {
-    if (APPLIED.includes(name) || WITHOUT_EFFECT.includes(name)) return []
+    if (APPLIED.includes(name) || WITHOUT_EFFECT.includes(name) || AUDIT.test(name)) return []
     const allowed = LIMITED.get(name)
     if (allowed === undefined) return `--${name}`
     return listOf(flags, name).flatMap((item) => (allowed.test(item) ? [] : `--${name}=${item}`))

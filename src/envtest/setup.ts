@@ -7,8 +7,11 @@ export interface Setup {
   readonly ignoredFlags: readonly string[]
 }
 
-/** `refused`: the suite asked for what the server cannot do. `failed`: something else went wrong, which envtest may have retried. */
-export type ReportKind = 'started' | 'refused' | 'failed'
+/**
+ * `refused`: the suite asked for what the server cannot do. `missing`: the server started without a part that it was asked for.
+ * `failed`: something else went wrong, which envtest may have retried.
+ */
+export type ReportKind = 'started' | 'refused' | 'missing' | 'failed'
 
 export type Report = (kind: ReportKind, message: string) => void
 

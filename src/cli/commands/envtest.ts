@@ -23,9 +23,10 @@ export const envtestCommand = defineCommand({
     'by default. No running Kobe is needed.',
     '',
     'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended, and warns if no',
-    'server was started at all.',
+    'server was started at all. With --require-server, that is an error.',
     '',
-    "Exits with the command's exit code, or with 125 if the command succeeded although a server refused what it asked for.",
+    "Exits with the command's exit code, or with 125 if the command succeeded although a server refused what it asked for,",
+    'or although --require-server was given and no server was started.',
   ].join('\n'),
   examples: [
     ['kobe envtest -- make test', "run an operator's suite"],
@@ -36,6 +37,7 @@ export const envtestCommand = defineCommand({
   options: [
     { flags: '--gc', description: 'collect garbage, and finish deleting namespaces' },
     { flags: '--workloads', description: 'implies --gc: simulate nodes, pods and their controllers' },
+    { flags: '--require-server', description: 'fail if no test started a server of Kobe' },
     {
       flags: '--ignore-flag <name>',
       description: 'start although this flag of kube-apiserver or etcd is not supported',
@@ -60,7 +62,11 @@ export const envtestCommand = defineCommand({
       workloads: input.options['workloads'] === true,
       ignoredFlags: listOption(input, 'ignoreFlag').map((flag) => flag.replace(/^-+|=.*/g, '')),
     }
-    return await (folder ? install(context, resolve(context.cwd, folder), setup) : runSuite(context, input.rest, setup))
+    const needsServer = input.options['requireServer'] === true
+    if (folder && needsServer) throw usageError('--require-server needs a command', 'leave it out with --install')
+    return await (folder
+      ? install(context, resolve(context.cwd, folder), setup)
+      : runSuite(context, input.rest, setup, needsServer))
   },
 })
 
@@ -87,7 +93,12 @@ function writingTo<T>(folder: string, write: () => T): T {
   }
 }
 
-async function runSuite(context: CommandContext, command: readonly string[], setup: Setup): Promise<number> {
+async function runSuite(
+  context: CommandContext,
+  command: readonly string[],
+  setup: Setup,
+  needsServer: boolean,
+): Promise<number> {
   const folder = writingTo(tmpdir(), () => mkdtempSync(resolve(tmpdir(), 'kobe-envtest-')))
   try {
     const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
@@ -95,7 +106,7 @@ async function runSuite(context: CommandContext, command: readonly string[], set
     // too, and the reverse. GODEBUG is always part of the key, and unknown settings are ignored.
     variables['GODEBUG'] = [processEnv()['GODEBUG'], `kobe=${basename(folder)}`].filter(Boolean).join(',')
     const exitCode = await runChild(context, command, { variables, gracePeriodMs: DEFAULT_GRACE_PERIOD_MS })
-    return conclude(context, folder, exitCode)
+    return conclude(context, folder, exitCode, needsServer)
   } finally {
     // This also ends the servers of tests that the command has left running.
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
@@ -109,14 +120,18 @@ const NOT_STARTED = {
 }
 
 /** Prints what the stand-ins have reported, and returns the exit code. */
-function conclude({ output, signal }: CommandContext, folder: string, exitCode: number): number {
+function conclude({ output, signal }: CommandContext, folder: string, exitCode: number, needsServer: boolean): number {
   const started = readReports(folder, 'started')
   const refused = readReports(folder, 'refused')
   const failed = readReports(folder, 'failed')
   for (const message of failed.slice(0, MAX_FAILURES_SHOWN)) output.note(`kobe: a server reported: ${message}`)
   const fix = 'run this suite on real binaries; if its tests do not depend on a refused flag, pass --ignore-flag <name>'
   for (const message of refused) output.note(errorLines({ message, why: undefined, fix }))
-  if (started.length > 0) output.hint(`kobe: the tests used ${plural(started.length, 'API server')}`)
+  for (const message of readReports(folder, 'missing')) output.note(`kobe: ${message}`)
+  const version = started[0]?.split(' ')[0]
+  if (version)
+    output.hint(`kobe: the tests used ${plural(started.length, 'API server')} with the API of Kubernetes ${version}`)
   else if (refused.length + failed.length === 0 && !signal.aborted) output.note(errorLines(NOT_STARTED))
-  return exitCode === 0 && refused.length > 0 ? EXIT.withLease : exitCode
+  const isUnmet = refused.length > 0 || (needsServer && started.length === 0)
+  return exitCode === 0 && isUnmet ? EXIT.withLease : exitCode
 }

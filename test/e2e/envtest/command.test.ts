@@ -44,7 +44,11 @@ afterAll(() => rmSync(project, { recursive: true, force: true }))
 
 test('four packages get a server each, although the Makefile names other binaries', async () => {
   const { code, stdout, stderr } = await shell(guide(''))
-  expect([code, stdout.match(/^ok/gm)?.length, stderr]).toEqual([0, 4, 'kobe: the tests used 4 API servers\n'])
+  expect([code, stdout.match(/^ok/gm)?.length, stderr]).toEqual([
+    0,
+    4,
+    'kobe: the tests used 4 API servers with the API of Kubernetes v1.36.3\n',
+  ])
   expect(readdirSync(temporary)).toEqual([])
 })
 
@@ -69,6 +73,22 @@ test('names an unsupported flag, and fails even if the suite passes', async () =
     code: 0,
     stdout: expect.stringMatching(/^ok/),
   })
+})
+
+test('with --require-server, fails a suite that passed without Kobe', async () => {
+  expect((await shell('kobe envtest --require-server true')).code).toBe(125)
+  expect((await shell('kobe envtest true')).code).toBe(0)
+})
+
+test('accepts flags that ask for the defaults, and says what audit flags and all APIs lack', async () => {
+  const flags = [
+    '--feature-gates=DynamicResourceAllocation=true,APIServingWithRoutine=false',
+    '--runtime-config=api/all=true,batch/v1=true,resource.k8s.io/v1beta1=false',
+    '--audit-log-path=audit.log --audit-log-maxage=0',
+    '--enable-admission-plugins=OwnerReferencesPermissionEnforcement',
+  ]
+  const { code, stderr } = await shell(`kobe envtest --require-server -- ${PACKAGE} ${flags.join(' ')}`)
+  expect([code, stderr]).toEqual([0, expect.stringMatching(/no audit log.*\n.*no alpha or beta API/)])
 })
 
 test('refuses a plugin that is both enabled and disabled', async () => {
@@ -168,7 +188,7 @@ test('refuses a second API server on one etcd, and ends the first with its etcd'
 
 test('names an unsupported flag of etcd', async () => {
   const { code, stderr } = await shell(
-    `kobe envtest -- sh -c '"$TEST_ASSET_ETCD" --log-level=warn --max-request-bytes=9; true'`,
+    `kobe envtest -- sh -c '"$TEST_ASSET_ETCD" --log-level=warn -wal-dir w --max-request-bytes=9; true'`,
   )
   expect([code, stderr]).toEqual([125, expect.stringContaining('etcd does not support --max-request-bytes\n')])
 })
