@@ -713,6 +713,12 @@ spec:
                           minimum: 1
                           maximum: 100
                           type: integer
+                        ownerPermissions:
+                          type: string
+                          enum:
+                            - ignore
+                            - enforce
+                          description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
                         unservedWebhooks:
                           type: string
                           enum:
@@ -2319,6 +2325,12 @@ spec:
                               minimum: 1
                               maximum: 100
                               type: integer
+                            ownerPermissions:
+                              type: string
+                              enum:
+                                - ignore
+                                - enforce
+                              description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
                             unservedWebhooks:
                               type: string
                               enum:

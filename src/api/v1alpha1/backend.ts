@@ -54,6 +54,12 @@ const EmbeddedSchema = object(
       ),
     ),
     nodes: optional(count('Number of simulated nodes; 1 when left out.', { minimum: 1, maximum: 100 })),
+    ownerPermissions: optional(
+      choice(
+        ['ignore', 'enforce'],
+        '`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`.',
+      ),
+    ),
     unservedWebhooks: optional(
       choice(
         ['skip', 'fail'],

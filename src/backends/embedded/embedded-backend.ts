@@ -159,8 +159,12 @@ function fingerprint(
     buildVersion: options.buildVersion,
     simulatedNodes,
     strictWebhooks: strictWebhooks(spec),
+    strictOwners: strictOwners(spec),
   })
 }
+
+const strictOwners = ({ embedded }: BackendSpec): true | undefined =>
+  embedded?.ownerPermissions === 'enforce' || undefined
 
 const strictWebhooks = ({ embedded }: BackendSpec): true | undefined =>
   embedded?.unservedWebhooks === 'fail' || undefined
@@ -182,6 +186,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     mustExist: target.provisioned !== undefined,
     simulatedNodes,
     strictWebhooks: strictWebhooks(target.backend),
+    strictOwners: strictOwners(target.backend),
     awaitsAddons: target.awaitsAddons || undefined,
     copy: restoreFrom && { id: restoreFrom.uid, path: snapshotPath(membersDirOf(options), restoreFrom) },
   })

@@ -24,6 +24,8 @@ export interface LaunchSpec {
   /** See `MemberRecord`. */
   readonly strictWebhooks?: true
   /** See `MemberRecord`. */
+  readonly strictOwners?: true
+  /** See `MemberRecord`. */
   readonly awaitsAddons?: true
   /** A new member starts with this copy, if the file exists. */
   readonly copy?: { readonly id: string; readonly path: string }

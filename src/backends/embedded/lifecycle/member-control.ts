@@ -162,6 +162,7 @@ async function createMember(
     port: spec.port ?? 0,
     tokens: spec.tokens ?? [],
     strictWebhooks: spec.strictWebhooks,
+    strictOwners: spec.strictOwners,
     awaitsAddons: spec.awaitsAddons,
     copyOf: await placeCopy(folder, spec),
     desired: 'Running',

@@ -136,6 +136,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
     tokens: record.tokens,
     initialObjects: nodes.length === 0 ? undefined : () => initialObjects(nodes, Date.now()),
     copy: loadsCopy ? readFileSync(join(options.folder, memberFile.copy)) : undefined,
+    admissionPlugins: { OwnerReferencesPermissionEnforcement: record.strictOwners === true },
     webhooks: {
       // A member outlives its operator, and must not keep an address that the next one no longer allows.
       get allow() {

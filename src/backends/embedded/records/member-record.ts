@@ -44,6 +44,8 @@ export interface MemberRecord {
   readonly simulatedNodes?: number
   /** A webhook behind a Service fails instead of being passed over. */
   readonly strictWebhooks?: true
+  /** The admission plugin OwnerReferencesPermissionEnforcement is on. */
+  readonly strictOwners?: true
   /** Until `everReady`, its simulation lets the addons be applied first. */
   readonly awaitsAddons?: true
   /** The addresses and CIDR ranges at which it may call webhooks. A running member reads it again for each call. */
