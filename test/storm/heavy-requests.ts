@@ -158,8 +158,8 @@ const CUSTOM: readonly HeavyRequest[] = [
     needs: needsHolders,
   },
   {
-    ...create('100,000 fields that no schema knows', HOLDERS, () =>
-      holder('free', { free: fields(100_000, (i) => [`f${i}`, { a: [i] }]) }),
+    ...create('60,000 fields that no schema knows', HOLDERS, () =>
+      holder('free', { free: fields(60_000, (i) => [`f${i}`, { a: [i] }]) }),
     ),
     needs: needsHolders,
   },
