@@ -138,6 +138,9 @@ spec:
                         minLength: 1
                         maxLength: 253
                         type: string
+                    ignoreLocks:
+                      description: "Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock."
+                      type: boolean
                     skipHealthChecks:
                       description: Health checks of the cluster that need not pass.
                       x-kubernetes-list-type: atomic

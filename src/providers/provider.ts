@@ -98,6 +98,11 @@ export interface TerminateOptions extends LaunchLimits {
   readonly shrinkTo?: number
 }
 
+export interface RebootOptions {
+  /** Restart even while a package manager or an inhibitor of shutdown holds a lock. */
+  readonly ignoreLocks?: boolean
+}
+
 export interface EtcdMember extends EtcdMemberFacts {
   readonly message: string
 }
@@ -144,7 +149,7 @@ export interface Provider {
    * machine is Running with a `failure`, and the next call retries. Implemented by providers with the capability `reboot`.
    * @throws NotFound, Refused
    */
-  reboot?(cluster: ClusterTarget, machineId: string, bootId: string): Promise<Machine>
+  reboot?(cluster: ClusterTarget, machineId: string, bootId: string, options?: RebootOptions): Promise<Machine>
   /**
    * Applies the given settings to a stopped machine, skipping those it already has. Disks only grow, and dedication groups are kept.
    * @throws NotFound, Conflict (the machine is not stopped), Refused (the machine cannot have these settings)

@@ -143,6 +143,8 @@ export const NodeReason = {
   DrainSkipped: 'DrainSkipped',
   /** The provider cannot tell whether the node needs a restart. */
   RestartUnknown: 'RestartUnknown',
+  /** The check for package locks and inhibitors could not run, so the node is restarted without it. */
+  LocksUnknown: 'LocksUnknown',
 
   // Failures
   /** A hook failed, took too long or could not start. */

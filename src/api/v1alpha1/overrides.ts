@@ -21,6 +21,9 @@ export const OverridesSchema = object(
         { minItems: 1, maxItems: 512 },
       ),
     ),
+    ignoreLocks: optional(
+      flag('Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.'),
+    ),
     skipHealthChecks: optional(
       list('Health checks of the cluster that need not pass.', name('Name of a health check.', { maxLength: 63 }), {
         minItems: 1,

@@ -1,7 +1,9 @@
 /** The blocks of `spec.provider` of a ManagedCluster. */
 
 import type { Static } from '@sinclair/typebox'
+import { applyDefaults } from '../defaults.ts'
 import { choice, DNS_LABEL, defaulted, duration, flag, list, name, object, optional } from '../field.ts'
+import { toStructural } from '../structural.ts'
 import { secretKey, url } from './health-check.ts'
 import { UpgradeJobSchema } from './node-jobs.ts'
 
@@ -18,7 +20,12 @@ export const RebootSettingsSchema = object(
       ),
       ['systemctl', 'reboot'],
     ),
-    image: defaulted(name('Image of the pods. It needs `sh` and `nsenter`.', { maxLength: 512 }), 'busybox:1.37'),
+    image: defaulted(
+      name('Image of the pods. It needs `sh` and `nsenter`, and the text tools of busybox to look for locks.', {
+        maxLength: 512,
+      }),
+      'busybox:1.37',
+    ),
     imagePullSecret: optional(name('Secret in `namespace` to pull the image with.', { maxLength: 253 })),
     namespace: defaulted(
       name('Namespace of the pods in the managed cluster. It must admit privileged pods.', {
@@ -43,6 +50,9 @@ export const RebootSettingsSchema = object(
   },
 )
 export type RebootSettings = Static<typeof RebootSettingsSchema>
+
+/** The API server fills in no defaults if the block is left out as a whole. */
+export const DEFAULT_REBOOT_SETTINGS = applyDefaults(toStructural(RebootSettingsSchema), {}) as RebootSettings
 
 export const WebhookSettingsSchema = object(
   'Your own HTTP service controls the machines: docs/reference/webhook-protocol.md.',

@@ -16,6 +16,7 @@ export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
 
 export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   ...IN_PLACE_OVERRIDE_OPTIONS,
+  { flags: '--ignore-locks', description: 'restart nodes even while packages are installed or shutdown is blocked' },
   {
     flags: '--discard-volume <name>',
     description: 'accept losing the data of this PersistentVolume with its machine; may be repeated',
@@ -30,6 +31,7 @@ export function overridesOf(input: CommandInput): Overrides | undefined {
     allowNoRoom: input.options['allowNoRoom'] === true || undefined,
     allowPendingPods: input.options['allowPendingPods'] === true || undefined,
     discardVolumes: givenList(input, 'discardVolume'),
+    ignoreLocks: input.options['ignoreLocks'] === true || undefined,
     skipHealthChecks: givenList(input, 'skipCheck'),
   })
   return Object.keys(overrides).length === 0 ? undefined : overrides

@@ -4112,6 +4112,10 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
+        /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
          * @minItems 1
@@ -5127,6 +5131,10 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
+        /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
          * @minItems 1
@@ -5456,6 +5464,10 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
+        /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
          * @minItems 1
@@ -5547,6 +5559,10 @@ export interface Operations {
          * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
+        /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
         /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
@@ -6808,6 +6824,10 @@ export interface Operations {
            */
           allowPendingPods?: boolean
           /**
+           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           */
+          ignoreLocks?: boolean
+          /**
            * PersistentVolumes whose only copy may be lost with its machine.
            *
            * @minItems 1
@@ -6965,6 +6985,10 @@ export interface Operations {
          * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
+        /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
         /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
@@ -7306,6 +7330,10 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
+        /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
          * @minItems 1
@@ -7621,6 +7649,10 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
+        /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
          * @minItems 1
@@ -7933,6 +7965,10 @@ export interface Operations {
            * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
            */
           allowPendingPods?: boolean
+          /**
+           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           */
+          ignoreLocks?: boolean
           /**
            * PersistentVolumes whose only copy may be lost with its machine.
            *
@@ -8266,6 +8302,10 @@ export interface Operations {
          * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
          */
         allowPendingPods?: boolean
+        /**
+         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         */
+        ignoreLocks?: boolean
         /**
          * PersistentVolumes whose only copy may be lost with its machine.
          *
@@ -9465,6 +9505,10 @@ export interface Operations {
            * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
            */
           allowPendingPods?: boolean
+          /**
+           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           */
+          ignoreLocks?: boolean
           /**
            * PersistentVolumes whose only copy may be lost with its machine.
            *

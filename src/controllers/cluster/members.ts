@@ -148,6 +148,7 @@ const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
 
 function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Inventory): NodeFacts {
   const { metadata, status } = node
+  const { nodeInfo = {} } = status ?? {}
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
@@ -158,8 +159,9 @@ function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Invent
     taints: node.spec?.taints,
     createdAt: metadata.creationTimestamp,
     ready: hasReadyCondition(node),
-    bootId: status?.nodeInfo?.bootID ?? '',
-    kubeletVersion: status?.nodeInfo?.kubeletVersion,
+    bootId: nodeInfo.bootID ?? '',
+    kubeletVersion: nodeInfo.kubeletVersion,
+    osImage: nodeInfo.osImage,
     ...ownership(node, cluster, now),
     guards: guardsOf(metadata.labels, metadata.annotations),
     doNotDisrupt: saysDoNotDisrupt(metadata.annotations) || undefined,

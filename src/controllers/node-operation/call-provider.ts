@@ -18,7 +18,7 @@ export async function callProvider(
       return await provider.start(target, action.machineId)
     case 'RebootMachine':
       if (provider.reboot === undefined) throw unsupported(provider, 'restart machines in place')
-      return await provider.reboot(target, action.machineId, action.bootId)
+      return await provider.reboot(target, action.machineId, action.bootId, action)
     case 'UpgradeCluster':
       return await provider.clusterUpgradeStep(target, action.machineId, action.version)
     case 'UpgradeMachine':

@@ -13,6 +13,8 @@ export interface JobProgress {
   readonly endedAt?: number
   /** Absent unless its container has ended. */
   readonly exitCode?: number
+  /** The end of the log of a container that failed. */
+  readonly log?: string
   /** It ended by a signal or with its node, not by its own decision or its timeout. */
   readonly wasKilled?: boolean
 }
@@ -95,7 +97,14 @@ function exited(terminated: NonNullable<Terminated>, pod: Seen['pod'], title: st
   const wasSignalled = exitCode > 128 && !CRASHES.includes(exitCode) && reason !== 'OOMKilled'
   const wasKilled = wasSignalled || SHUTDOWN_REASONS.includes(pod?.status?.reason ?? '')
   const message = `exited with ${exitCode} ${title}${logOf(terminated)}`
-  return { state: 'Failed', message, exitCode, endedAt: finishedAt(terminated, now), wasKilled }
+  return {
+    state: 'Failed',
+    message,
+    exitCode,
+    log: logOf(terminated).slice(': '.length),
+    endedAt: finishedAt(terminated, now),
+    wasKilled,
+  }
 }
 
 /** `Failed` waits for the pod to end, which it never does on a node that is down. `FailureTarget` comes at once. */

@@ -22,7 +22,7 @@ export interface JobRequest {
   /** The version that the operation leads to. */
   readonly version: string | undefined
   /** How long it stays after its end. Default: a day. */
-  readonly keptSeconds?: number
+  readonly keptSeconds?: number | undefined
   readonly env: Readonly<Record<string, string | undefined>>
   readonly labels: Readonly<Record<string, string>>
   readonly annotations: Readonly<Record<string, string>>

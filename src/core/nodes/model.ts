@@ -65,6 +65,7 @@ export interface NodeFacts {
   readonly ready: boolean
   readonly bootId: string
   readonly kubeletVersion?: string
+  readonly osImage?: string
   readonly cordon: Cordon
   /** Absent if the guards were not observed. */
   readonly guards?: NodeGuards
@@ -208,7 +209,12 @@ export interface HookJob extends JobProgress {
   /** Epoch milliseconds. */
   readonly timesOutAt?: number
   /** Absent if the cluster refused to create it. */
-  readonly metadata?: { readonly name: string; readonly namespace?: string; readonly uid: string }
+  readonly metadata?: {
+    readonly name: string
+    readonly namespace?: string
+    readonly uid: string
+    readonly annotations?: Readonly<Record<string, string>>
+  }
 }
 
 /** Both are absent while the Jobs cannot be read for a reason that may pass. */

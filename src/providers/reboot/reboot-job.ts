@@ -12,6 +12,7 @@ import type { Draft } from '../../api/resource.ts'
 import type { RebootSettings } from '../../api/v1alpha1/provider-settings.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { DRAIN_LABELS } from '../../core/drain/filters.ts'
+import { HOLDERS_FUNCTION } from '../../core/node-jobs/lock-check.ts'
 import {
   componentLabels,
   jobName,
@@ -22,7 +23,7 @@ import {
   verbatim,
   whyNotRunning,
 } from '../../core/node-jobs/node-pod.ts'
-import type { ClusterPod, Machine } from '../provider.ts'
+import type { ClusterPod, Machine, RebootOptions } from '../provider.ts'
 
 export const REBOOT_COMPONENT = 'node-reboot'
 const START_BY_ANNOTATION = `${GROUP}/start-by`
@@ -36,14 +37,19 @@ const READY_LAG_MS = 90_000
 /**
  * A pod may start late: after the restart, or after the rollout gave up and uncordoned the node. Hence the two checks.
  * The boot ID is read with the image's `cat`, which a node may lack. A node that is a container has its own, so its view comes first.
+ * A lock may have been taken since the operation looked for it.
  * A status above 128 is a signal, as the shutdown sends it.
  */
-const SCRIPT = `
+const SCRIPT = `${HOLDERS_FUNCTION}
 fail() { echo "$*" | tee /dev/termination-log; exit ${NOT_RESTARTED}; }
 id=/proc/sys/kernel/random/boot_id
 boot=$(cat /proc/1/root$id 2>/dev/null || cat $id 2>&1) || fail "cannot read the boot ID: $boot"
 [ "$boot" = "$BOOT_ID" ] || exit 0
 [ "$(date +%s)" -le "$START_BY" ] || fail "it started after its deadline, by the clock of the node: $(date -u)"
+while [ -z "$IGNORE_LOCKS" ] && held=$(holders) && [ -n "$held" ]; do
+  [ "$(date +%s)" -lt "$START_BY" ] || fail "it was not restarted, because $held"
+  sleep 2
+done
 output=$(nsenter -t 1 -m -- "$@" 2>&1)
 status=$?
 [ $status -eq 0 ] || [ $status -gt 128 ] || fail "$1 exited with $status: $output"
@@ -53,7 +59,7 @@ status=$?
 export const rebootJobName = ({ metadata: { name }, status }: Node): string =>
   jobName('reboot', name, `${name}/${status?.nodeInfo?.bootID}`)
 
-export function renderRebootJob(settings: RebootSettings, node: Node, now: number) {
+export function renderRebootJob(settings: RebootSettings, node: Node, now: number, options: RebootOptions = {}) {
   const timeoutMs = parseDuration(settings.timeout) ?? 0
   const startBy = now + timeoutMs
   const labels = componentLabels(REBOOT_COMPONENT)
@@ -65,6 +71,7 @@ export function renderRebootJob(settings: RebootSettings, node: Node, now: numbe
     env: [
       { name: 'BOOT_ID', value: node.status?.nodeInfo?.bootID ?? '' },
       { name: 'START_BY', value: String(Math.floor(startBy / 1000)) },
+      { name: 'IGNORE_LOCKS', value: options.ignoreLocks ? 'true' : '' },
     ],
     securityContext: { privileged: true, runAsUser: 0 },
   }

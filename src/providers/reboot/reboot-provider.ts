@@ -46,11 +46,12 @@ export function createRebootProvider({ clock }: { readonly clock: Clock }): Prov
       changes: new Set(),
     }),
     listMachines: (cluster) => withClusterApi(cluster, (api) => listMachines(api, cluster, clock.now())),
-    reboot: (cluster, name, bootId) =>
+    reboot: (cluster, name, bootId, options) =>
       withClusterApi(cluster, async (api) => {
         const node = nodeNamed(api, name)
         if (node.status?.nodeInfo?.bootID !== bootId) return machineOf(node)
-        await ensureJob(api, settingsOf(cluster), linuxOnly(node), clock.now())
+        const now = clock.now()
+        await ensureJob(api, renderRebootJob(settingsOf(cluster), linuxOnly(node), now, options), node, now)
         return { ...machineOf(node), state: 'Starting' }
       }),
     stop: refuse,
@@ -113,9 +114,13 @@ function linuxOnly(node: Node): Node {
   throw new ProviderError('Refused', `provider reboot restarts Linux nodes only; ${node.metadata.name} runs ${os}`)
 }
 
-async function ensureJob(api: ClusterApi, settings: RebootSettings, node: Node, now: number): Promise<void> {
+async function ensureJob(
+  api: ClusterApi,
+  job: ReturnType<typeof renderRebootJob>,
+  node: Node,
+  now: number,
+): Promise<void> {
   const { client } = api
-  const job = renderRebootJob(settings, node, now)
   const earlier = await getIfPresent(client, JOBS, job.metadata)
   if (earlier !== undefined) {
     if (rebootState(node, earlier, podsOf(api, REBOOT_COMPONENT), now).failure === undefined) return

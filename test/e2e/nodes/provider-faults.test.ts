@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DAEMON_SETS } from '../../../src/api/builtin/apps.ts'
 import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { requestStop } from '../../../src/providers/simulated/machine-life.ts'
@@ -77,6 +78,16 @@ describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
       return output.includes('whether 5 nodes need a restart is not known yet: the answers are pending') && output
     })
     expect(output).not.toContain('no node to update or restart')
+  })
+
+  test('a plan warns of a node on which the restart command cannot work', async () => {
+    const body = { status: { nodeInfo: { osImage: 'Bottlerocket OS 1.40.0 (aws-k8s-1.33)' } } }
+    await demo.client.patch(NODES, { name: 'worker-2' }, { type: 'merge', body }, { subresource: 'status' })
+    await until('the plan warns', async () =>
+      (await demo.cli('node plan demo --restart --group workers')).output.includes(
+        'the restart of worker-2 would fail',
+      ),
+    )
   })
 
   describe('behind a webhook', () => {

@@ -40,8 +40,8 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
     name: 'a restart in place skips the quorum check',
     breaks: 'N2',
     file: `${RUN}/machine-step.ts`,
-    find: 'bootId }), beforeStop: true',
-    replace: 'bootId })',
+    find: 'on.machine, action), beforeStop: true',
+    replace: 'on.machine, action)',
     worlds: ['nodes-reboot-quorum'],
   },
   {

@@ -108,7 +108,7 @@ spec:
                             - systemctl
                             - reboot
                         image:
-                          description: Image of the pods. It needs `sh` and `nsenter`.
+                          description: Image of the pods. It needs `sh` and `nsenter`, and the text tools of busybox to look for locks.
                           minLength: 1
                           maxLength: 512
                           type: string

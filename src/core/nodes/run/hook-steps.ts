@@ -21,11 +21,12 @@ import {
   hooksOf,
   isForGroup,
   OPERATION_LABEL,
+  READ_ONLY_ANNOTATION,
   targetVersion,
   upgradeJobOf,
 } from '../state/hooks.ts'
 import type { Problem } from '../state/problem.ts'
-import { differs, type RunFacts } from '../state/run-facts.ts'
+import { differs, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep } from '../state/step-view.ts'
 
 export interface Task {
@@ -37,14 +38,14 @@ export interface Task {
   readonly settings: JobSettings
   /** The node that it is for. */
   readonly node: string
-  readonly when: Hook['when'] | 'Pull'
+  readonly when: Hook['when'] | 'Pull' | 'LockCheck'
 }
 
 export const hooksFor = (facts: RunFacts, when: Hook['when'], group: string): Hook[] =>
   hooksOf(facts).filter((hook) => hook.when === when && isForGroup(facts.spec, hook, group))
 
 /** A node may have several turns in one rotation. */
-const turnOf = ({ lock }: RunFacts): string => `${lock.uid}/${lock.batches ?? 0}/${lock.batch === undefined}`
+export const turnOf = ({ lock }: RunFacts): string => `${lock.uid}/${lock.batches ?? 0}/${lock.batch === undefined}`
 
 export function hookTask(facts: RunFacts, hook: Hook, node: string, turn = turnOf(facts)): Task {
   const { name, when } = hook
@@ -126,7 +127,7 @@ export function nextTask(facts: RunFacts, tasks: readonly Task[]): TaskProgress 
   return action === undefined ? failure('has no Ready node to run on') : { action, waits: `${task.title} ${message}` }
 }
 
-function createJob(facts: RunFacts, { name, title, settings, node, when }: Task): NodeAction | undefined {
+export function createJob(facts: RunFacts, { name, title, settings, node, when }: Task): NodeAction | undefined {
   const { lock, observed, byName } = facts
   const own = byName.get(node)
   const host =
@@ -134,6 +135,7 @@ function createJob(facts: RunFacts, { name, title, settings, node, when }: Task)
       ? own
       : observed.members.filter(canRunJobs).find(({ name: other }) => !facts.entries.has(other))
   if (host === undefined) return undefined
+  const isCheck = when === 'LockCheck'
   const job = renderNodeJob({
     name,
     settings,
@@ -147,9 +149,11 @@ function createJob(facts: RunFacts, { name, title, settings, node, when }: Task)
       [OPERATION_LABEL]: lock.uid,
       [BATCHES_LABEL]: String(lock.batches ?? 0),
     },
-    annotations: { [NODE_ANNOTATION]: node },
+    annotations: { [NODE_ANNOTATION]: node, ...(isCheck && { [READ_ONLY_ANNOTATION]: 'true' }) },
+    // A check that finds a lock fails, and would set off alerts for a day.
+    keptSeconds: isCheck ? Math.ceil(nodeTimeoutMs(facts) / 1000) : undefined,
   })
-  return { kind: 'CreateJob', node, job, title, isPull: when === 'Pull' }
+  return { kind: 'CreateJob', node, job, title, changesNothing: when === 'Pull' || isCheck }
 }
 
 /** Once the provider may have been asked, it is too late for the hooks that come before. */

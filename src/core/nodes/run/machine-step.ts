@@ -13,6 +13,7 @@ import { sameStatus } from '../../status-equality.ts'
 import type { MachineFacts, MachineFailure, MachineRequestKind, Settings } from '../provider-facts.ts'
 import { lastFailure, type MachineAction, type ProviderAction } from '../state/action.ts'
 import { changesOf, hasSettings, outOfDate } from '../state/out-of-date.ts'
+import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, truncate } from '../state/step-view.ts'
@@ -74,7 +75,9 @@ export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: NodeWithMac
     return { ...request('Stopping', on.machine, { kind: 'StopMachine', ...targetOf(on) }), beforeStop: true }
   if (bootId === undefined)
     return failStep(NodeReason.Unsupported, 'it reports no boot ID, so a restart could not be verified')
-  return { ...request('Restarting', on.machine, { kind: 'RebootMachine', ...targetOf(on), bootId }), beforeStop: true }
+  const { ignoreLocks } = overridesOf(facts.observed)
+  const action = { kind: 'RebootMachine', ...targetOf(on), bootId, ...(ignoreLocks && { ignoreLocks }) } as const
+  return { ...request('Restarting', on.machine, action), beforeStop: true }
 }
 
 /** Returns the next step for a stopped machine. */

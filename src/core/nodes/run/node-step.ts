@@ -3,7 +3,7 @@
  *
  *   failed or skipped    -> released if it never went down or is back; otherwise it stays cordoned
  *   Node and machine deleted -> dropped from the batch
- *   running, not yet restarted -> mark -> cordon -> drain -> wait for load balancers -> stop, or restart in place
+ *   running, not yet restarted -> locks -> mark -> cordon -> drain -> load balancers -> locks -> stop, or restart in place
  *   stopped              -> change (or restore the previous settings) -> start
  *   running again        -> verify: Ready, new boot ID, up to date, etcd healthy, DaemonSets Ready -> uncordon and unmark
  *
@@ -38,6 +38,7 @@ import {
   reasonsToUpdate,
 } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
+import { awaitMachine } from './await-machine.ts'
 import { drainStep, giveBack, timedOut } from './drain-step.ts'
 import { beforeCordon } from './hook-steps.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
@@ -93,7 +94,8 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
   if (member.node === undefined) return takeDown(facts, entry, on)
   const kept = giveBack(facts, entry, member)
   if (kept !== undefined) return kept
-  const preparation = beforeCordon(facts, member) ?? markAndCordon(entry, member.node)
+  const preparation =
+    awaitMachine(facts, member, 'Claimed') ?? beforeCordon(facts, member) ?? markAndCordon(entry, member.node)
   return preparation === undefined ? drainThenTakeDown(facts, entry, on) : { ...preparation, beforeStop: true }
 }
 
@@ -118,7 +120,7 @@ function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
 }
 
 const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep =>
-  drainStep(facts, on.member) ?? takeDown(facts, entry, on)
+  drainStep(facts, on.member) ?? awaitMachine(facts, on.member, 'Draining') ?? takeDown(facts, entry, on)
 
 function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { node } = on.member

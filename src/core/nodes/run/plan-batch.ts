@@ -29,6 +29,7 @@ import { isRestart } from '../state/restart.ts'
 import { batchDeadline, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, type StepView } from '../state/step-view.ts'
+import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { stepOf } from './node-step.ts'
 
@@ -192,6 +193,7 @@ function takeSteps(facts: RunFacts, batch: Batch, views: readonly StepView[]): S
       ...hold.map(({ reason, message }) => note(reason, `paused: ${message}`, 'Warning')),
       ...nodes.flatMap(noteOf),
       ...nodes.flatMap(returnedPodsNote),
+      ...membersOf(nodes).flatMap((member) => uncheckedNotes(facts, member)),
     ],
     reason: hold[0]?.reason ?? NodeReason.BatchClaimed,
     message: hold.length > 0 ? `paused: ${hold.map(({ message }) => message).join('; ')}` : summary(nodes),

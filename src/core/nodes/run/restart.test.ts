@@ -90,7 +90,7 @@ test.each<[string, MemberOptions, number, string[]]>([
     spec: { nodeTimeout: '30m', provider: { type: 'reboot' } },
     operation: { restart: {} },
     batch: [{ name: 'w1', bootId: 'boot-1', before: {}, failed: { reason: 'NodeTimeout', message: 'too slow' } }],
-    over: { capabilities: { restart: false, reboot: true, replace: false, changes: new Set() } },
+    over: { hookJobs: new Map(), capabilities: { restart: false, reboot: true, replace: false, changes: new Set() } },
   })
   expect(planNodeOperation(observed, T0 + minutes * MINUTE).actions.map(({ kind }) => kind)).toEqual(expected)
 })

@@ -21,7 +21,7 @@ import type { HookJob } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { setCluster, setLock } from '../state/held-cluster.ts'
-import { hookNamespaces, hooksOf, hooksToRetry, isForGroup, owedHooks } from '../state/hooks.ts'
+import { hookNamespaces, hooksOf, hooksToRetry, isForGroup, owedHooks, READ_ONLY_ANNOTATION } from '../state/hooks.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { fail, fitStatus } from '../state/outcome.ts'
@@ -86,8 +86,12 @@ function awaitingJobs(facts: RunFacts, step: Step): Step {
   return { ...step, ...report(NodeReason.RunningHook, message), ...(nodes && { nodes }) }
 }
 
+/** A Job that only looks can be ended at any time, like one that has not started. */
+const asWithdrawable = (job: HookJob): HookJob =>
+  job.metadata?.annotations?.[READ_ONLY_ANNOTATION] === undefined ? job : { ...job, state: 'Pending' }
+
 const unfinishedJobs = ({ observed }: RunFacts): HookJob[] =>
-  [...(observed.hookJobs?.values() ?? [])].filter((job) => !isOver(job))
+  [...(observed.hookJobs?.values() ?? [])].filter((job) => !isOver(job)).map(asWithdrawable)
 
 /** A Job that has not started could do so at any later time. One that runs is waited for, up to its timeout. */
 const withdraw = (jobs: readonly HookJob[]): NodeAction[] =>
@@ -248,7 +252,7 @@ function stopped(facts: RunFacts, problem: Problem): OperationLock {
 const touches = (action: NodeAction, name: string): boolean =>
   'node' in action &&
   action.node === name &&
-  !(action.kind === 'CreateJob' && action.isPull) &&
+  !(action.kind === 'CreateJob' && action.changesNothing) &&
   action.kind !== 'ReleaseNode'
 
 function owe(facts: RunFacts, step: Step): Step | undefined {

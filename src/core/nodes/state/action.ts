@@ -75,12 +75,12 @@ export type NodeAction =
       readonly node: string
       readonly job: Draft<Job>
       readonly title: string
-      readonly isPull: boolean
+      readonly changesNothing: boolean
     }
   | { readonly kind: 'DeleteJob'; readonly metadata: NonNullable<HookJob['metadata']> }
   | ({ readonly kind: 'StopMachine' } & OfMachine)
   /** Restarts the machine in place if it still runs this boot. */
-  | ({ readonly kind: 'RebootMachine'; readonly bootId: string } & OfMachine)
+  | ({ readonly kind: 'RebootMachine'; readonly bootId: string; readonly ignoreLocks?: boolean } & OfMachine)
   /** What an upgrade does once per cluster, on the first control node. */
   | ({ readonly kind: 'UpgradeCluster'; readonly version: string } & OfMachine)
   | ({ readonly kind: 'UpgradeMachine'; readonly version: string } & OfMachine)

@@ -2,7 +2,9 @@
 import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { ManagedClusterSpec, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
+import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type JobSettings, upgradeSettings } from '../../node-jobs/render-job.ts'
 import type { NodesObserved } from '../model.ts'
 import { isAcceptedByAnnotation } from './overrides.ts'
@@ -13,6 +15,9 @@ export const HOOK_COMPONENT = 'node-hook'
 export const OPERATION_LABEL = `${GROUP}/operation-uid`
 /** The number of batches that were over when the Job was made. Only those of the last two are read. */
 export const BATCHES_LABEL = `${GROUP}/batches`
+
+/** Set on a Job that changes nothing. */
+export const READ_ONLY_ANNOTATION = `${GROUP}/read-only`
 
 interface Run {
   readonly observed: Pick<NodesObserved, 'cluster' | 'operation' | 'capabilities'>
@@ -65,13 +70,23 @@ export function upgradeJobOf(run: Run): JobSettings[] {
   return [upgradeSettings(reboot, reboot.upgrade, targetVersion(run) ?? '')]
 }
 
-/** Where the operation runs hooks or pulls images. Empty if it does neither. */
+/** The Job that looks for locks before a node restarts itself, if the operation has one. */
+export function lockCheckOf(run: Run): JobSettings[] {
+  const { cluster, operation } = run.observed
+  const { type, reboot = DEFAULT_REBOOT_SETTINGS } = cluster.spec.provider
+  if (type !== 'reboot' || kindOf(run) !== 'Restart' || operation.spec.overrides?.ignoreLocks) return []
+  const { image, imagePullSecret, namespace, timeout } = reboot
+  return [omitUndefined<JobSettings>({ image, imagePullSecret, namespace, timeout })]
+}
+
+/** Where the operation runs hooks, checks or pulls. Empty if it has none. */
 export const hookNamespaces = (run: Run): string[] => [
   ...new Set(
     [
       ...hooksOf(run),
       ...hooksToRetry(run).flatMap(({ hooks }) => afterNodeHooks(run, hooks)),
       ...upgradeJobOf(run),
+      ...lockCheckOf(run),
     ].map(({ namespace }) => namespace),
   ),
 ]

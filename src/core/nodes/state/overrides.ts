@@ -29,13 +29,15 @@ export function howToAccept(leftovers: readonly Leftover[]): string {
 
 /** One warning for each override, for the plan and for the Events of the operation. */
 export function overrideNotes(observed: NodesObserved): Note[] {
-  const { acceptDamage, allowNoRoom, allowPendingPods, discardVolumes, skipHealthChecks } = overridesOf(observed)
+  const { acceptDamage, allowNoRoom, allowPendingPods, discardVolumes, ignoreLocks, skipHealthChecks } =
+    overridesOf(observed)
   return [
     acceptDamage && 'acceptDamage: short workloads and failed hooks of earlier operations are not waited for',
     allowNoRoom && 'allowNoRoom: pods are evicted even if they fit on no node',
     allowPendingPods &&
       'allowPendingPods: the operation continues while evicted pods are unschedulable or fail, and does not wait until workloads and DaemonSets are Ready',
     discardVolumes && `discardVolumes: the data of ${discardVolumes.join(', ')} may be lost`,
+    ignoreLocks && 'ignoreLocks: nodes restart even in the middle of an installation',
     skipHealthChecks && `skipHealthChecks: ${skipHealthChecks.join(', ')} need not pass`,
   ].flatMap((what) => (what ? note(NodeReason.Overridden, `override ${what}`, 'Warning') : []))
 }

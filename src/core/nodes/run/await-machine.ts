@@ -1,0 +1,77 @@
+/**
+ * A restart in place waits while a package manager or an inhibitor of shutdown is at work on the node: before the cordon, and again
+ * after the drain. Each of the two checks is a chain of Jobs. One ends when the holders change, and the next waits for those.
+ */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { isOver } from '../../node-jobs/job-progress.ts'
+import { HELD, lockCheckCommand } from '../../node-jobs/lock-check.ts'
+import { jobName } from '../../node-jobs/node-pod.ts'
+import type { Note } from '../../plan.ts'
+import type { ClusterNode } from '../model.ts'
+import { lockCheckOf } from '../state/hooks.ts'
+import { batchDeadline, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
+import { aboutNode, note } from '../state/step.ts'
+import { type NextStep, truncate } from '../state/step-view.ts'
+import { nodeTimeoutOf } from '../state/timeouts.ts'
+import { canRunJobs, createJob, turnOf } from './hook-steps.ts'
+
+type Moment = 'Claimed' | 'Draining'
+
+interface Check {
+  /** Name of the last Job of the chain, which may not exist yet. */
+  readonly name: string
+  /** What the Job before it found. Empty for the first. */
+  readonly holders: string
+  readonly isFree: boolean
+  /** Why that Job has no answer and will have none. */
+  readonly failure: string | undefined
+}
+
+function checkAt(facts: RunFacts, node: string, moment: Moment): Check {
+  const { hookJobs, hookJobsError } = facts.observed
+  let holders = ''
+  for (let round = 0; ; round += 1) {
+    const name = jobName('locks', node, `${turnOf(facts)}/${node}/${moment}/${round}`)
+    const job = hookJobs?.get(name)
+    if (job?.exitCode !== HELD) {
+      const hasFailed = job !== undefined && (isOver(job) || job.state === 'Stuck')
+      return { name, holders, isFree: job?.state === 'Succeeded', failure: hasFailed ? job.message : hookJobsError }
+    }
+    holders = job.log || 'something holds a lock'
+  }
+}
+
+/** A holder that was seen counts until a Job finds it gone. */
+const cannotCheck = ({ isFree, holders, failure }: Check): boolean => !isFree && holders === '' && failure !== undefined
+
+/** Undefined once the node may take its next step. The wait ends at half time, so that the restart itself still fits. */
+export function awaitMachine(facts: RunFacts, member: ClusterNode, step: Moment): NextStep | undefined {
+  const [settings] = lockCheckOf(facts)
+  const { name: node } = member
+  if (settings === undefined || !canRunJobs(member) || facts.entries.get(node)?.stopRequestedAt) return undefined
+  const check = checkAt(facts, node, step)
+  if (check.isFree || [check, checkAt(facts, node, 'Claimed')].some(cannotCheck)) return undefined
+  const { name, holders } = check
+  if (holders !== '' && facts.now >= batchDeadline(facts) - nodeTimeoutMs(facts) / 2) {
+    const why = `not restarted, because ${holders}: try again later, or use --ignore-locks`
+    return { step: 'Skipped', change: { skipped: truncate(why) } }
+  }
+  const timeout = holders === '' ? settings.timeout : nodeTimeoutOf(facts.spec)
+  const action = createJob(facts, {
+    name,
+    title: 'the check for locks',
+    settings: { ...settings, timeout, command: lockCheckCommand(holders) },
+    node,
+    when: 'LockCheck',
+  })
+  const waits = holders === '' ? 'checking for package locks and inhibitors' : `the restart waits: ${holders}`
+  return { step, waits, beforeStop: true, forPods: holders !== '', ...(action && { action }) }
+}
+
+export function uncheckedNotes(facts: RunFacts, member: ClusterNode): Note[] {
+  if (lockCheckOf(facts).length === 0) return []
+  const check = [checkAt(facts, member.name, 'Claimed'), checkAt(facts, member.name, 'Draining')].find(cannotCheck)
+  if (check === undefined) return []
+  const message = `${member.name} is restarted without knowing of package locks and inhibitors: the check ${check.failure}`
+  return [note(NodeReason.LocksUnknown, message, 'Warning', aboutNode(member.name, member.node?.uid))]
+}
