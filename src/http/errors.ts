@@ -35,6 +35,8 @@ interface ApiErrorDetails {
   readonly hidden?: boolean
   /** Why a credential is refused, for the audit log and the metrics; see `auth/refusal.ts`. */
   readonly refusal?: string
+  /** The AccessPolicy that accepted the credential but has no rule for it. Only the audit log names it. */
+  readonly policy?: string | undefined
 }
 
 /** An error response. Throw it anywhere in a route; the app's error handler renders it. */

@@ -42,6 +42,18 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
       { minItems: 1 },
     ),
   ),
+  pageClientId: optional(
+    name(
+      'A client of its own for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`.',
+    ),
+  ),
+  pageScopes: optional(
+    list(
+      'The scopes that the web page asks for. Default: `scopes`, at Keycloak without `offline_access`.',
+      name('One scope.'),
+      { minItems: 1 },
+    ),
+  ),
 })
 
 const TokenSchema = object('One static token.', {

@@ -10,9 +10,12 @@ export function renderIdentity(template: string, claims: Readonly<Record<string,
   })
 }
 
-/** Whether every claim that the template names is there. */
+/** The claims that the template names and that are missing, or not a single value. */
+export const lackedByIdentity = (template: string, claims: Readonly<Record<string, unknown>>): string[] =>
+  [...template.matchAll(PLACEHOLDER)].flatMap(([, path = '']) => (isSingle(valueAt(claims, path)) ? [] : path))
+
 export const isIdentityWhole = (template: string, claims: Readonly<Record<string, unknown>>): boolean =>
-  [...template.matchAll(PLACEHOLDER)].every(([, path = '']) => isSingle(valueAt(claims, path)))
+  lackedByIdentity(template, claims).length === 0
 
 /** The path leads into nested claims. A name may itself contain dots, as in `kubernetes.io.namespace`; the longest is tried first. */
 export function valueAt(claims: unknown, path: string): unknown {

@@ -2,7 +2,7 @@
 
 import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
-import { isIdentityWhole, isSingle, renderIdentity, valueAt } from './identity.ts'
+import { isIdentityWhole, isSingle, lackedByIdentity, renderIdentity, valueAt } from './identity.ts'
 import { conditionsOf, firstRule } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
@@ -34,6 +34,28 @@ export function principalOf({ policy, method, claims }: Proof): Principal | unde
   const decisive = conditionsOf(rule).flatMap((accepted) => accepted.find(holds) ?? [])
   const asked = [...decisive, ...policy.spec.rules.flatMap(conditionsOf).flat()]
   return { policyName, rule, type, identity: renderIdentity(template, claims), claims: claimsToKeep(asked, claims) }
+}
+
+const LONGEST_VALUES = 80
+
+/**
+ * Why `principalOf` finds nothing, judged by the rule that comes closest. The caller may read it, so it has only the names of claims and
+ * the caller's own values, never the values that a rule accepts.
+ */
+export function whyNoPrincipal({ policy, claims }: Proof): string {
+  const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
+  const [unmet = []] = policy.spec.rules
+    .map((rule) => conditionsOf(rule).filter((accepted) => !accepted.some(holds)))
+    .sort((left, right) => left.length - right.length)
+  const names = new Set([...unmet.flat().map(({ claim }) => claim), ...lackedByIdentity(policy.spec.identity, claims)])
+  return [...names].map((name) => describeClaim(claims, name)).join('; ') || 'the policy grants nothing'
+}
+
+function describeClaim(claims: Proof['claims'], name: string): string {
+  if (name === 'email' && String(claims['email_verified']) === 'false') return 'the claim `email` is not verified'
+  const value = valueAt(claims, name)
+  if (value === undefined) return `the claim \`${name}\` is missing`
+  return `the claim \`${name}\` is ${JSON.stringify(value).slice(0, LONGEST_VALUES)}, which is not accepted`
 }
 
 /** Returns the `spec.requester` of the principal's leases. `leaseGrant` uses it to find the rule again. */

@@ -4,7 +4,14 @@
  * credential and has a matching rule wins.
  */
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
-import { type AuthMethod, MANY_HOLDERS, type Principal, type Proof, principalOf } from '../../core/access/principal.ts'
+import {
+  type AuthMethod,
+  MANY_HOLDERS,
+  type Principal,
+  type Proof,
+  principalOf,
+  whyNoPrincipal,
+} from '../../core/access/principal.ts'
 import { ApiError } from '../errors.ts'
 import type { Credential, CredentialVerifier, PolicyNote } from './credential-verifier.ts'
 import { refuse } from './refusal.ts'
@@ -110,7 +117,8 @@ function denial(credential: Credential, withoutRule: Proof | undefined): ApiErro
     return refuse(refusal, 'No AccessPolicy accepts this credential. Ask for a token, or for a rule that covers you.')
   return refuse(
     refusal,
-    `The credential of ${String(withoutRule.claims['sub']).slice(0, 120)} is valid, but no rule matches it, or it lacks a claim of the policy's identity. Ask for a rule that covers you.`,
+    `The credential of ${String(withoutRule.claims['sub']).slice(0, 80)} is valid, but no rule matches it: ${whyNoPrincipal(withoutRule)}. Have the issuer send that claim as Kobe expects it, or ask for a rule that covers you.`,
+    withoutRule.policy.metadata.name,
   )
 }
 

@@ -24,8 +24,8 @@ const REFUSALS = {
 type Refusal = keyof typeof REFUSALS
 export const REFUSAL_NAMES = [...Object.keys(REFUSALS), 'issuer_unavailable']
 
-export const refuse = (refusal: Refusal, detail: string): ApiError =>
-  new ApiError('unauthorized', { error: REFUSALS[refusal], detail, field: 'authorization', refusal })
+export const refuse = (refusal: Refusal, detail: string, policy?: string): ApiError =>
+  new ApiError('unauthorized', { error: REFUSALS[refusal], detail, field: 'authorization', refusal, policy })
 
 /** This is not a 401, because the token may well be valid, and clients give up on a 401. */
 export const issuerUnavailable = (detail: string): ApiError =>

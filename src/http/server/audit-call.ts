@@ -28,7 +28,7 @@ export function auditRefusals(app: FastifyInstance, { sessions, refusals }: Rout
     if (status !== 401 && status !== 403 && details.hidden !== true && details.refusal === undefined) return
     const principal = sessions.knownPrincipal(request)
     refusals.record('request.refused', {
-      policy: principal?.policyName,
+      policy: principal?.policyName ?? details.policy,
       identity: principal?.identity,
       sourceIp: request.ip,
       requestId: request.id,

@@ -109,6 +109,19 @@ spec:
                             description: One scope.
                             minLength: 1
                             type: string
+                        pageClientId:
+                          description: "A client of its own for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`."
+                          minLength: 1
+                          type: string
+                        pageScopes:
+                          description: "The scopes that the web page asks for. Default: `scopes`, at Keycloak without `offline_access`."
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          type: array
+                          items:
+                            description: One scope.
+                            minLength: 1
+                            type: string
                       required:
                         - issuer
                     token:

@@ -73,11 +73,11 @@ export function oidcRoutes(app: FastifyInstance, deps: HttpDeps): void {
   }
   app.get('/.well-known/kunobi-auth', { schema: DISCOVERY }, async () => viewOf(loginOf(deps)))
   app.get('/oidc/authorization', { schema: AUTHORIZATION }, async () => {
-    const oidc = loginOf(deps)
+    const oidc = pageLoginOf(deps)
     return { ...viewOf(oidc), authorizationEndpoint: await endpointOf(issuers, oidc, 'authorization_endpoint') }
   })
   app.post<{ Body: Static<typeof Grant> }>('/oidc/token', { schema: TOKEN }, async ({ body }, reply) => {
-    const oidc = loginOf(deps)
+    const oidc = pageLoginOf(deps)
     const form = new URLSearchParams({ ...grantOf(body), client_id: oidc.clientId })
     countRelay()
     reply.header('cache-control', 'no-store')
@@ -87,7 +87,7 @@ export function oidcRoutes(app: FastifyInstance, deps: HttpDeps): void {
     return typeof refreshToken === 'string' ? { idToken, refreshToken } : { idToken }
   })
   app.post<{ Body: Static<typeof Revocation> }>('/oidc/revoke', { schema: REVOKE }, async ({ body }) => {
-    const oidc = loginOf(deps)
+    const oidc = pageLoginOf(deps)
     countRelay()
     if ((await issuers.discovery(oidc).get())['revocation_endpoint'] === undefined) return { revoked: false }
     const form = { token: body.refreshToken, token_type_hint: 'refresh_token', client_id: oidc.clientId }
@@ -108,6 +108,16 @@ function loginOf(deps: HttpDeps): Login {
     .find((oidc): oidc is Login => oidc?.clientId !== undefined && whyUnusable(oidc) === undefined)
   if (login === undefined) throw new ApiError('auth_discovery_not_found')
   return login
+}
+
+/** Keycloak renews an ordinary session without `offline_access`. With it, a tab would hold a token that outlasts it by 30 days. */
+const KEYCLOAK_ISSUER = /\/realms\/[^/]+\/?$/
+
+function pageLoginOf(deps: HttpDeps): Login {
+  const login = loginOf(deps)
+  const { issuer, clientId, scopes = DEFAULT_SCOPES, pageClientId = clientId, pageScopes } = login
+  const needed = KEYCLOAK_ISSUER.test(issuer) ? scopes.filter((scope) => scope !== 'offline_access') : scopes
+  return { ...login, clientId: pageClientId, scopes: pageScopes ?? needed }
 }
 
 /** Clients send `audience` on as a resource indicator, which issuers reject unless they know it. */

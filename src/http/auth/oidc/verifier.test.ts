@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { FakeClock } from '../../../../test/support/fakes/fake-clock.ts'
 import { startIssuer, type TestIssuer } from '../../../../test/support/fakes/oidc-issuer.ts'
+import { sendJson, startScriptedServer } from '../../../../test/support/fakes/scripted-server.ts'
 import { examplePolicy } from '../../../../test/support/fixtures/login-policies.ts'
 import { createHttpWorld } from '../../../../test/support/harness/http-world.ts'
 import type { OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
@@ -109,6 +110,46 @@ test("the login has the policy's scopes, and the relay passes on the issuer's re
   expect((await world.call('POST', '/oidc/token', { code: 'alone' })).status).toBe(422)
   expect((await world.call('POST', '/oidc/token', { refreshToken: 'unknown' })).body.reason).toBe('login_refused')
   expect((await world.call('POST', '/oidc/revoke', { refreshToken: 'unknown' })).body).toEqual({ revoked: true })
+})
+
+test.each([
+  [{ groups: undefined }, 'the claim `groups` is missing'],
+  [{ groups: ['/staff'] }, 'the claim `groups` is ["/staff"], which is not accepted'],
+  [{ email_verified: false }, 'the claim `email` is not verified'],
+])('a refusal of %j names the claim, and only the audit line names the policy', async (claims, cause) => {
+  const { add, world } = await newWorld()
+  await add('hidden-name', {}, 'people')
+  const token = await issuer.sign({ aud: 'kobe-cli', groups: ['developers'], email: 'ada@example.com', ...claims })
+  const { body } = await world.call('GET', '/v1/pools', undefined, { authorization: `Bearer ${token}` })
+  expect(body.detail).toContain(`no rule matches it: ${cause}. `)
+  expect(JSON.stringify(body)).not.toMatch(/hidden-name|developers/)
+  const line = world.logs.findLast(({ fields }) => fields['refusal'])?.fields
+  expect(line).toMatchObject({ policy: 'hidden-name', detail: expect.stringContaining(cause) })
+})
+
+test.each<[string, Partial<OidcAuth>, object]>([
+  ['', {}, { clientId: 'kobe-cli', scopes: ['openid', 'profile', 'email', 'offline_access'] }],
+  ['/realms/shop', {}, { clientId: 'kobe-cli', scopes: ['openid', 'profile', 'email'] }],
+  ['/realms/shop', { pageClientId: 'page', pageScopes: ['openid'] }, { clientId: 'page', scopes: ['openid'] }],
+])('the page logs in at the issuer "%s" with %j, and the CLI as ever', async (path, oidc, page) => {
+  const clients: (string | null)[] = []
+  await using server = await startScriptedServer(({ body }, response) => {
+    if (body) clients.push(new URLSearchParams(body).get('client_id'))
+    const endpoints = {
+      authorization_endpoint: server.url,
+      token_endpoint: server.url,
+      revocation_endpoint: server.url,
+    }
+    sendJson(response, 200, { issuer: server.url + path, ...endpoints, id_token: 'token' })
+  })
+  const { add, world } = await newWorld()
+  await add('a', { issuer: server.url + path, ...oidc }, 'people')
+  const { body } = await world.call('GET', '/oidc/authorization')
+  expect(body).toMatchObject(page)
+  for (const route of ['token', 'revoke']) await world.call('POST', `/oidc/${route}`, { refreshToken: 'any' })
+  expect(clients).toEqual([body.clientId, body.clientId])
+  const cli = { clientId: 'kobe-cli', scopes: expect.arrayContaining(['offline_access']) }
+  expect((await world.call('GET', '/.well-known/kunobi-auth')).body).toMatchObject(cli)
 })
 
 test('a key that is replaced under its ID is read at once, and wrong signatures cause few reads', async () => {
