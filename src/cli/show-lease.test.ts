@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { json, startCliBench } from '../../test/support/harness/cli-bench.ts'
+import { useKubeconfig } from './show-lease.ts'
 
 const id = 'lease-aabbccddeeff'
 const url = 'https://c-1.example.test:8443'
@@ -23,4 +24,12 @@ test('the URL of a lease is shown, and handed on with its host name', async () =
     `KOBE_LEASE_URL=${url}\nKOBE_LEASE_HOST=c-1.example.test\n`,
   )
   expect((await bench.kobe('list')).stdout).toMatch(new RegExp(` URL\\n.* ${url}`))
+})
+
+test.each([
+  ['PowerShell', {}, String.raw`$env:KUBECONFIG = 'C:\O''Neil\a b'`],
+  ['cmd.exe', { PROMPT: '$P$G' }, String.raw`set "KUBECONFIG=C:\O'Neil\a b"`],
+  ['Git Bash', { MSYSTEM: 'MINGW64', PROMPT: '$P$G' }, String.raw`export KUBECONFIG='C:\O'\''Neil\a b'`],
+])('on Windows, the line to paste is that of %s', (_, env, line) => {
+  expect(useKubeconfig(String.raw`C:\O'Neil\a b`, env, 'win32')).toBe(line)
 })

@@ -3,6 +3,7 @@
 import { shellQuoted } from '../base/shell-quoted.ts'
 import type { LeaseDetail } from '../client/api.ts'
 import { describeWait, outdatedWarning } from '../client/wait-for-lease.ts'
+import { processEnv } from '../config.ts'
 import type { CommandContext } from './define-command.ts'
 import { piece } from './live/line.ts'
 import { describeTimeLeft } from './progress.ts'
@@ -31,7 +32,16 @@ function printLease({ output, format }: CommandContext, lease: ShownLease, kubec
   ])
   if (kubeconfigPath === undefined) return
   output.line()
-  output.line(`export KUBECONFIG=${shellQuoted(kubeconfigPath)}`)
+  output.line(useKubeconfig(kubeconfigPath, processEnv(), process.platform))
+}
+
+/**
+ * The command that selects a kubeconfig in the user's shell. On Windows, Git Bash sets `MSYSTEM` and cmd.exe sets `PROMPT`.
+ * @internal
+ */
+export function useKubeconfig(path: string, env: ReturnType<typeof processEnv>, platform: NodeJS.Platform): string {
+  if (platform !== 'win32' || env['MSYSTEM']) return `export KUBECONFIG=${shellQuoted(path)}`
+  return env['PROMPT'] ? `set "KUBECONFIG=${path}"` : `$env:KUBECONFIG = '${path.replaceAll("'", "''")}'`
 }
 
 /** Aligned `Name  value` lines; a field without a value is left out. */
