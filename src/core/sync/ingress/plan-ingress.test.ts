@@ -142,3 +142,18 @@ describe('the twin of an Ingress', () => {
     expect(plan(ingress(), { host: { metadata: meta('shop') } }).actions).toEqual([])
   })
 })
+
+it.each([
+  ['/api/(.*', true],
+  ['/a[]', true],
+  ['/a[[:none:]]', true],
+  ['/a**', true],
+  ['/api(/|$)(.*)', false],
+  ['/(?i)a[0-9]++', false],
+])('where paths may be regular expressions, %s is refused: %s', (path, isRefused) => {
+  const guest = ingress({ rules: [rule(OWN, { path, pathType: 'ImplementationSpecific' })] })
+  const withPatterns = { ...settings, allowedAnnotations: ['nginx.ingress.kubernetes.io/use-regex'] }
+  const refusal = { reason: 'Refused', message: expect.stringContaining(`cannot compile ${path}`) }
+  expect(plan(guest, { settings: withPatterns }).notes).toMatchObject(isRefused ? [refusal] : [])
+  expect(plan(guest).notes).toEqual([])
+})

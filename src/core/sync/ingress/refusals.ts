@@ -28,6 +28,26 @@ const ALWAYS_IGNORED = [
 /** Controllers put the path into their configuration, where a quote or a brace could begin a rule for another host. */
 const PLAIN_PATH = /^[\w/.~%:@!$&*+,=()|?^[\]-]*$/
 
+/** With these, ingress-nginx reads every path of a host as a regular expression. */
+const REGEX_ANNOTATION = /\/(use-regex|rewrite-target)$/
+
+/**
+ * One pattern that nginx cannot compile fails every later reload of the controller, for all of its hosts. Unlike JavaScript, PCRE knows
+ * inline flags and possessive quantifiers, has no empty class, and is strict about POSIX classes.
+ */
+function compiles(path: string): boolean {
+  if (/\[\^?\]|\[[:.=].*[:.=]\]/.test(path)) return false
+  try {
+    return Boolean(new RegExp(path.replace(/\(\?i\)/g, '').replace(/(?<=[^*+?][*+?])\+/g, '')))
+  } catch (error) {
+    if (error instanceof SyntaxError) return false
+    throw error
+  }
+}
+
+const mayBePattern = ({ annotations = {}, allowedAnnotations = [] }: IngressSettings): boolean =>
+  [...Object.keys(annotations), ...allowedAnnotations].some((key) => REGEX_ANNOTATION.test(key))
+
 const LONGEST_LABEL = 63
 
 export const pathsOf = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
@@ -56,6 +76,10 @@ export function refusalsOf(ingress: Ingress, services: readonly Service[], setti
     [
       paths.flatMap(({ path = '' }) => (PLAIN_PATH.test(path) ? [] : path)),
       (list) => `A path may not have quotes, spaces, braces, backslashes, ; or #: ${list}.`,
+    ],
+    [
+      paths.flatMap(({ path = '' }) => (mayBePattern(settings) && !compiles(path) ? path : [])),
+      (list) => `The controller may read paths as regular expressions, and cannot compile ${list}.`,
     ],
     [
       paths.flatMap(({ backend }) => backend.resource?.kind ?? []),
