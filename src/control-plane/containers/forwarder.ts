@@ -11,7 +11,7 @@ import type { ResourcePath } from '../server/request-path.ts'
 import { sendAnswer } from '../server/respond.ts'
 import { keyOf } from '../store/entry.ts'
 import { Aggregator } from './aggregator.ts'
-import { handleProxy, isProxy } from './proxy.ts'
+import { handleProxy, isProxy, refuseNodeProxy } from './proxy.ts'
 import { type Exchange, relay } from './relay.ts'
 
 interface Call extends Exchange {
@@ -49,7 +49,10 @@ export function startForwarder(core: Core, options: ContainerOptions, clientCa: 
       if (destination !== undefined) await relay(call, destination)
       return destination !== undefined
     },
-    proxyFor: (address) => (isProxy(address) ? admitConnect(handleProxy) : undefined),
+    proxyFor: (address) => {
+      if (!isProxy(address)) return undefined
+      return address.plural === 'nodes' ? refuseNodeProxy : admitConnect(handleProxy)
+    },
     stop: () => aggregator.stop(),
   }
 }

@@ -1,6 +1,6 @@
 /** `pods/NAME/proxy` and `services/NAME/proxy`. NAME is `name`, `name:port` or `scheme:name:port`. */
 import { authorityOf } from '../../net/relay.ts'
-import { badRequest } from '../errors.ts'
+import { ApiError, badRequest } from '../errors.ts'
 import type { ApiRequest } from '../handlers/api-request.ts'
 import type { ResourcePath } from '../server/request-path.ts'
 import { endpointAddress, podAddress } from './addresses.ts'
@@ -10,8 +10,13 @@ import { relay } from './relay.ts'
 /** What follows the subresource goes on as it was sent, with its escapes. */
 const REST = /^((?:\/[^/?]+){6}\/proxy)(?![^/?])(\/?)(.*)$/
 
+const NO_NODE_PROXY =
+  "the nodes of this cluster have no proxy, because their kubelets also run other clusters' pods; read usage from metrics.k8s.io, which needs backend.vkobe.metricsApi in the pool"
+
+export const refuseNodeProxy = (): Promise<never> => Promise.reject(new ApiError(404, 'NotFound', NO_NODE_PROXY))
+
 export const isProxy = ({ group, plural, subresource }: ResourcePath): boolean =>
-  group === '' && (plural === 'pods' || plural === 'services') && /^proxy(\/|$)/.test(subresource)
+  group === '' && ['pods', 'services', 'nodes'].includes(plural) && /^proxy(\/|$)/.test(subresource)
 
 /** @throws ApiError 400, 404, 503 */
 export async function handleProxy(request: ApiRequest): Promise<undefined> {

@@ -103,6 +103,7 @@ test('a log is streamed until its client leaves, and a refusal becomes a Status'
 
 test.each(['GET', 'OPTIONS'])('the proxy takes %s, and needs the address of a pod', async (method) => {
   expect(await call(method, `${PODS}/web:80/proxy/metrics`)).toMatch(/^400 .*address not allowed/)
+  expect(await call(method, '/api/v1/nodes/n/proxy/metrics/cadvisor')).toMatch(/^404 .*read usage from metrics.k8s.io/)
   expect(await call('PUT', '/api/v1/namespaces/default/services/absent/proxy')).toMatch(/^404 .*not found/)
 })
 

@@ -125,7 +125,10 @@ function routeOf({ socket, method, url = '' }: IncomingMessage): KubeletRoute {
   }
   const route = method === 'GET' || method === 'POST' ? parseRoute(url) : undefined
   if (route !== undefined) return route
-  throw new Refusal(404, 'The nodes of a vkobe cluster serve only logs, exec, attach and port-forward.')
+  throw new Refusal(
+    404,
+    'The nodes of a vkobe cluster serve only logs, exec, attach and port-forward. Read usage from metrics.k8s.io, which needs backend.vkobe.metricsApi in the pool.',
+  )
 }
 
 /** The host pod may be that of an earlier pod of the same name, and may have containers that the host has added. */
