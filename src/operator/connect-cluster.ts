@@ -10,13 +10,14 @@ import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { KubeconfigError } from '../kube/client/connection.ts'
 import { createFallbackClient, type FallbackOptions } from '../kube/client/fallback-client.ts'
-import { createKubeClient } from '../kube/client/kube-client.ts'
+import { connectionOf, createKubeClient, type KubeClientOptions } from '../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../kube/client/kubeconfig.ts'
 import { isHttpsUrl, refusedField } from '../kube/client/kubeconfig-check.ts'
 import { readClusterSecret, UnusableSecret } from '../kube/cluster-secret.ts'
 import { isKubeError, KubeError } from '../kube/errors.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
+import type { ClientAt } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 
 const userAgent = `kobe/${KOBE_VERSION}`
@@ -33,7 +34,10 @@ export async function connectCluster(
   const { inCluster, endpoints } = cluster.spec.connection
   // The operator's shared client must stay open.
   const keep = (): void => undefined
-  if (inCluster === true) return createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing)
+  if (inCluster === true)
+    return Object.assign(createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing), {
+      clientAt: clientsWith({ inCluster }),
+    })
   const kubeconfig = await kubeconfigOf(host, cluster)
   const secure = endpoints.filter(isHttpsUrl)
   if (secure.length < endpoints.length)
@@ -44,8 +48,18 @@ export async function connectCluster(
   const clients = [undefined, ...secure].map((server) =>
     createKubeClient(omitUndefined({ kubeconfig, userAgent, env: processEnv(), server })),
   )
-  return createFallbackClient(clients, probing)
+  return Object.assign(createFallbackClient(clients, probing), { clientAt: clientsWith({ kubeconfig }) })
 }
+
+/** IMPORTANT: the address comes from the cluster's objects, so credentials go there only if the cluster's own CA vouches for it. */
+const clientsWith =
+  (credentials: KubeClientOptions): ClientAt =>
+  (server) => {
+    const options = { ...credentials, userAgent, env: processEnv(), server }
+    if (credentials.inCluster && options.env['KUBERNETES_SERVICE_HOST'] === undefined) return undefined
+    const { ca, rejectUnauthorized } = connectionOf(options).trust
+    return ca === undefined || rejectUnauthorized === false ? undefined : createKubeClient(options)
+  }
 
 async function kubeconfigOf(host: KubeClient, { metadata, spec }: ManagedCluster): Promise<string> {
   const secret = await readClusterSecret(host, metadata, spec.connection.kubeconfigSecretRef?.name ?? '')

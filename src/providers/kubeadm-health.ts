@@ -1,19 +1,26 @@
 /**
- * The health of a kubeadm control plane, without credentials for etcd.
+ * The health of a control plane of kubeadm, k3s or RKE2, without credentials for etcd.
  *
  * The status of a static pod outlives its machine: for a while after a restart it still says Ready. So each API server is also
  * asked directly, through the pod proxy. With stacked etcd it talks only to the member on its own node, which makes its `/readyz`
  * a live check of that member. Members of etcd that have no Node are not seen.
+ *
+ * k3s has no static pods, and RKE2 refuses anonymous requests, which those through the proxy are. Their API servers are asked at the
+ * node's address, with the cluster's credentials. The leader of their etcd reports each member in the Node's condition `EtcdIsVoter`.
  */
 
+import { isIPv6 } from 'node:net'
 import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../api/node-facts.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import { isKubeError } from '../kube/errors.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { isKubeError, KubeError } from '../kube/errors.ts'
 import type { ClusterApi, ClusterPod, ClusterTarget, EtcdHealth, EtcdMember } from './provider.ts'
 import { withClusterApi } from './with-cluster-api.ts'
 
 const ENDPOINT_ANNOTATION = 'kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint'
+const ETCD_ROLE = 'node-role.kubernetes.io/etcd'
+const DEFAULT_PORT = '6443'
 const PROBE_TIMEOUT_MS = 4_000
 
 /** One member per control node; `machineId` is the name of the Node. */
@@ -23,6 +30,7 @@ export const kubeadmEtcdHealth = (cluster: ClusterTarget): Promise<EtcdHealth> =
     const hosts = api.nodes.list().filter((node) => isControlNode(node) || etcdPods.has(node.metadata.name))
     const members = hosts.map(async (node): Promise<EtcdMember> => {
       const { name } = node.metadata
+      if (isK3sOrRke2(node)) return await embeddedMember(api, node, hosts)
       // No etcd pod anywhere: etcd is external, and only what the API servers say of it is known.
       const isEtcdDown = etcdPods.size > 0 && !hasReadyCondition(etcdPods.get(name))
       const problem = isEtcdDown ? `${name} has no Ready etcd pod` : await apiServerProblem(api, node)
@@ -30,6 +38,22 @@ export const kubeadmEtcdHealth = (cluster: ClusterTarget): Promise<EtcdHealth> =
     })
     return { members: await Promise.all(members) }
   })
+
+const isK3sOrRke2 = ({ status }: Node): boolean => /[+-](k3s|rke2)/.test(status?.nodeInfo?.kubeletVersion ?? '')
+
+/** Where no node has the role etcd, the datastore is external, and only what the API servers say of it is known. */
+async function embeddedMember(api: ClusterApi, node: Node, hosts: readonly Node[]): Promise<EtcdMember> {
+  const { name } = node.metadata
+  const condition = node.status?.conditions?.find(({ type }) => type === 'EtcdIsVoter')
+  const voter =
+    condition?.status === 'True' || !hosts.some(({ metadata }) => metadata.labels?.[ETCD_ROLE] !== undefined)
+  const problem = voter
+    ? await apiServerProblem(api, node)
+    : `the condition EtcdIsVoter of ${name} is ${condition ? `${condition.status} (${condition.reason})` : 'missing'}`
+  // A member that is down still counts towards the size of the quorum.
+  const counts = voter || condition?.reason === 'Unhealthy'
+  return { name, machineId: name, voter: counts, healthy: problem === undefined, message: problem ?? 'healthy' }
+}
 
 /** Replaces the node names in a result of `kubeadmEtcdHealth` with a provider's own machine IDs. */
 export function withMachineIds(
@@ -50,23 +74,56 @@ async function apiServerProblem(api: ClusterApi, node: Node): Promise<string | u
   const { name } = node.metadata
   if (!hasReadyCondition(node)) return `${name} is not Ready`
   const pod = staticPods(api, 'kube-apiserver').get(name)
-  if (pod === undefined) return `${name} has no static pod kube-apiserver, as kubeadm makes it`
-  const problem = await probe(api, pod)
+  if (pod === undefined && !isK3sOrRke2(node)) return `${name} has no static pod kube-apiserver, as kubeadm makes it`
+  const problem =
+    pod === undefined || isK3sOrRke2(node)
+      ? await askDirectly(api, endpointOf(node))
+      : await askThroughProxy(api, node, pod)
   return problem && `the API server on ${name} ${problem}`
 }
 
-async function probe(api: ClusterApi, pod: ClusterPod): Promise<string | undefined> {
-  const port = pod.metadata.annotations?.[ENDPOINT_ANNOTATION]?.match(/:(\d+)$/)?.[1] ?? '6443'
-  const path = `/api/v1/namespaces/kube-system/pods/https:${pod.metadata.name}:${port}/proxy/readyz`
+function endpointOf({ status }: Node): string | undefined {
+  const address = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
+  return address && `${isIPv6(address) ? `[${address}]` : address}:${DEFAULT_PORT}`
+}
+
+async function askThroughProxy(api: ClusterApi, node: Node, { metadata }: ClusterPod): Promise<string | undefined> {
+  const endpoint = metadata.annotations?.[ENDPOINT_ANNOTATION]
+  const port = endpoint?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT
+  const error = await probe(
+    api.client,
+    `/api/v1/namespaces/kube-system/pods/https:${metadata.name}:${port}/proxy/readyz`,
+  )
+  if (error?.code === 'Unauthorized') return await askDirectly(api, endpoint ?? endpointOf(node))
+  if (error?.code === 'Forbidden') return 'may not be asked: grant get on pods/proxy in kube-system'
+  return error && describeAnswer(error)
+}
+
+async function askDirectly({ clientAt }: ClusterApi, endpoint: string | undefined): Promise<string | undefined> {
+  const server = URL.parse(`https://${endpoint}`)?.origin
+  if (endpoint === undefined || server === undefined) return 'has no known address'
+  const client = clientAt?.(server)
+  if (client === undefined) return "may not be asked: the kubeconfig must name and verify the cluster's CA"
+  try {
+    const error = await probe(client, '/readyz')
+    return error && `${describeAnswer(error)} at ${server}`
+  } finally {
+    client.close()
+  }
+}
+
+const describeAnswer = ({ code, details }: KubeError): string =>
+  code === 'Timeout' && details.status === undefined ? 'does not answer' : `is not ready (${details.status ?? code})`
+
+async function probe(client: KubeClient, path: string): Promise<KubeError | undefined> {
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS)
   try {
-    await api.client.raw('GET', path, undefined, { signal })
+    await client.raw('GET', path, undefined, { signal })
     return undefined
   } catch (error) {
-    if (signal.aborted) return 'does not answer'
+    if (signal.aborted) return new KubeError('Timeout', 'no answer')
     if (!isKubeError(error)) throw error
-    if (error.code === 'Forbidden') return 'may not be asked: grant get on pods/proxy in kube-system'
-    return `is not ready (${error.details.status ?? error.code})`
+    return error
   }
 }
 

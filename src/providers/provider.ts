@@ -53,7 +53,11 @@ export interface ClusterApi {
   /** Nodes and pods come from informer caches, so listing them sends no request. */
   readonly nodes: { list(): readonly Node[] }
   readonly pods: { list(): readonly ClusterPod[] }
+  readonly clientAt?: ClientAt | undefined
 }
+
+/** A client with the cluster's credentials for one of its API servers, or undefined if that server could not be verified. */
+export type ClientAt = (server: string) => (KubeClient & { close(): void }) | undefined
 
 /** Only Kobe's own pods and those of the control plane are sure to have their whole status. */
 export type ClusterPod = TrimmedPod

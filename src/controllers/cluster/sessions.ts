@@ -9,6 +9,7 @@ import type { Clock } from '../../kube/clock.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
+import type { ClientAt } from '../../providers/provider.ts'
 import { followClient } from './followed-client.ts'
 import type { SessionCaches } from './session-caches.ts'
 import { startSessionCaches } from './session-caches.ts'
@@ -21,10 +22,12 @@ export interface ClusterSession extends SessionCaches {
   readonly client: KubeClient
   /** Records Events in that cluster. */
   readonly recorder: EventRecorder
+  readonly clientAt?: ClientAt | undefined
 }
 
 export interface ClosableClient extends KubeClient {
   close?(): void
+  readonly clientAt?: ClientAt
 }
 
 interface SessionsOptions {
@@ -154,7 +157,7 @@ async function open(
     connection,
     currentAt: clock.monotonic(),
     wasCurrent: false,
-    session: { ...caches, client, recorder },
+    session: { ...caches, client, recorder, clientAt: closable.clientAt },
     async close() {
       await Promise.all([caches.stop(), recorder.flush(FLUSH_MS)])
       recorder.close()
