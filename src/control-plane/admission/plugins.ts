@@ -10,6 +10,7 @@ import { isExempt } from './match.ts'
 import type { AdmissionHost, Change, Plugin } from './plugin.ts'
 import { concernsPodSecurity } from './pod-security/concerns.ts'
 import { MUTATING, VALIDATING } from './policy/kinds.ts'
+import { mayWarn } from './warnings/kinds.ts'
 
 export interface PluginEntry {
   /** A plugin without a name cannot be switched off. */
@@ -28,6 +29,11 @@ const OWNERS = 'metadata.ownerReferences'
 const PROTECTED = ['PersistentVolumeClaim', 'PersistentVolume', 'VolumeAttributesClass']
 
 export const PLUGINS: readonly PluginEntry[] = [
+  {
+    phases: ['validate'],
+    concerns: (_store, change) => mayWarn(change),
+    load: async () => (await import('./warnings/plugin.ts')).fieldWarnings,
+  },
   {
     name: 'LimitRanger',
     phases: ['mutate', 'validate'],

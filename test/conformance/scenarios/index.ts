@@ -17,6 +17,7 @@ import { podSecurityScenarios } from './pod-security.ts'
 import { policyWriteScenarios } from './policy-writes.ts'
 import { quotaScenarios } from './quotas.ts'
 import { validatingPolicyScenarios } from './validating-policies.ts'
+import { warningScenarios } from './warnings.ts'
 import { watchScenarios } from './watches.ts'
 import { webhookScenarios } from './webhooks.ts'
 
@@ -39,4 +40,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...mutatingPolicyScenarios,
   ...policyWriteScenarios,
   ...podSecurityScenarios,
+  ...warningScenarios,
 ]
