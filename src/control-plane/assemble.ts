@@ -68,6 +68,7 @@ async function wire(options: ControlPlaneOptions, persistence: Persistence, repl
   const dispatch = createDispatch({
     forwarder,
     replaceable,
+    simulationReport: options.simulationReport,
     core,
     admission,
     crds,

@@ -49,6 +49,8 @@ export interface ControlPlaneOptions {
    * because they would act on a mix of old and new objects.
    */
   readonly onReplace?: (replace: () => Promise<void>) => Promise<void>
+  /** Its result is served at `/simulation`, for the holder of a cluster with simulated pods. */
+  readonly simulationReport?: () => object
   /** Set it if pods really run. The server then mounts their tokens, and passes requests on to their kubelet and their Services. */
   readonly containers?: ContainerOptions
   /** Where admission and conversion webhooks may be called. Default: nowhere. */

@@ -44,6 +44,8 @@ export const POD_ANNOTATIONS = {
   crashAfter: `${PREFIX}/crash-after`,
   /** Another exit code, from 0 to 255. */
   exitCode: `${PREFIX}/exit-code`,
+  /** What a program would write on a real cluster, such as `secret/tls,configmap/ca-*`. The pod starts without it. */
+  assumePresent: `${PREFIX}/assume-present`,
 } as const
 
 export function annotationOf({ metadata }: KubeObject, name: string): string | undefined {

@@ -6,12 +6,17 @@
 
 import { randomUUID } from 'node:crypto'
 import { NODES } from '../api/builtin/node.ts'
+import { type Findings, NO_FINDINGS } from '../api/simulation-report.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { createIfMissing } from '../kube/get-if-present.ts'
+import { objectKey } from '../kube/object-key.ts'
+import { BY_NAMESPACE } from '../workload-controllers/engine/caches.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
 import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
 import { createAutoscalerController } from './autoscaler/controller.ts'
 import { awaitNodes } from './await-nodes.ts'
+import { createLedger } from './checks/ledger.ts'
+import type { Checked } from './checks/obstacle.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
 import { createLoadBalancerController } from './load-balancer/controller.ts'
 import { createNodeLifecycleController, createPodCollector } from './node-lifecycle/controller.ts'
@@ -58,7 +63,7 @@ export const WORLD_CONTROLLERS = (Object.keys(CONTROLLERS) as WorldControllerNam
 /** What a real API server with a real kube-controller-manager lacks. */
 export const NODES_ONLY: readonly WorldControllerName[] = ['scheduler', 'machine', 'kubelet']
 
-export interface SimulatedWorldOptions extends ManagerOptions {
+export interface SimulatedWorldOptions extends ManagerOptions, Checked {
   /** How many nodes `sim-1` to `sim-N`, or which. Present Nodes of these names stay as they are. */
   readonly nodes: number | readonly NodeSpec[]
   /** Default: `WORLD_CONTROLLERS`. */
@@ -74,6 +79,8 @@ export interface SimulatedWorldOptions extends ManagerOptions {
 export interface SimulatedWorld {
   /** Makes one more node, at any time; a Node of that name stays as it is. To take one away, delete the Node. */
   addNode(spec: NodeSpec): Promise<void>
+  /** What waits and what was let through. Empty without `checks`. */
+  readonly findings: () => Findings
   /** Ends all controllers. Nodes and pods stay as they are, and go on with the next start. */
   stop(): Promise<void>
 }
@@ -86,8 +93,11 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
   const specs = nodeSpecs(options.nodes)
   const timings = resolveTimings(options.timings)
   const { deps: shared, signal, start, stop } = createManager(options)
-  const deps = { ...shared, timings, uuid: randomUUID }
+  const { checks } = options
+  const { recorder, findings } = checks ? createLedger(shared) : { ...shared, findings: () => NO_FINDINGS }
+  const deps = { ...shared, recorder, checks, timings, uuid: randomUUID }
   const controllers = (options.controllers ?? WORLD_CONTROLLERS).map((name) => ({ name, ...CONTROLLERS[name](deps) }))
+  if (checks?.strict) retryWithNewAccounts(deps, controllers)
   let nodesUp: Promise<void> | undefined
   await start(controllers, async ({ name }) => {
     if (!options.nodesFirst || name === 'machine' || name === 'nodelifecycle') return
@@ -100,7 +110,32 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
     await stop()
     throw error
   }
-  return { addNode: (spec) => addNode(options.client, spec), stop }
+  return { addNode: (spec) => addNode(options.client, spec), findings, stop }
+}
+
+const POD_MAKERS: readonly WorldControllerName[] = [
+  'replicaset',
+  'replicationcontroller',
+  'statefulset',
+  'daemonset',
+  'job',
+]
+
+/** A workload whose pods were refused would otherwise wait for the end of its backoff. */
+function retryWithNewAccounts(
+  { caches }: KubeletDeps,
+  controllers: readonly (ManagedController & { name: WorldControllerName })[],
+): void {
+  const makers = controllers.filter(({ name }) => POD_MAKERS.includes(name))
+  caches.serviceAccounts.on(({ type, object }) => {
+    if (type !== 'ADDED') return
+    for (const {
+      controller,
+      needs: [subjects],
+    } of makers)
+      for (const subject of subjects?.byIndex(BY_NAMESPACE, object.metadata.namespace ?? '') ?? [])
+        controller.enqueue(objectKey(subject))
+  })
 }
 
 async function addNode(client: KubeClient, spec: NodeSpec): Promise<void> {

@@ -1,6 +1,19 @@
 /** `spec.backend` of a pool. */
 import type { Static } from '@sinclair/typebox'
-import { choice, count, defaulted, flag, name, notImplemented, object, optional, text, withRules } from '../field.ts'
+import {
+  choice,
+  count,
+  defaulted,
+  flag,
+  list,
+  name,
+  notImplemented,
+  object,
+  optional,
+  quantityMap,
+  text,
+  withRules,
+} from '../field.ts'
 import { CapiSchema } from './backend-capi.ts'
 import { K3sSchema } from './backend-k3s.ts'
 import { VkobeSchema } from './backend-vkobe.ts'
@@ -58,6 +71,26 @@ const EmbeddedSchema = object(
       choice(
         ['ignore', 'enforce'],
         '`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`.',
+      ),
+    ),
+    nodeResources: optional(
+      quantityMap(
+        'The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods.',
+      ),
+    ),
+    strict: optional(
+      flag(
+        'If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.',
+      ),
+    ),
+    assumePresent: optional(
+      list(
+        'Secrets and ConfigMaps that a program would write on a real cluster. Pods start without them, and get the Warning Event `AssumedPresent`.',
+        text('`secret/NAME` or `configmap/NAME`, in any namespace. A `*` in the name matches any text.', {
+          pattern: '^(secret|configmap)/[-a-z0-9.*]+$',
+          maxLength: 263,
+        }),
+        { maxItems: 100 },
       ),
     ),
     unservedWebhooks: optional(

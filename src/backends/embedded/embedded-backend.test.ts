@@ -14,6 +14,8 @@ test('only strict webhooks change the fingerprint of a pool', async ({ onTestFin
     backend.fingerprint({ type: 'embedded', embedded: { ...embedded, ...more } }, cluster)
   const plain = { type: 'embedded', ...embedded, version: 'v1.36.3' }
   expect(fingerprint({})).toEqual(plain)
+  expect(fingerprint({ strict: false, assumePresent: [], nodeResources: {} })).toEqual(fingerprint({}))
+  expect(fingerprint({ strict: true })).not.toEqual(fingerprint({}))
   expect(fingerprint({ ownerPermissions: 'ignore' })).toEqual(fingerprint({}))
   expect(fingerprint({ ownerPermissions: 'enforce' })).not.toEqual(fingerprint({}))
   expect(fingerprint({ unservedWebhooks: 'skip' })).toEqual(plain)

@@ -34,7 +34,7 @@ import {
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
 import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
-import type { Isolation, Storage } from './records/member-record.ts'
+import type { Isolation, SimulationSettings, Storage } from './records/member-record.ts'
 
 interface EmbeddedBackendOptions {
   /** Members are stored in `<stateDir>/members/<instance>/`, and the shared process in `<stateDir>/shared/`. */
@@ -158,6 +158,7 @@ function fingerprint(
     version,
     buildVersion: options.buildVersion,
     simulatedNodes,
+    simulation: simulationOf(spec),
     strictWebhooks: strictWebhooks(spec),
     strictOwners: strictOwners(spec),
   })
@@ -165,6 +166,16 @@ function fingerprint(
 
 const strictOwners = ({ embedded }: BackendSpec): true | undefined =>
   embedded?.ownerPermissions === 'enforce' || undefined
+
+function simulationOf({ embedded }: BackendSpec): SimulationSettings | undefined {
+  const resources = Object.entries(embedded?.nodeResources ?? {}).map(([name, amount]) => [name, String(amount)])
+  const given: SimulationSettings = omitUndefined({
+    strict: embedded?.strict || undefined,
+    assumePresent: embedded?.assumePresent?.length ? embedded.assumePresent : undefined,
+    nodeResources: resources.length > 0 ? Object.fromEntries(resources.sort()) : undefined,
+  })
+  return Object.keys(given).length > 0 ? given : undefined
+}
 
 const strictWebhooks = ({ embedded }: BackendSpec): true | undefined =>
   embedded?.unservedWebhooks === 'fail' || undefined
@@ -185,6 +196,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     host: options.host,
     mustExist: target.provisioned !== undefined,
     simulatedNodes,
+    simulation: simulationOf(target.backend),
     strictWebhooks: strictWebhooks(target.backend),
     strictOwners: strictOwners(target.backend),
     awaitsAddons: target.awaitsAddons || undefined,

@@ -14,3 +14,18 @@ export function gitVersion(version: string): string | undefined {
   const [, major, minor, patch = '0', suffix = ''] = match
   return `v${major}.${minor}.${patch}${suffix}`
 }
+
+/** Kubernetes supports three minor versions at a time. Their APIs are too close for a warning to help. */
+const OLDER_SUPPORTED_RELEASES = 2
+
+export function versionNotice(version: string): string | undefined {
+  const behind = releaseOf(EMBEDDED_VERSION) - releaseOf(version)
+  if (behind >= 0 && behind <= OLDER_SUPPORTED_RELEASES) return undefined
+  return `spec.cluster.version ${version} only sets what /version reports: embedded members serve the API of ${EMBEDDED_VERSION}`
+}
+
+/** Major and minor version as one comparable number. An invalid version is reported by `unsupportedSettings`. */
+function releaseOf(version: string): number {
+  const [major, minor] = (gitVersion(version) ?? EMBEDDED_VERSION).slice(1).split('.')
+  return Number(major) * 1000 + Number(minor)
+}

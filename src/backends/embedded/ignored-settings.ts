@@ -1,14 +1,21 @@
 /** Settings that the schema accepts and the embedded backend refuses or ignores. */
+import { quantityOf } from '../../api/quantity.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
-import { EMBEDDED_VERSION, gitVersion } from './git-version.ts'
+import { EMBEDDED_VERSION, gitVersion, versionNotice } from './git-version.ts'
 
-/** Kubernetes supports three minor versions at a time. Their APIs are too close for a warning to help. */
-const OLDER_SUPPORTED_RELEASES = 2
-
-export function unsupportedSettings({ cluster: { version } }: Pick<MemberTarget, 'cluster'>): UnsupportedSetting[] {
-  if (gitVersion(version) !== undefined) return []
+export function unsupportedSettings({
+  cluster: { version },
+  backend,
+}: Pick<MemberTarget, 'cluster'> & Partial<Pick<MemberTarget, 'backend'>>): UnsupportedSetting[] {
+  const amounts = Object.entries(backend?.embedded?.nodeResources ?? {})
+    .filter(([, amount]) => !(quantityOf(String(amount)) > 0))
+    .map(([name, amount]) => ({
+      path: `spec.backend.embedded.nodeResources.${name}`,
+      what: `${JSON.stringify(amount)}, which is not a positive quantity such as 4 or 16Gi`,
+    }))
+  if (gitVersion(version) !== undefined) return amounts
   const what = `version ${JSON.stringify(version)}, which is not a Kubernetes version such as ${EMBEDDED_VERSION}`
-  return [{ path: 'spec.cluster.version', what }]
+  return [{ path: 'spec.cluster.version', what }, ...amounts]
 }
 
 export function ignoredSettings({ cluster, resources }: Pick<MemberTarget, 'cluster' | 'resources'>): string[] {
@@ -19,16 +26,6 @@ export function ignoredSettings({ cluster, resources }: Pick<MemberTarget, 'clus
   if (resources !== undefined) paths.push('spec.resources')
   const ignored =
     paths.length === 0 ? [] : [`backend embedded ignores ${paths.join(', ')}; remove or choose another backend`]
-  const behind = releaseOf(EMBEDDED_VERSION) - releaseOf(version)
-  if (behind < 0 || behind > OLDER_SUPPORTED_RELEASES)
-    ignored.push(
-      `spec.cluster.version ${version} only sets what /version reports: embedded members serve the API of ${EMBEDDED_VERSION}`,
-    )
-  return ignored
-}
-
-/** Major and minor version as one comparable number. An invalid version is reported by `unsupportedSettings`. */
-function releaseOf(version: string): number {
-  const [major, minor] = (gitVersion(version) ?? EMBEDDED_VERSION).slice(1).split('.')
-  return Number(major) * 1000 + Number(minor)
+  const notice = versionNotice(version)
+  return notice === undefined ? ignored : [...ignored, notice]
 }

@@ -10,7 +10,7 @@ import { ensureSystemObjects } from '../bootstrap.ts'
 import type { Forwarder } from '../containers/forwarder.ts'
 import type { Replaceable } from '../content/answer-content.ts'
 import { methodNotAllowed, NoSuchPage, noSuchPath, unauthorized } from '../errors.ts'
-import type { Answer, ApiRequest, Handler } from '../handlers/api-request.ts'
+import { type Answer, type ApiRequest, type Handler, jsonAnswer } from '../handlers/api-request.ts'
 import { warn } from '../handlers/caller.ts'
 import { handlerFor } from '../handlers/handler-table.ts'
 import { negotiate } from '../handlers/negotiate.ts'
@@ -40,6 +40,7 @@ interface DispatchDeps {
   /** Set if pods really run. */
   readonly forwarder?: Forwarder | undefined
   readonly replaceable?: Replaceable | undefined
+  readonly simulationReport?: (() => object) | undefined
   readonly clientCa: string
   /** Reported by `/version`. */
   readonly version: string
@@ -163,13 +164,14 @@ function isImpersonating(http: IncomingMessage): boolean {
 }
 
 async function answerOther(
-  { core, version, tokens, admission }: DispatchDeps,
+  { core, version, tokens, admission, simulationReport }: DispatchDeps,
   http: IncomingMessage,
   path: string,
   query: URLSearchParams,
 ): Promise<Answer> {
   if (path === '/logs/audit.log' && http.method === 'GET')
     return { status: 200, contentType: 'text/plain', body: admission.auditLog() }
+  if (path === '/simulation' && simulationReport !== undefined) return jsonAnswer(200, simulationReport())
   if (!isServedRoot(path)) throw new NoSuchPage()
   if (http.method !== 'GET' && http.method !== 'HEAD') throw methodNotAllowed()
   const { accept = '', host = '' } = http.headers

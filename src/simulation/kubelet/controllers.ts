@@ -2,6 +2,7 @@
 
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
+import { isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE, NODE_LEASE_NAMESPACE } from '../../workload-controllers/engine/caches.ts'
@@ -11,13 +12,15 @@ import {
   type ManagedController,
   onChange,
 } from '../../workload-controllers/engine/planned-controller.ts'
+import { createInspector } from '../checks/inspector.ts'
+import type { Checked, Obstacle } from '../checks/obstacle.ts'
 import type { Timings } from '../timings.ts'
 import { stageKey, stageOf } from './container-stage.ts'
 import { nodeAddress } from './node-status.ts'
 import { isSimulated, isWorking, machineOf, type ObservedMachine, planNode } from './plan-node.ts'
 import { type ObservedPod, planPod } from './plan-pod.ts'
 
-export interface KubeletDeps extends ManagerDeps {
+export interface KubeletDeps extends ManagerDeps, Checked {
   readonly timings: Timings
   /** Fresh UUIDs, for boot IDs. */
   readonly uuid: () => string
@@ -50,8 +53,16 @@ export function createMachineController(deps: KubeletDeps): ManagedController {
   })
 }
 
+const RECHECK_MS = 500
+/** With many waiting pods, each is checked less often. */
+const RECHECK_MS_PER_POD = 20
+
 export function createKubelet(deps: KubeletDeps): ManagedController {
-  const { nodes, pods } = deps.caches
+  const { nodes, pods, claims, serviceAccounts } = deps.caches
+  const { checks } = deps
+  const inspect = checks && createInspector(deps, checks)
+  /** The last warning about each pod that waits at an obstacle, by key. */
+  const held = new Map<string, { readonly uid: string; readonly message: string }>()
   /** When each pod entered its current stage, by key. Timestamps in objects are only whole seconds. */
   const stages = new Map<string, { readonly stage: string; readonly since: number }>()
 
@@ -72,12 +83,29 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
     return stage.kind === 'running' ? Math.min(now, parseTimestamp(stage.startedAt) ?? now) : now
   }
 
-  function observe(pod: Pod): ObservedPod | undefined {
+  function observe(pod: Pod): ObservedPod | Promise<ObservedPod> | undefined {
     const node = nodes.get(undefined, pod.spec.nodeName ?? '')
     if (node === undefined || !isWorking(node)) return undefined
     const { timings } = deps
     const bootedAt = machineOf(node)?.since ?? 0
-    return { pod, nodeIp: nodeAddress(node), bootedAt, since: sinceOf(pod), timings }
+    const observed = {
+      pod,
+      nodeIp: nodeAddress(node),
+      bootedAt,
+      since: sinceOf(pod),
+      timings,
+      strict: checks?.strict === true,
+    }
+    if (inspect !== undefined && isStarting(pod, observed.strict)) return withObstacles(observed, inspect(pod, node))
+    held.delete(objectKey(pod))
+    return observed
+  }
+
+  async function withObstacles(observed: ObservedPod, obstacles: Promise<Obstacle[]>): Promise<ObservedPod> {
+    const last = held.get(objectKey(observed.pod))
+    const reported = last?.uid === observed.pod.metadata.uid ? last.message : undefined
+    const recheckMs = Math.max(RECHECK_MS, held.size * RECHECK_MS_PER_POD)
+    return { ...observed, obstacles: await obstacles, reported, recheckMs }
   }
 
   return createPlannedController<Pod, ObservedPod>(
@@ -88,6 +116,10 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
       subjects: pods,
       observe,
       plan: planPod,
+      done({ pod }, { notes: [note], requeueAfterMs }) {
+        if (note !== undefined && requeueAfterMs !== undefined)
+          held.set(objectKey(pod), { uid: pod.metadata.uid, message: note.message })
+      },
       sources: [
         (controller) =>
           nodes.on(({ object, old }) => {
@@ -96,8 +128,17 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
           }),
       ],
       concurrency: 8,
-      forget: (key) => stages.delete(key),
+      forget(key) {
+        stages.delete(key)
+        held.delete(key)
+      },
     },
-    [nodes],
+    checks ? [nodes, claims, serviceAccounts] : [nodes],
   )
+}
+
+/** Only a strict kubelet rejects a new pod. */
+function isStarting(pod: Pod, strict: boolean): boolean {
+  const { kind } = stageOf(pod)
+  return !isDeleting(pod) && (kind === 'init' || kind === 'creating' || (kind === 'new' && strict))
 }

@@ -3,9 +3,9 @@
  *
  *   going       -> the containers end after the stop delay, at the latest with the grace period; then the pod is removed
  *   ended       -> nothing
- *   new         -> accepted: Pending, ContainerCreating
- *   init        -> each init container in order, one start delay each
- *   creating    -> Running after the start delay
+ *   new         -> accepted: Pending, ContainerCreating; if strict, Failed when the node cannot take it
+ *   init        -> each init container in order, one start delay each; if strict, none passes an obstacle
+ *   creating    -> Running after the start delay, with a warning for each obstacle that it passes
  *   started before the last boot of the node -> started again
  *   running     -> Ready after the ready delay; ends when its script says so: restarted, Succeeded or Failed
  *   backoff     -> started again, the first time at once, then with doubling waits
@@ -19,10 +19,11 @@ import { backoffMs } from '../../base/backoff.ts'
 import { earliest } from '../../base/earliest.ts'
 import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.ts'
 import { isFinished, isReady } from '../../workload-controllers/objects/pods.ts'
+import { type Obstacle, passingNote } from '../checks/obstacle.ts'
 import type { Timings } from '../timings.ts'
 import { type Stage, stageOf } from './container-stage.ts'
 import { type PodScript, scriptOf } from './pod-script.ts'
-import { type Change, changedStatus, initStatuses } from './pod-status.ts'
+import { type Change, changedStatus, heldStatus, initStatuses } from './pod-status.ts'
 
 export interface ObservedPod {
   readonly pod: Pod
@@ -32,6 +33,14 @@ export interface ObservedPod {
   /** When the pod came into its present stage, epoch milliseconds. */
   readonly since: number
   readonly timings: Timings
+  /** Whether obstacles stop the pod. Default false. */
+  readonly strict?: boolean
+  /** Known until the containers run. */
+  readonly obstacles?: readonly Obstacle[]
+  /** The message of the last Event about an obstacle. */
+  readonly reported?: string | undefined
+  /** How soon a pod that waits is checked again, in milliseconds. */
+  readonly recheckMs?: number
 }
 
 interface Situation extends ObservedPod {
@@ -43,18 +52,26 @@ const NOTHING: Plan = { actions: [], notes: [] }
 
 export function planPod(observed: ObservedPod, now: number): Plan {
   const { pod, timings, bootedAt } = observed
-  const situation: Situation = { ...observed, script: scriptOf(pod, timings), now }
+  const situation: Situation = { ...observed, script: scriptOf(pod, timings, observed.strict), now }
   if (pod.metadata.deletionTimestamp !== undefined) return planEnd(situation)
   const stage = stageOf(pod)
   switch (stage.kind) {
     case 'ended':
       return NOTHING
     case 'new':
-      return accept(situation)
+      return reject(situation) ?? accept(situation)
     case 'init':
-      return after(situation, situation.script.startDelayMs, () => initialise(situation, stage.index))
+      return after(
+        situation,
+        situation.script.startDelayMs,
+        () => hold(situation, stage.index) ?? initialise(situation, stage.index),
+      )
     case 'creating':
-      return after(situation, situation.script.startDelayMs, () => pull(situation) ?? start(situation, 0))
+      return after(
+        situation,
+        situation.script.startDelayMs,
+        () => hold(situation) ?? pull(situation) ?? start(situation, 0),
+      )
     case 'running':
       return isOfFormerBoot(stage, bootedAt) ? restartAfterBoot(situation, stage) : keepRunning(situation, stage)
     case 'backoff':
@@ -93,6 +110,45 @@ function initialise(situation: Situation, index: number): Plan {
   return { actions: [write(situation, { phase: 'Pending', state, ready: false, initContainerStatuses })], notes: [] }
 }
 
+const blocking = ({ strict, obstacles = [] }: Situation): Obstacle[] =>
+  strict ? obstacles.filter(({ excuse }) => excuse === undefined) : []
+
+function reject(situation: Situation): Plan | undefined {
+  const { pod, now } = situation
+  const { reason, message } = blocking(situation).find(({ effect }) => effect === 'rejects') ?? {}
+  if (reason === undefined || message === undefined) return undefined
+  const status = {
+    ...pod.status,
+    phase: 'Failed',
+    reason,
+    message: `Pod was rejected: ${message}`,
+    startTime: formatTimestamp(now),
+  }
+  return {
+    actions: [{ kind: 'PatchStatus', type: PODS, object: pod, status }],
+    notes: [{ type: 'Warning', reason, message }],
+  }
+}
+
+/** Returns undefined if the init container at `index` may start, or without an index the main containers. */
+function hold(situation: Situation, index?: number): Plan | undefined {
+  const { pod, reported, recheckMs } = situation
+  const next = index === undefined ? pod.spec.containers : (pod.spec.initContainers ?? []).slice(index, index + 1)
+  const obstacle = blocking(situation).find(
+    ({ effect, container }) =>
+      effect === 'holds' && (container === undefined || next.some(({ name }) => name === container)),
+  )
+  if (obstacle === undefined) return undefined
+  const { reason, message } = obstacle
+  const note: Note = { type: 'Warning', reason, message: reason === 'Failed' ? `Error: ${message}` : message }
+  if (note.message === reported) return { ...NOTHING, requeueAfterMs: recheckMs }
+  return {
+    actions: [{ kind: 'PatchStatus', type: PODS, object: pod, status: heldStatus(pod, obstacle) }],
+    notes: [note],
+    requeueAfterMs: recheckMs,
+  }
+}
+
 /** Undefined if the image is there. */
 function pull(situation: Situation): Plan | undefined {
   const { pod, script } = situation
@@ -114,7 +170,13 @@ function start(situation: Situation, restartCount: number): Plan {
   const notes = pod.spec.containers.map((container): Note => {
     return { type: 'Normal', reason: 'Started', message: `Started container ${container.name}` }
   })
-  return { actions: [write(situation, { phase: 'Running', state, ready, restartCount, ...lastState })], notes }
+  const stops = blocking(situation)
+  const warnings = (situation.obstacles ?? []).map(
+    (one): Note =>
+      stops.includes(one) ? { type: 'Warning', reason: one.reason, message: one.message } : passingNote(one),
+  )
+  const actions = [write(situation, { phase: 'Running', state, ready, restartCount, ...lastState })]
+  return { actions, notes: [...notes, ...warnings] }
 }
 
 type Running = Extract<Stage, { kind: 'running' }>

@@ -4,6 +4,8 @@ import type { Pod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { durationMs } from '../../workload-controllers/objects/duration.ts'
 import { annotationOf, isSet, POD_ANNOTATIONS } from '../annotations.ts'
+import { probeObstacles } from '../checks/container-checks.ts'
+import { containersOf } from '../checks/obstacle.ts'
 import type { Timings } from '../timings.ts'
 
 export interface PodScript {
@@ -17,7 +19,8 @@ export interface PodScript {
   readonly end?: { readonly afterMs: number; readonly exitCode: number }
 }
 
-export function scriptOf(pod: Pod, timings: Timings): PodScript {
+export function scriptOf(pod: Pod, timings: Timings, strict = false): PodScript {
+  const isUnprobed = strict && containersOf(pod).some((container) => probeObstacles(pod, container).length > 0)
   const duration = (name: string) => durationMs(annotationOf(pod, name))
   const end = endOf(pod, timings)
   return omitUndefined({
@@ -25,7 +28,7 @@ export function scriptOf(pod: Pod, timings: Timings): PodScript {
     readyDelayMs: duration(POD_ANNOTATIONS.readyDelay) ?? timings.readyDelayMs,
     stopDelayMs: duration(POD_ANNOTATIONS.stopDelay) ?? timings.stopDelayMs,
     noImage: isSet(pod, POD_ANNOTATIONS.noImage),
-    neverReady: isSet(pod, POD_ANNOTATIONS.neverReady),
+    neverReady: isUnprobed || isSet(pod, POD_ANNOTATIONS.neverReady),
     ignoreTermination: isSet(pod, POD_ANNOTATIONS.ignoreTermination),
     end,
   })

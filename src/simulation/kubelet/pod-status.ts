@@ -6,6 +6,7 @@ import { gatedReadiness } from '../../api/readiness-gates.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { withCondition } from '../../workload-controllers/objects/conditions.ts'
+import type { Obstacle } from '../checks/obstacle.ts'
 
 /** An address of 10.128.0.0/9 that belongs to the pod. */
 function podAddress({ metadata }: Pod): string {
@@ -45,6 +46,20 @@ export function changedStatus(pod: Pod, change: Change, now: number): PodStatus 
       ? {}
       : { initContainerStatuses: initContainerStatuses.map((status) => (hasEnded ? stopped(status, now) : status)) }),
   }
+}
+
+/** Shows the obstacle in the state of its container, and takes an earlier one out of the others. */
+export function heldStatus({ spec, status }: Pod, { container, waiting: reason, message }: Obstacle): PodStatus {
+  const usual = { reason: spec.initContainers?.length ? 'PodInitializing' : 'ContainerCreating' }
+  const held = (one: ContainerStatus): ContainerStatus => {
+    const waiting = one.name === container && reason !== undefined ? { reason, message } : usual
+    return one.state?.waiting === undefined ? one : { ...one, state: { waiting } }
+  }
+  return omitUndefined({
+    ...status,
+    initContainerStatuses: status?.initContainerStatuses?.map(held),
+    containerStatuses: status?.containerStatuses?.map(held),
+  })
 }
 
 /** A sidecar is stopped once the main containers have ended for good. */

@@ -5,7 +5,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
+import type { KubeObject } from '../../api/resource.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE } from '../../workload-controllers/engine/caches.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
@@ -15,10 +17,13 @@ import {
   type Source,
 } from '../../workload-controllers/engine/planned-controller.ts'
 import { conditionOf, isFinished } from '../../workload-controllers/objects/pods.ts'
+import { claimNamesOf } from '../../workload-controllers/volumes/pod-claims.ts'
+import type { Checked } from '../checks/obstacle.ts'
 import { isPending, type ObservedPending, planBinding } from './plan-binding.ts'
 
-export function createScheduler(deps: ManagerDeps): ManagedController {
-  const { pods, nodes, volumes } = deps.caches
+export function createScheduler(deps: ManagerDeps & Checked): ManagedController {
+  const { pods, nodes, volumes, claims, storageClasses, namespaces } = deps.caches
+  const storageCaches: Informer<KubeObject>[] = deps.checks?.strict ? [claims, storageClasses, volumes] : []
   /** Pods that were bound here and that the cache does not show as bound yet, by key. */
   const assumed = new Map<string, { readonly pod: Pod; readonly node: string }>()
 
@@ -26,7 +31,11 @@ export function createScheduler(deps: ManagerDeps): ManagedController {
     dropSeen()
     if (!isPending(pod) || assumed.has(objectKey(pod))) return undefined
     const coming = [...assumed.values()].map((one) => ({ ...one.pod, spec: { ...one.pod.spec, nodeName: one.node } }))
-    return { pod, nodes: nodes.list(), pods: [...pods.list(), ...coming], volumes: volumes.list() }
+    const facts = { pod, nodes: nodes.list(), pods: [...pods.list(), ...coming], volumes: volumes.list() }
+    if (!deps.checks?.strict) return { ...facts, namespaces: namespaces.list() }
+    const named = claimNamesOf(pod).flatMap((name) => claims.get(pod.metadata.namespace, name) ?? [])
+    const storage = { claims: [...new Set(named)], classes: storageClasses.list(), volumes: facts.volumes }
+    return { ...facts, namespaces: namespaces.list(), storage }
   }
 
   /** The cache shows the binding, or the pod has gone. */
@@ -45,6 +54,8 @@ export function createScheduler(deps: ManagerDeps): ManagedController {
     }
     const retryAll = (): void => retry(() => true)
     const ends = [
+      ...storageCaches.map((cache) => cache.on(() => retry((pod) => claimNamesOf(pod).length > 0))),
+      namespaces.on(() => retry(({ spec }) => spec.affinity !== undefined)),
       nodes.on(({ object, old }) => {
         if (old === undefined || !isDeepStrictEqual(whatCounts(object), whatCounts(old))) retryAll()
       }),
@@ -74,7 +85,7 @@ export function createScheduler(deps: ManagerDeps): ManagedController {
           if (action.kind === 'Bind') assumed.set(objectKey(pod), { pod, node: action.node })
       },
     },
-    [nodes, volumes],
+    [nodes, volumes, ...storageCaches, ...(deps.checks ? [namespaces] : [])],
   )
 }
 

@@ -4,6 +4,7 @@
  * If no node fits, the pod's condition gives the reasons, counted over all nodes.
  */
 
+import type { Node } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections } from '../../core/placement/filters.ts'
@@ -13,9 +14,14 @@ import { isTolerated } from '../../core/placement/taints.ts'
 import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.ts'
 import { withCondition } from '../../workload-controllers/objects/conditions.ts'
 import { conditionOf, controllerRef } from '../../workload-controllers/objects/pods.ts'
+import { claimsProblem, exclusiveClaimConflict, NO_VOLUME, type Storage, volumeWrites } from './claim-checks.ts'
 
 export interface ObservedPending extends SnapshotFacts {
   readonly pod: Pod
+  readonly nodes: readonly Node[]
+  readonly pods: readonly Pod[]
+  /** Set if the pod has to wait for its claims. */
+  readonly storage?: Storage | undefined
 }
 
 /** Whether the pod is waiting for this scheduler. */
@@ -27,18 +33,24 @@ export function isPending({ spec, metadata, status }: Pod): boolean {
 }
 
 export function planBinding(observed: ObservedPending, now: number): Plan {
-  const { pod } = observed
+  const { pod, storage } = observed
   if (!isPending(pod)) return { actions: [], notes: [] }
+  const problem = storage && claimsProblem(pod, storage)
+  if (problem !== undefined)
+    return unschedulable(pod, `0/${observed.nodes.length} nodes are available: ${problem}.`, now)
   const snapshot = new Snapshot(observed)
   const check = checkFor(pod, snapshot)
-  const reasons = snapshot.hosts.map((host) => check(host) ?? [])
+  const conflict = storage && exclusiveClaimConflict(pod, storage.claims, observed.pods)
+  const writesOn = ({ node }: Host) => (storage === undefined ? [] : volumeWrites(node, storage))
+  const claimCheck = (host: Host) => conflict ?? (writesOn(host) === undefined ? NO_VOLUME : [])
+  const reasons = snapshot.hosts.map((host) => check(host) ?? [claimCheck(host)].flat())
   const [best] = snapshot.hosts.filter(({ at }) => reasons[at]?.length === 0).toSorted(byPreference(pod))
   if (best === undefined) return unschedulable(pod, unschedulableMessage(reasons), now)
   const node = best.node.metadata.name
   const { namespace, name } = pod.metadata
   const message = `Successfully assigned ${namespace}/${name} to ${node}`
   return {
-    actions: [{ kind: 'Bind', pod, node }],
+    actions: [...(writesOn(best) ?? []), { kind: 'Bind', pod, node }],
     notes: [{ type: 'Normal', reason: 'Scheduled', message }],
     statusIfRefused: (refusal) => notScheduled(pod, 'SchedulerError', refusal, now),
   }

@@ -11,11 +11,12 @@ import {
   wakeAll,
 } from '../../workload-controllers/engine/planned-controller.ts'
 import { claimKeysOf } from '../../workload-controllers/volumes/controllers.ts'
+import type { Checked } from '../checks/obstacle.ts'
 import { isExpanding, type ObservedClaim, type ObservedVolume, planClaim, planVolume } from './plan-volumes.ts'
 
 const component = 'persistentvolume-controller'
 
-export function createClaimController(deps: ManagerDeps): ManagedController {
+export function createClaimController(deps: ManagerDeps & Checked): ManagedController {
   const { claims, volumes, storageClasses, pods } = deps.caches
   return createPlannedController<PersistentVolumeClaim, ObservedClaim>(
     deps,
@@ -26,12 +27,19 @@ export function createClaimController(deps: ManagerDeps): ManagedController {
       observe(claim) {
         if (claim.status?.phase === 'Bound' && !isDeleting(claim) && !isExpanding(claim)) return undefined
         const near = pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? '')
-        return { claim, volumes: volumes.list(), classes: storageClasses.list(), pods: near }
+        return {
+          claim,
+          volumes: volumes.list(),
+          classes: storageClasses.list(),
+          pods: near,
+          strict: deps.checks?.strict === true,
+        }
       },
       plan: planClaim,
       dependents: [volumes],
       sources: [
         wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound' || isExpanding(claim)),
+        wakeAll(storageClasses, claims, (_class, claim) => claim.status?.phase !== 'Bound'),
         onChange(pods, claimKeysOf),
       ],
     },

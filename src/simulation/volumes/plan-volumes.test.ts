@@ -42,7 +42,7 @@ it('a claim without a class gets the newest default class before its volume', ()
     { metadata: meta('old', { annotations, creationTimestamp: at(0) }) },
     { metadata: meta('new', { annotations, creationTimestamp: at(1000) }) },
     { metadata: meta('other', { creationTimestamp: at(2000) }) },
-  ]
+  ].map((one) => ({ ...one, provisioner: 'example.com/disks' }))
   expect(planClaim({ claim: { metadata, spec: {} }, volumes: [], classes, pods: [] }).actions).toMatchObject([
     { kind: 'Patch', spec: { storageClassName: 'new' } },
   ])

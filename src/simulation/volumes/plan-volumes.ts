@@ -1,6 +1,7 @@
 /**
- * Volumes that hold nothing. A claim gets the volume that it names, or a free one of its class, or a new one; sizes and access
- * modes are not compared. The volume is reserved first, so a pass that is cut short is continued by the next.
+ * Volumes that hold nothing. A claim gets the volume that it names, or a free one that satisfies it, or a new one. Where Kubernetes
+ * would leave it Pending, a strict cluster does too. Any other gives it a free volume of its class or a new one, with a warning.
+ * The volume is reserved first, so a pass that is cut short is continued by the next.
  */
 
 import type { Pod } from '../../api/builtin/pod.ts'
@@ -8,19 +9,32 @@ import {
   PERSISTENT_VOLUMES,
   type PersistentVolume,
   type PersistentVolumeClaim,
+  type StorageClass,
   VOLUME_CLAIMS,
 } from '../../api/builtin/storage.ts'
-import { quantityOf } from '../../api/quantity.ts'
 import { type Draft, isDeleting, type KubeObject } from '../../api/resource.ts'
-import { NOTHING, only, type Plan } from '../../workload-controllers/engine/plan.ts'
+import { type Action, NOTHING, type Note, only, type Plan } from '../../workload-controllers/engine/plan.ts'
 import { planDeletedClaim, unprotectVolume } from '../../workload-controllers/volumes/protection.ts'
-import { isSet } from '../annotations.ts'
+import { annotationOf, isSet } from '../annotations.ts'
+import { wouldNotStart } from '../checks/obstacle.ts'
 import { DEFAULT_CLASS_ANNOTATION, VOLUME_DRIVER } from '../initial-objects.ts'
+import {
+  bestVolume,
+  classNameOf,
+  isPromisedTo,
+  mismatch,
+  provisioningProblem,
+  SELECTED_NODE,
+  sizeOf,
+  waitsForConsumer,
+} from './matching.ts'
 
 export interface ObservedClaim {
   readonly claim: PersistentVolumeClaim
   readonly volumes: readonly PersistentVolume[]
-  readonly classes: readonly KubeObject[]
+  readonly classes: readonly StorageClass[]
+  /** Default false. */
+  readonly strict?: boolean
   /** The pods of the claim's namespace. */
   readonly pods: readonly Pod[]
 }
@@ -31,25 +45,73 @@ export interface ObservedVolume {
   readonly claim: PersistentVolumeClaim | undefined
 }
 
-export function planClaim({ claim, volumes, classes, pods }: ObservedClaim): Plan {
+export function planClaim(observed: ObservedClaim): Plan {
+  const { claim, volumes, classes, pods, strict } = observed
   if (isDeleting(claim)) return planDeletedClaim({ claim, pods })
   const reserved = volumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
   if (reserved !== undefined) return follow(claim, reserved, classes)
   if (claim.status?.phase === 'Bound') return NOTHING
-  const free = volumes.find((volume) => fits(volume, claim))
-  if (free !== undefined)
-    return only({
-      kind: 'Patch',
-      type: PERSISTENT_VOLUMES,
-      object: free,
-      spec: { ...free.spec, claimRef: referenceTo(claim) },
-    })
-  if (!claim.spec?.volumeName && claim.spec?.storageClassName !== '') return provision(claim, classes)
-  const message = 'the claim asks for an existing PersistentVolume, and none that matches is free'
-  return { actions: [], notes: [{ type: 'Normal', reason: 'FailedBinding', message }] }
+  const exact = claim.spec.volumeName ? planNamed(observed) : planUnnamed(observed)
+  const [obstacle] = exact.notes
+  if (strict || obstacle === undefined) return exact
+  const loose = planLoosely(observed)
+  return loose.actions.length === 0 ? loose : { ...loose, notes: [wouldNotStart(obstacle)] }
 }
 
-const sizeOf = (amounts: { readonly storage?: string } = {}): number => quantityOf(amounts.storage)
+const stuck = (type: Note['type'], reason: string, message: string): Plan => ({
+  actions: [],
+  notes: [{ type, reason, message }],
+})
+
+export const reserve = (volume: PersistentVolume, claim: PersistentVolumeClaim): Action => ({
+  kind: 'Patch',
+  type: PERSISTENT_VOLUMES,
+  object: volume,
+  spec: { ...volume.spec, claimRef: referenceTo(claim) },
+})
+
+function planNamed({ claim, volumes }: ObservedClaim): Plan {
+  const name = claim.spec.volumeName
+  const volume = volumes.find((one) => one.metadata.name === name && !isDeleting(one))
+  if (volume === undefined) return stuck('Normal', 'FailedBinding', `volume "${name}" not found`)
+  if (isPromisedTo(volume, claim)) return only(reserve(volume, claim))
+  if (volume.spec.claimRef !== undefined)
+    return stuck('Warning', 'FailedBinding', `volume "${name}" already bound to a different claim.`)
+  const why = mismatch(volume, claim)
+  return why === undefined
+    ? only(reserve(volume, claim))
+    : stuck('Warning', 'VolumeMismatch', `Cannot bind to requested volume "${name}": ${why}`)
+}
+
+/** Only a strict cluster's scheduler chooses volumes, so only there does a claim wait for its first consumer. */
+function planUnnamed({ claim, volumes, classes, strict }: ObservedClaim): Plan {
+  const isDelayed = strict && waitsForConsumer(claim, classes)
+  const free = bestVolume(claim, isDelayed ? volumes.filter((volume) => isPromisedTo(volume, claim)) : volumes)
+  if (free !== undefined) return only(reserve(free, claim))
+  if (isDelayed && annotationOf(claim, SELECTED_NODE) === undefined)
+    return stuck('Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding')
+  if (classNameOf(claim) === '')
+    return (
+      withDefaultClass(claim, classes) ??
+      stuck('Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
+    )
+  const problem = provisioningProblem(claim, classes)
+  return problem === undefined ? provision(claim) : stuck('Warning', 'ProvisioningFailed', problem)
+}
+
+function planLoosely({ claim, volumes }: ObservedClaim): Plan {
+  const free = volumes.find((volume) => fits(volume, claim))
+  if (free !== undefined) return only(reserve(free, claim))
+  if (!claim.spec.volumeName && claim.spec.storageClassName !== '') return provision(claim)
+  return stuck(
+    'Normal',
+    'FailedBinding',
+    'the claim asks for an existing PersistentVolume, and none that matches is free',
+  )
+}
+
+const provision = (claim: PersistentVolumeClaim): Plan =>
+  only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim) })
 
 export const isExpanding = ({ spec, status }: PersistentVolumeClaim): boolean =>
   status?.phase === 'Bound' && sizeOf(spec.resources?.requests) > sizeOf(status.capacity)
@@ -78,13 +140,12 @@ function follow(claim: PersistentVolumeClaim, volume: PersistentVolume, classes:
 }
 
 /** A claim without a class first gets the default one. Of several defaults, the newest counts. */
-function provision(claim: PersistentVolumeClaim, classes: readonly KubeObject[]): Plan {
+function withDefaultClass(claim: PersistentVolumeClaim, classes: readonly KubeObject[]): Plan | undefined {
   const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? ''
   const [newest] = classes
     .filter((one) => isSet(one, DEFAULT_CLASS_ANNOTATION))
     .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)))
-  if (newest === undefined || claim.spec?.storageClassName !== undefined)
-    return only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim) })
+  if (newest === undefined || claim.spec?.storageClassName !== undefined) return undefined
   const spec = { ...claim.spec, storageClassName: newest.metadata.name }
   return only({ kind: 'Patch', type: VOLUME_CLAIMS, object: claim, spec })
 }

@@ -11,7 +11,7 @@ import {
 } from '../../api/builtin/apps.ts'
 import { CRON_JOBS, JOBS } from '../../api/builtin/batch.ts'
 import { LEASES } from '../../api/builtin/coordination.ts'
-import { ENDPOINTS, SERVICES } from '../../api/builtin/core.ts'
+import { ENDPOINTS, NAMESPACES, SERVICE_ACCOUNTS, SERVICES } from '../../api/builtin/core.ts'
 import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
@@ -66,6 +66,8 @@ export function createCaches({ client, clock, log }: CachesOptions) {
     budgets: cache(DISRUPTION_BUDGETS),
     autoscalers: cache(AUTOSCALERS),
     services: cache(SERVICES),
+    serviceAccounts: cache(SERVICE_ACCOUNTS),
+    namespaces: cache(NAMESPACES),
     slices: cache(ENDPOINT_SLICES),
     endpoints: cache(ENDPOINTS),
     storageClasses: cache(STORAGE_CLASSES),

@@ -1,6 +1,6 @@
 /** The specification of a member for a launcher to start. */
 import type { TokenRecord } from '../../../control-plane/index.ts'
-import type { Isolation, Storage } from '../records/member-record.ts'
+import type { Isolation, SimulationSettings, Storage } from '../records/member-record.ts'
 
 export interface LaunchSpec {
   /** Name of its folder; letters, digits, `-` and `.`. */
@@ -21,6 +21,7 @@ export interface LaunchSpec {
   readonly tokens?: readonly TokenRecord[]
   /** See `MemberRecord`. */
   readonly simulatedNodes?: number
+  readonly simulation?: SimulationSettings
   /** See `MemberRecord`. */
   readonly strictWebhooks?: true
   /** See `MemberRecord`. */

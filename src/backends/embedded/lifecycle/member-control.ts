@@ -161,6 +161,7 @@ async function createMember(
     host: spec.host ?? '127.0.0.1',
     port: spec.port ?? 0,
     tokens: spec.tokens ?? [],
+    simulation: spec.simulation,
     strictWebhooks: spec.strictWebhooks,
     strictOwners: spec.strictOwners,
     awaitsAddons: spec.awaitsAddons,

@@ -6,11 +6,15 @@ export const MAX_PODS = 1000
 const CAPACITY = { cpu: '256', memory: '1Ti', 'ephemeral-storage': '10Ti', pods: String(MAX_PODS) }
 
 /** Each node has a zone of its own, so that a spread over zones can be satisfied. */
-export function memberNodes(count: number, version: string | undefined): NodeSpec[] {
+export function memberNodes(
+  count: number,
+  version: string | undefined,
+  resources: NodeSpec['capacity'] = {},
+): NodeSpec[] {
   return Array.from({ length: count }, (_, at) => ({
     name: `simulated-${at + 1}`,
     zone: `zone-${at + 1}`,
-    capacity: CAPACITY,
+    capacity: { ...CAPACITY, ...resources },
     ...(version === undefined ? {} : { kubeletVersion: version }),
   }))
 }

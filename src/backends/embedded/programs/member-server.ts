@@ -5,10 +5,12 @@
 
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { NO_FINDINGS, type SimulationReport } from '../../../api/simulation-report.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
 import { renderKubeconfig, startControlPlane } from '../../../control-plane/index.ts'
 import { initialObjects } from '../../../simulation/initial-objects.ts'
+import { versionNotice } from '../git-version.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
   type MemberRecord,
@@ -20,7 +22,7 @@ import {
 } from '../records/member-record.ts'
 import { memberNodes } from './member-nodes.ts'
 import { describeStartFailure } from './start-failure.ts'
-import { type ObjectsState, runWorkloadsOnDemand } from './workloads-on-demand.ts'
+import { type ObjectsState, type RunningWorkloads, runWorkloadsOnDemand } from './workloads-on-demand.ts'
 
 export interface MemberServer {
   readonly port: number
@@ -71,19 +73,25 @@ function describeDamaged({ resource, key, reason, keptIn }: DamagedObject): stri
 
 async function startWithWorkloads(record: MemberRecord, options: MemberServerOptions) {
   let isClosed = false
+  let workloads: RunningWorkloads | undefined
   const onReplace = async (replace: () => Promise<void>) => {
     await workloads?.stop()
     await replace()
     if (!isClosed) workloads = startWorkloads(options, record, controlPlane, 'atRest')
   }
+  const simulationReport = (): SimulationReport => ({
+    ...(workloads?.findings() ?? NO_FINDINGS),
+    strict: record.simulation?.strict === true,
+    notice: record.version && versionNotice(record.version),
+  })
   // The host runs as a member too, and its objects must not be replaced.
   const isHost = record.simulatedNodes === undefined
   const controlPlane = await startControlPlane({
     ...controlPlaneOptions(record, options),
-    ...(!isHost && { onReplace }),
+    ...(!isHost && { onReplace, simulationReport }),
   })
   const isNew = record.awaitsAddons && !record.everReady
-  let workloads = startWorkloads(options, record, controlPlane, isNew ? 'beingFilled' : 'inUse')
+  workloads = startWorkloads(options, record, controlPlane, isNew ? 'beingFilled' : 'inUse')
   const close = async () => {
     isClosed = true
     await workloads?.stop()
@@ -95,7 +103,7 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
 
 function startWorkloads(
   { folder, onError }: MemberServerOptions,
-  { simulatedNodes, version }: MemberRecord,
+  { simulatedNodes, simulation, version }: MemberRecord,
   controlPlane: ControlPlane,
   objects: ObjectsState,
 ) {
@@ -111,7 +119,7 @@ function startWorkloads(
     })
   const authority = () => ({ caCert: pki('caCert'), caKey: pki('caKey') })
   const { hasInitialObjects } = controlPlane
-  const options = { kubeconfig, authority, simulatedNodes, hasInitialObjects, version, onError }
+  const options = { kubeconfig, authority, simulatedNodes, simulation, hasInitialObjects, version, onError }
   return runWorkloadsOnDemand(controlPlane, options, objects)
 }
 
@@ -124,7 +132,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
   // The member may be in use, so starting with an empty store would silently lose its data.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
   const loadsCopy = record.copyOf !== undefined && !record.everReady
-  const nodes = memberNodes(record.simulatedNodes ?? 0, record.version)
+  const nodes = memberNodes(record.simulatedNodes ?? 0, record.version, record.simulation?.nodeResources)
   return omitUndefined({
     host: record.host,
     port: record.port,
@@ -136,7 +144,10 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
     tokens: record.tokens,
     initialObjects: nodes.length === 0 ? undefined : () => initialObjects(nodes, Date.now()),
     copy: loadsCopy ? readFileSync(join(options.folder, memberFile.copy)) : undefined,
-    admissionPlugins: { OwnerReferencesPermissionEnforcement: record.strictOwners === true },
+    admissionPlugins: {
+      OwnerReferencesPermissionEnforcement: record.strictOwners === true,
+      ...(record.simulation?.strict && { ServiceAccount: true }),
+    },
     webhooks: {
       // A member outlives its operator, and must not keep an address that the next one no longer allows.
       get allow() {

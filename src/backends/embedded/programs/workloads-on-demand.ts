@@ -1,6 +1,7 @@
 /** Loads `workloads.ts` when a member first has work for it, so that an idle member pays nothing for it. */
 import { extname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { type Findings, NO_FINDINGS } from '../../../api/simulation-report.ts'
 import type { ControlPlane } from '../../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../../kube/clock.ts'
 import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
@@ -38,11 +39,20 @@ const FILLING_MS = 5_000
  */
 export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
 
+export interface RunningWorkloads {
+  findings(): Findings
+  stop(): Promise<void>
+}
+
 export function runWorkloadsOnDemand(
   controlPlane: ControlPlane,
   options: WorkloadsOptions,
   objects: ObjectsState = 'inUse',
-): { stop(): Promise<void> } {
+): RunningWorkloads {
+  let findings = (): Findings => NO_FINDINGS
+  const onStarted = (read: () => Findings): void => {
+    findings = read
+  }
   const stopping = new AbortController()
   let running: Promise<void> | undefined
   const triggers =
@@ -57,9 +67,10 @@ export function runWorkloadsOnDemand(
   const filledAt = systemClock.monotonic() + FILLING_MS
   controlPlane.onFirstObject(triggers, () => {
     const due = objects === 'beingFilled' ? pauseInWrites(controlPlane, systemClock, filledAt) : rested
-    running = due.then(() => keepRunning(options, stopping.signal))
+    running = due.then(() => keepRunning({ ...options, onStarted }, stopping.signal))
   })
   return {
+    findings: () => findings(),
     async stop() {
       stopping.abort()
       await running

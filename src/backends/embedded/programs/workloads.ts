@@ -7,10 +7,12 @@ import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../
 import { CRON_JOBS, JOBS } from '../../../api/builtin/batch.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
 import type { ResourceType } from '../../../api/resource.ts'
+import type { Findings } from '../../../api/simulation-report.ts'
 import { createInformer } from '../../../kube/cache/informer.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
+import { isKubeError } from '../../../kube/errors.ts'
 import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
 import {
@@ -20,6 +22,7 @@ import {
   WORLD_CONTROLLERS,
 } from '../../../simulation/world.ts'
 import { type Authority, runSigner } from '../../../workload-controllers/signer.ts'
+import type { SimulationSettings } from '../records/member-record.ts'
 import { MAX_PODS, memberNodes } from './member-nodes.ts'
 
 export interface WorkloadsOptions {
@@ -28,6 +31,9 @@ export interface WorkloadsOptions {
   /** The member's CA, for CertificateSigningRequests. */
   readonly authority: () => Authority
   readonly simulatedNodes: number
+  readonly simulation?: SimulationSettings | undefined
+  /** Hands over the function that reads the simulation's findings. */
+  readonly onStarted?: (findings: () => Findings) => void
   /** False for a member of an earlier release, which gets its nodes with its first workload. */
   readonly hasInitialObjects: boolean
   readonly version: string | undefined
@@ -60,8 +66,11 @@ interface Run {
 /** Resolves after the signal has aborted and everything has stopped. */
 export async function runWorkloads(options: WorkloadsOptions, signal: AbortSignal): Promise<void> {
   const client = createKubeClient({ kubeconfig: options.kubeconfig(), userAgent: COMPONENT })
-  const report = (fields: object, message: string) =>
-    options.onError('err' in fields ? fields.err : JSON.stringify(fields), message)
+  const report = (fields: object, message: string) => {
+    const error = 'err' in fields ? fields.err : JSON.stringify(fields)
+    // A refused write is a mistake in the holder's objects, which get an Event for it.
+    if (!isKubeError(error, 'Invalid', 'Forbidden', 'BadRequest')) options.onError(error, message)
+  }
   const log: Log = { ...silentLog, warn: report, error: report, child: () => log }
   const run = { client, log, signal }
   try {
@@ -73,7 +82,7 @@ export async function runWorkloads(options: WorkloadsOptions, signal: AbortSigna
 
 async function simulate(
   run: Run,
-  { simulatedNodes, version, hasInitialObjects, authority }: WorkloadsOptions,
+  { simulatedNodes, simulation = {}, onStarted, version, hasInitialObjects, authority }: WorkloadsOptions,
 ): Promise<void> {
   const world = await startSimulatedWorld({
     ...run,
@@ -82,8 +91,10 @@ async function simulate(
     controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS, ...(hasInitialObjects ? NEW_CLUSTER_CONTROLLERS : [])],
     timings: { nodeReadyDelayMs: 0 },
     nodesFirst: true,
+    checks: { strict: simulation.strict === true, assumePresent: simulation.assumePresent ?? [] },
     maxPods: MAX_PODS,
   })
+  onStarted?.(world.findings)
   try {
     if (hasInitialObjects) await runSigner(run, authority)
     if (!run.signal.aborted) await once(run.signal, 'abort')

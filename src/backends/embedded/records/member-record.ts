@@ -28,6 +28,13 @@ export interface Launch {
   readonly process?: ProcessIdentity
 }
 
+/** The fields of `spec.backend.embedded` with these names, unless they have their default. */
+export interface SimulationSettings {
+  readonly strict?: true
+  readonly assumePresent?: readonly string[]
+  readonly nodeResources?: Readonly<Record<string, string>>
+}
+
 export interface MemberRecord {
   readonly schema: 1
   readonly name: string
@@ -42,6 +49,7 @@ export interface MemberRecord {
   readonly tokens: readonly TokenRecord[]
   /** Nodes that simulate its workloads. 0: a workload only gets an Event. Absent: workloads are left alone, as on the host. */
   readonly simulatedNodes?: number
+  readonly simulation?: SimulationSettings
   /** A webhook behind a Service fails instead of being passed over. */
   readonly strictWebhooks?: true
   /** The admission plugin OwnerReferencesPermissionEnforcement is on. */

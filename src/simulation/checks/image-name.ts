@@ -1,0 +1,37 @@
+/** The grammar of image references: `[registry[:port]/]path[:tag][@digest]`. */
+
+const LABEL = '[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?'
+const REGISTRY = new RegExp(`^(?:${LABEL}(?:\\.${LABEL})*|\\[[a-fA-F0-9:]+\\])(?::\\d+)?$`)
+const PATH_PART = /^[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*$/
+const REST = /^(?<path>[^:@]+)(?::\w[\w.-]{0,127})?(?:@(?<algorithm>[A-Za-z][\w+.-]*):(?<sum>[a-fA-F0-9]{32,}))?$/
+const SUM_LENGTHS: Readonly<Record<string, number>> = { sha256: 64, sha384: 96, sha512: 128 }
+const LONGEST_PATH = 255
+const INVALID = 'invalid reference format'
+
+/** Returns why the kubelet cannot parse the name, if it cannot. */
+export function imageNameProblem(image: string): string | undefined {
+  if (/^[a-f0-9]{64}$/.test(image))
+    return `invalid repository name (${image}), cannot specify 64-byte hexadecimal strings`
+  const { registry, rest } = split(image)
+  const [repository = ''] = rest.split(':')
+  if (repository !== repository.toLowerCase()) return `${INVALID}: repository name (${repository}) must be lowercase`
+  const { path = '', algorithm, sum = '' } = REST.exec(rest)?.groups ?? {}
+  // What is no host name may still be the first part of a path.
+  const isValid = REGISTRY.test(registry) || PATH_PART.test(registry)
+  if (!isValid || !path.split('/').every((part) => PATH_PART.test(part))) return INVALID
+  if (path.length > LONGEST_PATH) return `repository name must not be more than ${LONGEST_PATH} characters`
+  return algorithm === undefined ? undefined : digestProblem(algorithm, sum)
+}
+
+function split(image: string): { registry: string; rest: string } {
+  const [first = '', ...others] = image.split('/')
+  if (others.length === 0) return { registry: 'docker.io', rest: `library/${image}` }
+  const isRegistry = first === 'localhost' || /[.:A-Z]/.test(first)
+  return isRegistry ? { registry: first, rest: others.join('/') } : { registry: 'docker.io', rest: image }
+}
+
+function digestProblem(algorithm: string, sum: string): string | undefined {
+  if (!Object.hasOwn(SUM_LENGTHS, algorithm)) return 'unsupported digest algorithm'
+  if (sum.length !== SUM_LENGTHS[algorithm]) return 'invalid checksum digest length'
+  return sum === sum.toLowerCase() ? undefined : 'invalid checksum digest format'
+}

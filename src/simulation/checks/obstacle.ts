@@ -1,0 +1,57 @@
+/** What keeps a pod from becoming Ready on Kubernetes. The reasons and messages are those that its components report. */
+import type { Container, Pod } from '../../api/builtin/pod.ts'
+import { ASSUMED_PRESENT, WOULD_NOT_START } from '../../api/simulation-report.ts'
+import type { Note } from '../../workload-controllers/engine/plan.ts'
+
+export interface CheckOptions {
+  /** If true, pods and claims wait at an obstacle. Otherwise they pass it with a warning. */
+  readonly strict: boolean
+  /** Patterns such as `secret/*-tls`. */
+  readonly assumePresent: readonly string[]
+}
+
+/** Without `checks`, pods start whatever they name. */
+export interface Checked {
+  readonly checks?: CheckOptions | undefined
+}
+
+export type SourceKind = 'Secret' | 'ConfigMap'
+
+export interface Missing {
+  readonly kind: SourceKind
+  readonly name: string
+  /** `content`: the object exists and has no keys at all. */
+  readonly lacks: 'object' | 'content' | 'key'
+}
+
+export interface Obstacle {
+  /**
+   * - `rejects`: the kubelet fails the pod.
+   * - `holds`: the container waits, or without a container all of them.
+   * - `unready`: the containers run, and the pod is never Ready.
+   */
+  readonly effect: 'rejects' | 'holds' | 'unready'
+  /** The reason of the Event. */
+  readonly reason: string
+  readonly message: string
+  readonly container?: string
+  /** The reason in the container's state, if that shows the obstacle. */
+  readonly waiting?: string
+  readonly missing?: Missing | undefined
+  /** Why the missing object would be there on a real cluster. The pod then starts. */
+  readonly excuse?: string | undefined
+}
+
+export const containersOf = ({ spec }: Pod): Container[] => [...(spec.initContainers ?? []), ...spec.containers]
+
+export const wouldNotStart = ({ reason, message }: Pick<Note, 'reason' | 'message'>): Note => ({
+  type: 'Warning',
+  reason: WOULD_NOT_START,
+  message: `${reason}: ${message}`,
+})
+
+/** The Event of a pod that starts in spite of the obstacle. */
+export function passingNote({ excuse, waiting, reason, message }: Obstacle): Note {
+  if (excuse === undefined) return wouldNotStart({ reason: waiting ?? reason, message })
+  return { type: 'Warning', reason: ASSUMED_PRESENT, message: `${message}; the pod starts because ${excuse}` }
+}

@@ -1,0 +1,147 @@
+/** What the comparison with real kubelets cannot judge: objects that programs would write, and the default mode. */
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { NAMESPACES, SECRETS, SERVICE_ACCOUNTS } from '../../../src/api/builtin/core.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../src/api/builtin/extensions.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { ROLE_BINDINGS, ROLES } from '../../../src/api/builtin/rbac.ts'
+import { VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
+import { kindsOf, type ResourceType } from '../../../src/api/resource.ts'
+import { renderKubeconfig } from '../../../src/control-plane/index.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
+import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../src/simulation/world.ts'
+import { startOurs } from '../../conformance/servers.ts'
+import { FAST, isPodReady } from '../../support/harness/simulation/sim.ts'
+import { until } from '../../support/run.ts'
+
+const namespace = 'shop'
+const WIDGETS = kindsOf('example.com')('Widget', 'widgets')
+
+async function startCluster(strict: boolean, assumePresent: string[] = []) {
+  const server = await startOurs({ furnishNamespaces: true, admissionPlugins: { ServiceAccount: strict } })
+  const { url, ca, token } = server.endpoint
+  const client = createKubeClient({ kubeconfig: renderKubeconfig({ name: 'test', server: url, caCert: ca, token }) })
+  const controllers = [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS]
+  const world = await startSimulatedWorld({
+    client,
+    nodes: 1,
+    timings: FAST,
+    controllers,
+    checks: { strict, assumePresent },
+  })
+  onTestFinished(async () => {
+    await world.stop()
+    client.close()
+    await server.stop()
+  })
+  await client.create(NAMESPACES, { metadata: { name: namespace } })
+  const create = (type: ResourceType, name: string, fields: object = {}, metadata: object = {}) =>
+    client.create(type, { metadata: { name, ...(type.namespaced && { namespace }), ...metadata }, ...fields })
+  const get = (name: string) => client.get(PODS, { namespace, name })
+  await until('the default account', () => client.get(SERVICE_ACCOUNTS, { namespace, name: 'default' }))
+  await create(SERVICE_ACCOUNTS, 'writer')
+  await create(ROLES, 'writer', { rules: [{ apiGroups: [''], resources: ['secrets'], verbs: ['create', 'update'] }] })
+  await create(ROLE_BINDINGS, 'writer', {
+    roleRef: { kind: 'Role', name: 'writer' },
+    subjects: [{ kind: 'ServiceAccount', name: 'writer', namespace }],
+  })
+  return {
+    client,
+    world,
+    create,
+    /** Resolves when the pod has run, or is held. */
+    async start(name: string, spec: object, metadata: object = {}): Promise<string> {
+      await create(PODS, name, { spec }, metadata)
+      return await until(`a verdict on ${name}`, async () => {
+        const pod = await get(name)
+        if (isPodReady(pod) || pod.status?.phase === 'Succeeded') return 'started'
+        return pod.status?.containerStatuses?.[0]?.state?.waiting?.message
+      })
+    },
+    passed: () => world.findings().passed.map(({ subject, reason, message }) => `${subject}: ${reason}: ${message}`),
+  }
+}
+
+const main = { name: 'main', image: 'app' }
+const reading = (name: string) => ({
+  containers: [{ ...main, env: [{ name: 'A', valueFrom: { secretKeyRef: { name, key: 'a' } } }] }],
+})
+const writing = { serviceAccountName: 'writer', containers: [main] }
+const of = (release: string) => ({ labels: { 'app.kubernetes.io/instance': release } })
+
+describe('in strict mode', { timeout: 120_000 }, () => {
+  test("a hook's right counts for its own release, also after the hook and its role are gone", async () => {
+    const { client, create, start, passed } = await startCluster(true)
+    await start('hook', { ...writing, restartPolicy: 'Never' }, of('shop'))
+    await client.delete(PODS, { namespace, name: 'hook' })
+    await client.delete(ROLE_BINDINGS, { namespace, name: 'writer' })
+    await create(SECRETS, 'rendered', { data: { b: '' } })
+    await create(SECRETS, 'empty')
+    expect(await start('web', reading('tls'), of('shop'))).toBe('started')
+    expect(await start('filled', reading('empty'), of('shop'))).toBe('started')
+    expect(await start('foreign', reading('tls'), of('blog'))).toBe('secret "tls" not found')
+    expect(await start('misspelt', reading('rendered'), of('shop'))).toBe("couldn't find key a in Secret shop/rendered")
+    expect(passed()).toEqual([
+      'Pod shop/web: AssumedPresent: secret "tls" not found; the pod starts because Pod shop/hook of the same release could have written secret/tls',
+      expect.stringContaining('secret/empty'),
+    ])
+  })
+
+  test("neither a pod's own right counts, nor a sibling without the right", async () => {
+    const { start } = await startCluster(true)
+    await start('sibling', { containers: [main] }, of('shop'))
+    expect(await start('web', { ...writing, ...reading('tls') }, of('shop'))).toBe('secret "tls" not found')
+  })
+
+  test("an operator's right counts once a custom object names the Secret", async () => {
+    const { create, start, passed } = await startCluster(true)
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+    const names = { kind: 'Widget', plural: 'widgets' }
+    const versions = [{ name: 'v1', served: true, storage: true, schema }]
+    await create(CUSTOM_RESOURCE_DEFINITIONS, 'widgets.example.com', {
+      spec: { group: 'example.com', scope: 'Namespaced', names, versions },
+    })
+    await start('operator', writing, of('widgets'))
+    expect(await start('web', reading('tls'), of('shop'))).toBe('secret "tls" not found')
+    await until('the kind is served', () => create(WIDGETS, 'blue', { spec: { secretName: 'tls' } }))
+    await until('the pod starts', () => passed().length > 0)
+    expect(passed()).toEqual([
+      expect.stringContaining('Widget shop/blue names secret/tls, and Pod shop/operator could'),
+    ])
+  })
+
+  test('a pool or a pod can declare an object', async () => {
+    const { start } = await startCluster(true, ['secret/*-tls'])
+    const annotations = { [POD_ANNOTATIONS.assumePresent]: 'configmap/a, secret/key' }
+    expect(await start('a', reading('web-tls'))).toBe('started')
+    expect(await start('b', reading('key'), { annotations })).toBe('started')
+    expect(await start('c', reading('a'), { annotations })).toBe('secret "a" not found')
+  })
+
+  test('a workload is reported while its account is missing, and no longer', async () => {
+    const { create, world } = await startCluster(true)
+    const template = { metadata: of('shop'), spec: { serviceAccountName: 'late', containers: [main] } }
+    await create(DEPLOYMENTS, 'web', { spec: { selector: { matchLabels: of('shop').labels }, template } })
+    await until('it is reported', () => world.findings().waiting.length > 0)
+    expect(world.findings().waiting).toEqual([
+      { subject: 'Deployment shop/web', reason: 'FailedCreate', message: expect.stringContaining('"late" not found') },
+    ])
+    await create(SERVICE_ACCOUNTS, 'late')
+    await until('it is mended', () => world.findings().waiting.length === 0)
+  })
+})
+
+test('by default, pods start and claims are bound, each with a warning', { timeout: 120_000 }, async () => {
+  const { create, start, passed } = await startCluster(false)
+  const resources = { requests: { storage: '1Gi' } }
+  await create(VOLUME_CLAIMS, 'data', { spec: { storageClassName: 'fast', accessModes: ['ReadWriteOnce'], resources } })
+  expect(await start('correct', { containers: [main] })).toBe('started')
+  expect(await start('web', { ...reading('tls'), serviceAccountName: 'absent' })).toBe('started')
+  await until('all are reported', () => passed().length >= 3)
+  expect(passed().sort()).toEqual([
+    'PersistentVolumeClaim shop/data: WouldNotStart: ProvisioningFailed: storageclass.storage.k8s.io "fast" not found',
+    'Pod shop/web: WouldNotStart: CreateContainerConfigError: secret "tls" not found',
+    'Pod shop/web: WouldNotStart: FailedCreate: error looking up service account shop/absent: serviceaccount "absent" not found',
+  ])
+})
