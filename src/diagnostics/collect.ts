@@ -55,6 +55,8 @@ export interface Collected {
   readonly omitted: readonly string[]
   /** The kinds that the cluster serves and no bundle holds. */
   readonly skipped: readonly string[]
+  /** The collected custom kinds that have the subresource `status`, if there are any. */
+  readonly withStatus?: readonly string[]
 }
 
 /** One kind takes at most half of the space that is left, so that it cannot crowd out the other kinds and the logs. */
@@ -63,7 +65,7 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2)
   const resources: Record<string, object[]> = { events: await listEvents(bundle, half()) }
   for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half())
-  const { custom, skipped } = await discover(bundle, Object.keys(resources))
+  const { custom, skipped, statuses } = await discover(bundle, Object.keys(resources))
   // All custom kinds share one half.
   const maxBytes = half()
   for (const [name, path] of custom) {
@@ -72,7 +74,10 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   }
   const pods = resources['pods'] as KubeObject[]
   const logs = options.logLines === undefined ? [] : await collectLogs(bundle, pods, options.logLines)
-  return { resources, logs, omitted: bundle.omitted, skipped }
+  const withStatus = [...custom]
+    .filter(([name, path]) => name in resources && statuses.has(`${path}/status`))
+    .map(([name]) => name)
+  return { resources, logs, omitted: bundle.omitted, skipped, ...(withStatus.length > 0 && { withStatus }) }
 }
 
 /** Warnings come first, so that normal Events do not crowd them out. */
@@ -101,11 +106,17 @@ async function discover(bundle: Bundle, collected: readonly string[]) {
     else if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path)
     else if (!collected.includes(plural)) skipped.add(name)
   }
+  const statuses = new Set<string>()
+  const addAll = (group: string, path: string, served: Discovery): void => {
+    for (const name of listable(served)) add(group, name, `${path}/${name}`)
+    const known = (served.resources ?? []).filter(({ name }) => custom.has(`${name}.${group}`.replace('/status.', '.')))
+    for (const { name } of known) statuses.add(`${path}/${name}`)
+  }
   for (const [group, path] of [['', '/api/v1'] as const, ...versions]) {
     if (group.endsWith('metrics.k8s.io')) skipped.add(`*.${group}`)
-    else for (const name of listable(await read(path))) add(group, name, `${path}/${name}`)
+    else addAll(group, path, await read(path))
   }
-  return { custom, skipped: [...skipped] }
+  return { custom, skipped: [...skipped], statuses }
 }
 
 /** A resource's name is a DNS label, and a subresource has a slash. */
@@ -140,9 +151,21 @@ async function readLog(bundle: Bundle, source: Omit<PodLog, 'text'>, lines: numb
   return { ...source, text: redacted.subarray(-LOG_BYTES).toString() }
 }
 
+type Named = readonly { name: string; state?: { waiting?: object }; lastState?: { terminated?: object } }[]
+interface PodFields {
+  readonly spec?: { containers?: Named; initContainers?: Named }
+  readonly status?: { containerStatuses?: Named; initContainerStatuses?: Named }
+}
+
 function containersOf({ metadata, ...rest }: KubeObject): Omit<PodLog, 'text'>[] {
-  const { spec } = rest as { spec?: { containers?: { name: string }[]; initContainers?: { name: string }[] } }
+  const { spec, status } = rest as PodFields
   const { namespace = '', name: pod } = metadata
   const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
-  return all.map(({ name: container }) => ({ namespace, pod, container }))
+  // A container that has never started has no log, and the request for it fails.
+  const unstarted = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+    .filter(({ state, lastState }) => state?.waiting !== undefined && lastState?.terminated === undefined)
+    .map(({ name }) => name)
+  return all
+    .filter(({ name }) => !unstarted.includes(name))
+    .map(({ name: container }) => ({ namespace, pod, container }))
 }

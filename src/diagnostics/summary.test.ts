@@ -31,3 +31,36 @@ test('it stays short, and ends with the newest warning', () => {
     ...[2, 3, 4, 5, 9].map((n) => `warning: ${n}`),
   ])
 })
+
+test('each object appears once, with its own cause', () => {
+  const named = (name: string) => ({ namespace: 'shop', name, uid: name })
+  const event = (type: string, kind: string, name: string, message: string) => ({
+    type,
+    reason: 'Why',
+    message,
+    involvedObject: { kind, ...named(name) },
+  })
+  const crashing = {
+    name: 'c',
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: { exitCode: 3 } },
+  }
+  const resources = {
+    events: [
+      ...['a', 'b', 'c'].map((pod) => event('Warning', 'ReplicaSet', 'web', `pod ${pod} is forbidden`)),
+      event('Warning', 'Pod', 'db', 'Back-off'),
+      event('Normal', 'PersistentVolumeClaim', 'data', 'no class'),
+    ],
+    pods: [{ metadata: named('db'), status: { containerStatuses: [crashing] } }],
+    persistentvolumeclaims: [{ metadata: named('data'), status: { phase: 'Pending' } }],
+    'widgets.io': [{ metadata: named('blue') }],
+    'settings.io': [{ metadata: named('plain') }],
+  }
+  const logs = [{ namespace: 'shop', pod: 'db', container: 'c', text: 'starting\nno password\n' }]
+  expect(summarize({ resources, logs, withStatus: ['widgets.io'] })).toEqual([
+    'not ready: widgets.io shop/blue: it has no status; is its controller running?',
+    'not ready: persistentvolumeclaims shop/data: Pending: Why: no class',
+    'not ready: pods shop/db: container c: CrashLoopBackOff: exit code 3: its log ends with: no password',
+    'warning: ReplicaSet shop/web: Why: pod c is forbidden',
+  ])
+})

@@ -18,20 +18,51 @@ const texts = (separator: string, ...parts: unknown[]): string =>
 const nameOf = ({ namespace, name }: Fields): string => texts('/', namespace, name)
 
 /** Empty if nothing is known to be wrong. */
-export function summarize({ resources }: Pick<Collected, 'resources'>): string[] {
+export function summarize({
+  resources,
+  logs = [],
+  withStatus = [],
+}: Pick<Collected, 'resources'> & Partial<Collected>): string[] {
+  const events = lastEvents(each(resources['events']))
   // Custom resources come last in a bundle and first here, because pods are mostly their consequence.
   const troubled = Object.entries(resources)
     .reverse()
     .flatMap(([kind, objects]) =>
       each(objects).flatMap((object) => {
-        const why = troubleOf(kind, object)
-        return why ? `not ready: ${kind} ${nameOf(fields(object['metadata']))}: ${why}` : []
+        const isUntouched = withStatus.includes(kind) && Object.keys(fields(object['status'])).length === 0
+        const why =
+          troubleOf(kind, object) ?? (isUntouched ? 'it has no status; is its controller running?' : undefined)
+        return why ? { kind, metadata: fields(object['metadata']), why } : []
       }),
     )
+  const shown = troubled.slice(0, MOST_OBJECTS)
+  const lines = shown.map(({ kind, metadata, why }) => {
+    const event = events.find((one) => isAbout(one, metadata))
+    const cause =
+      event === undefined || why.includes(String(event['message']).replace(/^Error: /, ''))
+        ? []
+        : [event['reason'], event['message']]
+    return texts(': ', 'not ready', `${kind} ${nameOf(metadata)}`, why, ...(lastWords(why, metadata, logs) ?? cause))
+  })
   const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : []
-  return [...troubled.slice(0, MOST_OBJECTS), ...more, ...lastWarnings(each(resources['events']))].map((line) =>
+  const others = events.filter(
+    (event) => event['type'] === 'Warning' && !shown.some(({ metadata }) => isAbout(event, metadata)),
+  )
+  return [...lines, ...more, ...others.slice(-MOST_WARNINGS).map(describeWarning)].map((line) =>
     line.replace(/\s+/g, ' ').slice(0, LONGEST_LINE),
   )
+}
+
+const isAbout = (event: Fields, { uid }: Fields): boolean =>
+  uid !== undefined && fields(event['involvedObject'])['uid'] === uid
+
+/** Returns the last line in the log of the container that `why` says has exited. */
+function lastWords(why: string, { namespace, name }: Fields, logs: Collected['logs']): string[] | undefined {
+  const log = logs.find(
+    (one) => one.namespace === namespace && one.pod === name && why.startsWith(`container ${one.container}:`),
+  )
+  const line = why.includes('exit code') ? log?.text.trim().split('\n').at(-1) : undefined
+  return line ? ['its log ends with', line] : undefined
 }
 
 function troubleOf(kind: string, { metadata, spec, status }: Fields): string | undefined {
@@ -47,9 +78,12 @@ function troubleOf(kind: string, { metadata, spec, status }: Fields): string | u
 function podTrouble(status: Fields): string | undefined {
   if (status['phase'] === 'Succeeded') return undefined
   const stopped = [...each(status['initContainerStatuses']), ...each(status['containerStatuses'])].flatMap(
-    ({ name, state }) => {
+    ({ name, state, lastState }) => {
       const { reason, message, exitCode } = fields(fields(state)['waiting'] ?? fields(state)['terminated'])
-      return reason && exitCode !== 0 ? texts(': ', `container ${name}`, reason, message) : []
+      const code = exitCode ?? fields(fields(lastState)['terminated'])['exitCode']
+      return reason && exitCode !== 0
+        ? texts(': ', `container ${name}`, reason, code ? `exit code ${code}` : message)
+        : []
     },
   )
   return stopped[0] ?? statusTrouble(status)
@@ -63,17 +97,22 @@ function statusTrouble({ conditions, state, phase = state, message }: Fields): s
   return typeof phase === 'string' && !GOOD_PHASE.test(phase) ? texts(': ', phase, message) : undefined
 }
 
-function lastWarnings(events: readonly Fields[]): string[] {
+/** Returns each object's last warning, oldest first. A claim's cause may be in a Normal Event. */
+function lastEvents(events: readonly Fields[]): Fields[] {
   const at = ({ series, lastTimestamp, eventTime, metadata }: Fields) =>
     Date.parse(
       String(fields(series)['lastObservedTime'] ?? lastTimestamp ?? eventTime ?? fields(metadata)['creationTimestamp']),
     )
-  return events
-    .filter(({ type }) => type === 'Warning')
+  const sorted = events
+    .filter(
+      ({ type, involvedObject }) => type === 'Warning' || fields(involvedObject)['kind'] === 'PersistentVolumeClaim',
+    )
     .sort((a, b) => at(a) - at(b))
-    .slice(-MOST_WARNINGS)
-    .map(({ involvedObject, reason, message }) => {
-      const about = fields(involvedObject)
-      return texts(': ', 'warning', texts(' ', about['kind'], nameOf(about)), reason, message)
-    })
+  const last = new Map(sorted.map((event) => [fields(event['involvedObject'])['uid'] ?? event, event]))
+  return [...last.values()].sort((a, b) => at(a) - at(b))
+}
+
+function describeWarning({ involvedObject, reason, message }: Fields): string {
+  const about = fields(involvedObject)
+  return texts(': ', 'warning', texts(' ', about['kind'], nameOf(about)), reason, message)
 }
