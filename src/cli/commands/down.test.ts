@@ -119,3 +119,8 @@ test('on a terminal, a start asks about expired leases before it changes anythin
     /1 lease expired.*lease-1 of bob.*was asked/s,
   )
 })
+
+test('-o json prints JSON', async () => {
+  const { stdout } = await bench.kobe('down', '-o', 'json')
+  expect(JSON.parse(stdout)).toEqual({ stopped: false, message: expect.any(String) })
+})

@@ -34,10 +34,11 @@ interface DownOptions {
 export async function runDown(options: DownOptions, context: CommandContext): Promise<void> {
   const { stateDir, purge } = options
   const { output } = context
+  const say = (stopped: boolean, message: string) => output.result({ stopped, message }, () => output.line(message))
   const dir = stateDirAt(stateDir)
   if (purge) refuseForeignEntries(dir)
   if (!isKobeState(dir.path)) {
-    output.line(`Nothing is running here: ${stateDir} ${absence(stateDir)}`)
+    await say(false, `Nothing is running here: ${stateDir} ${absence(stateDir)}`)
     return
   }
   // Read before the stop, because a Kobe that runs in memory deletes its own state.
@@ -52,7 +53,7 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
-  output.line(describe(running !== undefined, left, dir, lost.length))
+  await say(running !== undefined, describe(running !== undefined, left, dir, lost.length))
   if (hasNoHost && !isKobeState(dir.path)) output.note(LEFT_ON_HOST)
 }
 
