@@ -6,6 +6,10 @@ inputs:
     description: URL of your Kobe server. Default is the variable KOBE_ENDPOINT. Without either, a Kobe is started on the runner.
   require-endpoint:
     description: With true, a missing endpoint is an error, and no Kobe is started on the runner. Default is false.
+  strict:
+    description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them. Default is false.
+  pool-file:
+    description: The file of an embedded ClusterPool for a Kobe that is started on the runner. Default is a pool with one node and no addons.
   pool:
     description: The pool to lease from. Default is the only pool that you may use.
   token:

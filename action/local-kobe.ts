@@ -26,7 +26,11 @@ async function run(what: string, args: readonly string[], signal?: AbortSignal):
 }
 
 /** Returns the address and token, and a folder that holds the command `kobe`. */
-export async function startLocalKobe(folder: string, signal: AbortSignal): Promise<ClientFile & { bin: string }> {
+export async function startLocalKobe(
+  folder: string,
+  poolFlags: readonly string[],
+  signal: AbortSignal,
+): Promise<ClientFile & { bin: string }> {
   if (process.platform === 'win32')
     throw new KobeError(
       'config',
@@ -34,7 +38,7 @@ export async function startLocalKobe(folder: string, signal: AbortSignal): Promi
     )
   await run("install Kobe's dependencies", [join(ROOT, 'scripts', 'setup.js')], signal)
   const flags = ['--detach', '--memory', '--http-port=0', '--https-port=0', `--state-dir=${stateOf(folder)}`]
-  await run('start Kobe', [KOBE, 'up', ...flags], signal)
+  await run('start Kobe', [KOBE, 'up', ...flags, ...poolFlags], signal)
   const bin = join(folder, 'bin')
   mkdirSync(bin)
   writeFileSync(join(bin, 'kobe'), `#!/bin/sh\nexec ${shellQuoted(process.execPath)} ${shellQuoted(KOBE)} "$@"\n`, {

@@ -8,6 +8,7 @@ import { omitUndefined } from '../src/base/omit-undefined.ts'
 import { leaseVariables } from '../src/cli/dotenv.ts'
 import { reportFailure, reportKeeping } from '../src/cli/failure-report.ts'
 import { createLogProgress } from '../src/cli/progress.ts'
+import { reportSimulation } from '../src/cli/simulation-report.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
 import { keepLease, releaseAfterForks } from '../src/client/end-lease.ts'
 import { KobeError } from '../src/client/errors.ts'
@@ -124,6 +125,12 @@ interface Server {
 async function chooseServer(runner: Runner, folder: string, signal: AbortSignal): Promise<Server> {
   const env = readEnvironment(processEnv())
   const endpoint = runner.input('endpoint') ?? env.endpoint
+  const poolFile = runner.input('pool-file')
+  const poolFlags = [...(isOn(runner, 'strict') ? ['--strict'] : []), ...(poolFile ? [`--pool-file=${poolFile}`] : [])]
+  if (endpoint !== undefined && poolFlags.length > 0)
+    throw new KobeError('config', `strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, {
+      fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`",
+    })
   // The Kobe that an earlier use has started is not the team's server either.
   if (!runner.input('endpoint') && endpoint !== undefined && endpoint === processEnv()['KOBE_ACTION_ENDPOINT']) {
     admitLocal(runner, undefined)
@@ -131,7 +138,7 @@ async function chooseServer(runner: Runner, folder: string, signal: AbortSignal)
   }
   if (endpoint === undefined) {
     admitLocal(runner, env.token)
-    const { endpoint, token, bin } = await startLocalKobe(folder, signal)
+    const { endpoint, token, bin } = await startLocalKobe(folder, poolFlags, signal)
     runner.mask(token)
     const variables = { KOBE_ENDPOINT: endpoint, KOBE_ACTION_ENDPOINT: endpoint, KOBE_TOKEN: token }
     return { target: { endpoint, token, source: LOCAL }, variables, path: bin }
@@ -217,6 +224,11 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const api = connect(runner, held)
   for (const line of read(folder, TROUBLE).split('\n').filter(Boolean)) runner.report('warning', line)
   const loss = read(folder, LOSS).trim() || (await findLoss(runner, api, held))
+  if (loss === undefined && held.bound !== undefined)
+    await reportSimulation(held.bound, {
+      warn: (line) => runner.report('warning', line),
+      inform: (line) => runner.report('info', line),
+    })
   const isKept = loss === undefined && (await afterFailure(runner, api, folder, held))
   rmSync(join(folder, HELD))
   if (isKept) return

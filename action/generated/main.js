@@ -1558,7 +1558,7 @@ const RESOURCES = [
 	["poddisruptionbudgets", "/apis/policy/v1/poddisruptionbudgets"],
 	["resourcequotas", "/api/v1/resourcequotas"]
 ];
-const LIMITS = {
+const LIMITS$1 = {
 	totalMs: 25e3,
 	requestMs: 5e3,
 	maxBytes: 8388608,
@@ -1572,18 +1572,21 @@ async function collect(guest, options) {
 	const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2);
 	const resources = { events: await listEvents(bundle, half()) };
 	for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half());
-	const { custom, skipped } = await discover(bundle, Object.keys(resources));
+	const { custom, skipped, statuses } = await discover(bundle, Object.keys(resources));
 	const maxBytes = half();
 	for (const [name, path] of custom) {
 		const items = await bundle.list(name, `${path}?`, redactCustom, maxBytes);
 		if (items.length > 0) resources[name] = items;
 	}
 	const pods = resources["pods"];
+	const logs = options.logLines === void 0 ? [] : await collectLogs(bundle, pods, options.logLines);
+	const withStatus = [...custom].filter(([name, path]) => name in resources && statuses.has(`${path}/status`)).map(([name]) => name);
 	return {
 		resources,
-		logs: options.logLines === void 0 ? [] : await collectLogs(bundle, pods, options.logLines),
+		logs,
 		omitted: bundle.omitted,
-		skipped
+		skipped,
+		...withStatus.length > 0 && { withStatus }
 	};
 }
 async function listEvents(bundle, maxBytes) {
@@ -1601,11 +1604,18 @@ async function discover(bundle, collected) {
 		else if (!isBuiltinGroup(group)) custom.set(name, custom.get(name) ?? path);
 		else if (!collected.includes(plural)) skipped.add(name);
 	};
+	const statuses = new Set();
+	const addAll = (group, path, served) => {
+		for (const name of listable(served)) add(group, name, `${path}/${name}`);
+		const known = (served.resources ?? []).filter(({ name }) => custom.has(`${name}.${group}`.replace("/status.", ".")));
+		for (const { name } of known) statuses.add(`${path}/${name}`);
+	};
 	for (const [group, path] of [["", "/api/v1"], ...versions]) if (group.endsWith("metrics.k8s.io")) skipped.add(`*.${group}`);
-	else for (const name of listable(await read(path))) add(group, name, `${path}/${name}`);
+	else addAll(group, path, await read(path));
 	return {
 		custom,
-		skipped: [...skipped]
+		skipped: [...skipped],
+		statuses
 	};
 }
 const listable = ({ resources = [] }) => resources.filter(({ name, verbs }) => /^[\w-]{1,63}$/.test(name) && verbs?.includes("list")).map(({ name }) => name);
@@ -1636,9 +1646,11 @@ async function readLog(bundle, source, lines) {
 	};
 }
 function containersOf({ metadata, ...rest }) {
-	const { spec } = rest;
+	const { spec, status } = rest;
 	const { namespace = "", name: pod } = metadata;
-	return [...spec?.initContainers ?? [], ...spec?.containers ?? []].map(({ name: container }) => ({
+	const all = [...spec?.initContainers ?? [], ...spec?.containers ?? []];
+	const unstarted = [...status?.initContainerStatuses ?? [], ...status?.containerStatuses ?? []].filter(({ state, lastState }) => state?.waiting !== void 0 && lastState?.terminated === void 0).map(({ name }) => name);
+	return all.filter(({ name }) => !unstarted.includes(name)).map(({ name: container }) => ({
 		namespace,
 		pod,
 		container
@@ -1654,17 +1666,36 @@ const fields = (value) => isRecord(value) ? value : {};
 const each = (value) => Array.isArray(value) ? value.filter(isRecord) : [];
 const texts = (separator, ...parts) => parts.filter((part) => typeof part === "string" && part !== "").join(separator);
 const nameOf = ({ namespace, name }) => texts("/", namespace, name);
-function summarize({ resources }) {
+function summarize({ resources, logs = [], withStatus = [] }) {
+	const events = lastEvents(each(resources["events"]));
 	const troubled = Object.entries(resources).reverse().flatMap(([kind, objects]) => each(objects).flatMap((object) => {
-		const why = troubleOf(kind, object);
-		return why ? `not ready: ${kind} ${nameOf(fields(object["metadata"]))}: ${why}` : [];
+		const isUntouched = withStatus.includes(kind) && Object.keys(fields(object["status"])).length === 0;
+		const why = troubleOf(kind, object) ?? (isUntouched ? "it has no status; is its controller running?" : void 0);
+		return why ? {
+			kind,
+			metadata: fields(object["metadata"]),
+			why
+		} : [];
 	}));
+	const shown = troubled.slice(0, MOST_OBJECTS);
+	const lines = shown.map(({ kind, metadata, why }) => {
+		const event = events.find((one) => isAbout(one, metadata));
+		const cause = event === void 0 || why.includes(String(event["message"]).replace(/^Error: /, "")) ? [] : [event["reason"], event["message"]];
+		return texts(": ", "not ready", `${kind} ${nameOf(metadata)}`, why, ...lastWords(why, metadata, logs) ?? cause);
+	});
 	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
+	const others = events.filter((event) => event["type"] === "Warning" && !shown.some(({ metadata }) => isAbout(event, metadata)));
 	return [
-		...troubled.slice(0, MOST_OBJECTS),
+		...lines,
 		...more,
-		...lastWarnings(each(resources["events"]))
+		...others.slice(-5).map(describeWarning)
 	].map((line) => line.replace(/\s+/g, " ").slice(0, LONGEST_LINE));
+}
+const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;
+function lastWords(why, { namespace, name }, logs) {
+	const log = logs.find((one) => one.namespace === namespace && one.pod === name && why.startsWith(`container ${one.container}:`));
+	const line = why.includes("exit code") ? log?.text.trim().split("\n").at(-1) : void 0;
+	return line ? ["its log ends with", line] : void 0;
 }
 function troubleOf(kind, { metadata, spec, status }) {
 	const { deletionTimestamp, finalizers } = fields(metadata);
@@ -1681,9 +1712,10 @@ function troubleOf(kind, { metadata, spec, status }) {
 }
 function podTrouble(status) {
 	if (status["phase"] === "Succeeded") return void 0;
-	return [...each(status["initContainerStatuses"]), ...each(status["containerStatuses"])].flatMap(({ name, state }) => {
+	return [...each(status["initContainerStatuses"]), ...each(status["containerStatuses"])].flatMap(({ name, state, lastState }) => {
 		const { reason, message, exitCode } = fields(fields(state)["waiting"] ?? fields(state)["terminated"]);
-		return reason && exitCode !== 0 ? texts(": ", `container ${name}`, reason, message) : [];
+		const code = exitCode ?? fields(fields(lastState)["terminated"])["exitCode"];
+		return reason && exitCode !== 0 ? texts(": ", `container ${name}`, reason, code ? `exit code ${code}` : message) : [];
 	})[0] ?? statusTrouble(status);
 }
 function statusTrouble({ conditions, state, phase = state, message }) {
@@ -1693,12 +1725,14 @@ function statusTrouble({ conditions, state, phase = state, message }) {
 	if (each(conditions).map(stateOf).includes("Ready=True")) return void 0;
 	return typeof phase === "string" && !GOOD_PHASE.test(phase) ? texts(": ", phase, message) : void 0;
 }
-function lastWarnings(events) {
+function lastEvents(events) {
 	const at = ({ series, lastTimestamp, eventTime, metadata }) => Date.parse(String(fields(series)["lastObservedTime"] ?? lastTimestamp ?? eventTime ?? fields(metadata)["creationTimestamp"]));
-	return events.filter(({ type }) => type === "Warning").sort((a, b) => at(a) - at(b)).slice(-5).map(({ involvedObject, reason, message }) => {
-		const about = fields(involvedObject);
-		return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
-	});
+	const sorted = events.filter(({ type, involvedObject }) => type === "Warning" || fields(involvedObject)["kind"] === "PersistentVolumeClaim").sort((a, b) => at(a) - at(b));
+	return [...new Map(sorted.map((event) => [fields(event["involvedObject"])["uid"] ?? event, event])).values()].sort((a, b) => at(a) - at(b));
+}
+function describeWarning({ involvedObject, reason, message }) {
+	const about = fields(involvedObject);
+	return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
 }
 // src/cli/unpack-diagnostics.ts
 init_error_code();
@@ -1797,14 +1831,14 @@ init_error_message();
 init_errors();
 init_transport();
 async function reportFailure(lease, dir, say, stop) {
-	const logLines = dir === void 0 ? void 0 : LIMITS.logLines;
+	const logLines = dir === void 0 ? void 0 : LIMITS$1.logLines;
 	const start = new Date();
 	const late = new AbortController();
-	const timer = setTimeout(() => late.abort(), LIMITS.totalMs);
+	const timer = setTimeout(() => late.abort(), LIMITS$1.totalMs);
 	const deadline = AbortSignal.any([late.signal, ...stop ? [stop] : []]);
 	try {
 		const collected = await collect(guestOf(lease, deadline), {
-			maxBytes: LIMITS.maxBytes,
+			maxBytes: LIMITS$1.maxBytes,
 			logLines,
 			deadline
 		});
@@ -1840,7 +1874,7 @@ const withCause = (error) => (error instanceof KobeError || error instanceof Use
 function guestOf(lease, signal) {
 	const limits = {
 		signal,
-		timeoutMs: LIMITS.requestMs,
+		timeoutMs: LIMITS$1.requestMs,
 		maxResponseBytes: 4 << 20
 	};
 	const target = targetOf(accessOf(lease));
@@ -1881,6 +1915,51 @@ function createLogProgress(stderr, now = () => performance.now()) {
 			intervalMs = FIRST_REPEAT_MS;
 		}
 	};
+}
+// src/api/simulation-report.ts
+const SIMULATION_REPORT_PATH = "/simulation";
+// src/cli/simulation-report.ts
+init_is_record();
+init_errors();
+init_transport();
+const LIMITS = {
+	timeoutMs: 5e3,
+	maxResponseBytes: 4 << 20
+};
+const MOST_LINES = 20;
+async function readReport(lease, signal) {
+	const access = accessOf(lease);
+	if (!URL.canParse(access.server)) return void 0;
+	try {
+		const request = {
+			method: "GET",
+			path: SIMULATION_REPORT_PATH,
+			signal,
+			...LIMITS
+		};
+		const { status, body } = await exchange(targetOf(access), request);
+		return status === 200 && isReport(body) ? body : void 0;
+	} catch (error) {
+		if (error instanceof KobeError) return error;
+		if (signal?.aborted) return void 0;
+		throw error;
+	}
+}
+const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
+const describe = ({ subject, reason, message }) => `${subject}: ${reason}: ${message}`;
+async function reportSimulation(lease, { warn, inform }) {
+	const report = await readReport(lease);
+	if (report === void 0) return;
+	if (report instanceof KobeError) return warn(`the cluster's warnings could not be read: ${report.message}`);
+	const { notice, passed, jobs, tests } = report;
+	if (notice !== void 0) warn(notice);
+	for (const finding of passed.slice(0, MOST_LINES)) warn(describe(finding));
+	if (passed.length > MOST_LINES) warn(`and ${passed.length - MOST_LINES} more`);
+	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; in strict mode (--strict) it does not start here either");
+	if (jobs + tests > 0) inform(describeCounts(report));
+}
+function describeCounts({ jobs, tests }) {
+	return `${[...jobs > 0 ? [plural(jobs, "Job")] : [], ...tests > 0 ? [plural(tests, "Helm test")] : []].join(" and ")} ${jobs + tests === 1 ? "was" : "were"} only simulated: no container ran`;
 }
 // src/client/event-parser.ts
 function createEventParser() {
@@ -2427,7 +2506,7 @@ async function run(what, args, signal) {
 	}), "exit");
 	if (code !== 0) throw new KobeError("config", `cannot ${what}`, { why: "see the lines above" });
 }
-async function startLocalKobe(folder, signal) {
+async function startLocalKobe(folder, poolFlags, signal) {
 	if (process.platform === "win32") throw new KobeError("config", "a Kobe for the job does not run on Windows, so set an endpoint or run the job in WSL");
 	await run("install Kobe's dependencies", [join(ROOT, "scripts", "setup.js")], signal);
 	const flags = [
@@ -2440,7 +2519,8 @@ async function startLocalKobe(folder, signal) {
 	await run("start Kobe", [
 		KOBE,
 		"up",
-		...flags
+		...flags,
+		...poolFlags
 	], signal);
 	const bin = join(folder, "bin");
 	mkdirSync(bin);
@@ -2581,6 +2661,9 @@ function durationOf(name, text) {
 async function chooseServer(runner, folder, signal) {
 	const env = readEnvironment(processEnv());
 	const endpoint = runner.input("endpoint") ?? env.endpoint;
+	const poolFile = runner.input("pool-file");
+	const poolFlags = [...isOn(runner, "strict") ? ["--strict"] : [], ...poolFile ? [`--pool-file=${poolFile}`] : []];
+	if (endpoint !== void 0 && poolFlags.length > 0) throw new KobeError("config", `strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, { fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`" });
 	if (!runner.input("endpoint") && endpoint !== void 0 && endpoint === processEnv()["KOBE_ACTION_ENDPOINT"]) {
 		admitLocal(runner, void 0);
 		return { target: omitUndefined({
@@ -2591,7 +2674,7 @@ async function chooseServer(runner, folder, signal) {
 	}
 	if (endpoint === void 0) {
 		admitLocal(runner, env.token);
-		const { endpoint, token, bin } = await startLocalKobe(folder, signal);
+		const { endpoint, token, bin } = await startLocalKobe(folder, poolFlags, signal);
 		runner.mask(token);
 		return {
 			target: {
@@ -2689,6 +2772,10 @@ async function finish(runner, folder, held) {
 	const api = connect(runner, held);
 	for (const line of read(folder, TROUBLE).split("\n").filter(Boolean)) runner.report("warning", line);
 	const loss = read(folder, LOSS).trim() || await findLoss(runner, api, held);
+	if (loss === void 0 && held.bound !== void 0) await reportSimulation(held.bound, {
+		warn: (line) => runner.report("warning", line),
+		inform: (line) => runner.report("info", line)
+	});
 	const isKept = loss === void 0 && await afterFailure(runner, api, folder, held);
 	rmSync(join(folder, HELD));
 	if (isKept) return;

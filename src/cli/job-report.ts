@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import type { LeasedCluster } from '../client/lease-cluster.ts'
 import type { CommandContext } from './define-command.ts'
 import { interruptCode } from './interrupt.ts'
+import { followSimulation, reportSimulation } from './simulation-report.ts'
 import { EXIT } from './user-error.ts'
 
 interface FailureOptions {
@@ -13,6 +14,8 @@ interface FailureOptions {
 }
 
 interface JobReport {
+  /** Says what the simulation of an embedded cluster has let through. */
+  afterCommand(): Promise<void>
   /** Returns whether the cluster is kept. A job that was cancelled has not failed. */
   afterFailure(): Promise<boolean>
   /** Waits for a report in progress, which needs the cluster. */
@@ -44,13 +47,20 @@ export function watchJob(
     if (isWanted) report = start()
   }
   signal.addEventListener('abort', onSignal)
+  const stopFollowing = followSimulation(cluster, say)
   return {
+    async afterCommand() {
+      stopFollowing()
+      const warn = (line: string) => say(`warning: ${line}`)
+      if (!signal.aborted) await reportSimulation(cluster, { warn, inform: (line) => output.hint(`kobe: ${line}`) })
+    },
     async afterFailure() {
       if (!signal.aborted) await start()
       if (keep === undefined || signal.aborted) return false
       return await (await load()).reportKeeping(cluster.id, cluster.keep(keep), say)
     },
     async finish() {
+      stopFollowing()
       signal.removeEventListener('abort', onSignal)
       await report
       clearTimeout(timer)

@@ -11,6 +11,7 @@ import {
   stringOption,
 } from '../define-command.ts'
 import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../listener-options.ts'
+import { POOL_CHOICE_OPTIONS, poolChoice } from '../pool-choice.ts'
 import type { UpOptions } from '../up/up-options.ts'
 
 export const upCommand = defineCommand({
@@ -48,6 +49,7 @@ export const upCommand = defineCommand({
       description: 'keep the leases that expired while Kobe was stopped, for this long',
     },
     { flags: '--no-pool', description: 'do not create the default pool ci-small' },
+    ...POOL_CHOICE_OPTIONS,
     {
       flags: '--simulate-nodes <count>',
       description: 'simulate nodes and workloads on the host API, to try node operations (default: none)',
@@ -111,6 +113,7 @@ export function upOptions(context: CommandContext, input: CommandInput) {
     memory: input.options['memory'] === true,
     ...listenerOptions(context, input),
     firstPool: input.options['pool'] !== false,
+    ...poolChoice(context, input),
     namespace: context.env.namespace,
     logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
     ...omitUndefined<Pick<UpOptions, 'syncImage' | 'keepExpiredMs'>>({

@@ -29,8 +29,10 @@ import {
   takeCluster,
 } from '../lease-options.ts'
 import { requireServerRuntime } from '../listener-options.ts'
+import { POOL_CHOICE_OPTIONS, poolChoice } from '../pool-choice.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
+import type { PoolChoice } from '../up/up-options.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 
 export const withLeaseCommand = defineCommand({
@@ -42,7 +44,9 @@ export const withLeaseCommand = defineCommand({
     'With --local, kobe starts a Kobe of its own inside this process, in memory and on free ports, and discards it afterwards. It',
     'ignores any other Kobe. The command also gets KOBE_ENDPOINT and KOBE_TOKEN, so that `kobe` commands in it reach this one.',
     'The command starts as soon as its cluster answers. The first `kobe` command in it may wait a second for the rest of Kobe, and so',
-    'do --ttl, --idle-timeout, --name, --metadata, --fresh and --from-file.',
+    'do --ttl, --idle-timeout, --name, --metadata, --fresh, --from-file and --pool-file.',
+    '--strict and --pool-file need --local. In a strict cluster, kobe prints within seconds why a pod waits. After any embedded',
+    'cluster, it lists the pods that Kubernetes would not have started, and counts the Jobs and tests that were only simulated.',
     '',
     'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
     'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
@@ -64,6 +68,7 @@ export const withLeaseCommand = defineCommand({
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
     ['kobe with-lease --local -- kubectl get nodes', 'without a running Kobe'],
+    ['kobe with-lease --local --strict -- helm install shop ./shop --wait', 'test a chart'],
     [
       "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
       'several commands, with a 30 minute TTL',
@@ -76,6 +81,7 @@ export const withLeaseCommand = defineCommand({
   ],
   options: [
     { flags: '--local', description: 'start a temporary Kobe for this command, and leave nothing behind' },
+    ...POOL_CHOICE_OPTIONS,
     ...REQUEST_OPTIONS,
     {
       flags: '--idle-timeout <duration>',
@@ -99,10 +105,12 @@ export const withLeaseCommand = defineCommand({
   async run(context, input) {
     const flags = parseFlags(input)
     const isLocal = input.options['local'] === true
+    const choice = poolChoice(context, input)
     if (isLocal) checkLocalFlags(input)
+    else refusePoolChoice(choice)
     try {
       const openFile = await fileOption(context, input)
-      return await (isLocal ? runLocally : runOnEndpoint)(context, { ...flags, openFile })
+      return await (isLocal ? runLocally : runOnEndpoint)(context, { ...flags, openFile }, choice)
     } catch (error) {
       const known = asUserError(error)
       if (known === undefined) throw error
@@ -146,10 +154,17 @@ function checkLocalFlags({ options }: CommandInput): void {
   refuse(['verified', 'receipt'], '--local keeps no records; start Kobe with `kobe up --detach` instead')
 }
 
-async function runLocally(context: CommandContext, flags: Flags): Promise<number> {
+function refusePoolChoice(choice: PoolChoice): void {
+  const [name] = Object.keys(choice)
+  if (name === undefined) return
+  const fix = "add --local; on a server, the pool's own spec decides, such as `backend.embedded.strict: true`"
+  throw usageError(`${flagOf(name)} needs --local`, fix)
+}
+
+async function runLocally(context: CommandContext, flags: Flags, choice: PoolChoice): Promise<number> {
   requireServerRuntime('with-lease --local')
   const { withLocalKobe } = await import('../up/local.ts')
-  return await withLocalKobe(context, ({ endpoint, token, pool, api, onLeased }) => {
+  return await withLocalKobe(context, choice, ({ endpoint, token, pool, api, onLeased }) => {
     if (flags.pool !== undefined && flags.pool !== pool) {
       throw usageError(
         `\`--\` must come before the command: ${flags.pool} was read as a pool, and --local has no such pool`,
@@ -214,6 +229,7 @@ async function runWithLease(
       ? interruptCode(signal)
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
     loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
+    if (loss === undefined) await report.afterCommand()
     isKept = exitCode !== 0 && loss === undefined && (await report.afterFailure())
   } finally {
     await report.finish()

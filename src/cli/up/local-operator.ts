@@ -6,6 +6,7 @@ import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { createApi } from '../../client/api.ts'
+import { processEnv, readChartSettings } from '../../config.ts'
 import { renderKubeconfig, startControlPlane } from '../../control-plane/index.ts'
 import type { ServedApp } from '../../http/listen.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
@@ -15,6 +16,7 @@ import { startOperator } from '../../operator/operator.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import type { EarlyLease } from './early-lease.ts'
 import { LOOPBACK } from './local-front.ts'
+import type { ChosenPool } from './pool-file.ts'
 import { ensureLocalAdmin, ensureNamespace } from './seed.ts'
 import { EMBEDDED_VERSION } from './up-options.ts'
 import type { OnStop } from './with-stops.ts'
@@ -22,6 +24,8 @@ import type { OnStop } from './with-stops.ts'
 export interface LocalParts {
   readonly namespace: string
   readonly pool: Draft<ClusterPool>
+  /** The pool of a file, which replaces `pool`. It may have addons, so its lease waits for the operator. */
+  readonly chosen: ChosenPool | undefined
   readonly backend: EmbeddedBackend
   readonly tls: { readonly cert: string; readonly key: string; readonly ca: string }
   /** The address in kubeconfigs. */
@@ -33,7 +37,7 @@ export interface LocalParts {
 
 /** Resolves when the operator serves, and has bound the early lease if there is one. */
 export async function startLocalOperator(
-  { namespace, pool, backend, tls, publicUrl, token, log }: LocalParts,
+  { namespace, pool, chosen, backend, tls, publicUrl, token, log }: LocalParts,
   early: EarlyLease | undefined,
   onStop: OnStop,
 ): Promise<ServedApp> {
@@ -56,7 +60,7 @@ export async function startLocalOperator(
   // Objects that are stored before the operator's caches start are known to its first request.
   await ensureNamespace(client, namespace)
   await ensureLocalAdmin(client, namespace, undefined, token)
-  await client.create(CLUSTER_POOLS, pool)
+  await (chosen?.apply(client) ?? client.create(CLUSTER_POOLS, pool))
   const operator = await startOperator({
     client,
     backends: [early?.handOver(client) ?? backend],
@@ -66,6 +70,7 @@ export async function startLocalOperator(
     publicUrl,
     tls,
     installCrds: false,
+    charts: chosen && readChartSettings(processEnv(), true),
     cacheTimeoutMs: 60_000,
     clock,
     log,

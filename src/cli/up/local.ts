@@ -19,12 +19,13 @@ import { type Log, silentLog } from '../../kube/log.ts'
 import type { CommandContext } from '../define-command.ts'
 import { cleanUpAfterKobe } from '../lease-files.ts'
 import type { Output } from '../output.ts'
+import { UserError } from '../user-error.ts'
 import { cannotBeRefused, type EarlyLease, startEarlyLease } from './early-lease.ts'
 import { makeLocalFolder, noteKubeconfig } from './local-folder.ts'
 import { LOOPBACK, startFront } from './local-front.ts'
 import type { LocalParts } from './local-operator.ts'
 import { FIRST_POOL, firstPool } from './seed.ts'
-import { EMBEDDED_VERSION } from './up-options.ts'
+import { EMBEDDED_VERSION, type PoolChoice } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
 interface LocalKobe {
@@ -43,11 +44,15 @@ const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
 const OPERATOR_DELAY_MS = 3_000
 
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
-export function withLocalKobe<T>(context: CommandContext, use: (kobe: LocalKobe) => Promise<T>): Promise<T> {
-  return withStops(async (onStop) => await use(await startLocalKobe(context, onStop)))
+export function withLocalKobe<T>(
+  context: CommandContext,
+  choice: PoolChoice,
+  use: (kobe: LocalKobe) => Promise<T>,
+): Promise<T> {
+  return withStops(async (onStop) => await use(await startLocalKobe(context, choice, onStop)))
 }
 
-async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<LocalKobe> {
+async function startLocalKobe(context: CommandContext, choice: PoolChoice, onStop: OnStop): Promise<LocalKobe> {
   const { output } = context
   const stateDir = makeLocalFolder((error) =>
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
@@ -71,13 +76,16 @@ async function startLocalKobe(context: CommandContext, onStop: OnStop): Promise<
     log,
   })
   onStop(() => backend.close())
-  const pool = firstPool({ namespace, storage: 'memory', version: EMBEDDED_VERSION, sizing: ON_DEMAND })
+  const placement = { namespace, storage: 'memory', sizing: ON_DEMAND } as const
+  const pool = firstPool({ ...placement, version: EMBEDDED_VERSION, strict: choice.strict })
+  const chosen =
+    choice.poolFile === undefined ? undefined : await (await import('./pool-file.ts')).readChosenPool(choice, placement)
   const token = randomBytes(32).toString('hex')
-  const api = await serveOnDemand({ namespace, pool, backend, tls, token, log }, onStop)
+  const api = await serveOnDemand({ namespace, pool, chosen, backend, tls, token, log }, onStop)
   return {
     endpoint: api.target.endpoint,
     token,
-    pool: FIRST_POOL,
+    pool: chosen?.name ?? FIRST_POOL,
     api,
     onLeased: (cluster) => noteKubeconfig(stateDir, cluster),
   }
@@ -99,7 +107,11 @@ async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnSto
           app = await startLocalOperator(parts, early, onOperatorStop)
           resolve(app)
         } catch (cause) {
-          reject(new KobeError('unreachable', 'the operator did not start', { why: errorMessage(cause), cause }))
+          reject(
+            cause instanceof UserError
+              ? cause
+              : new KobeError('unreachable', 'the operator did not start', { why: errorMessage(cause), cause }),
+          )
         }
         await stopping.promise
       })
@@ -122,7 +134,12 @@ async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnSto
 
   async function call(...[operation, input, options]: Parameters<KobeApi['call']>): Promise<unknown> {
     const request = input as Input<'createLease'>
-    if (starting === undefined && operation === 'createLease' && cannotBeRefused(request)) {
+    if (
+      starting === undefined &&
+      operation === 'createLease' &&
+      given.chosen === undefined &&
+      cannotBeRefused(request)
+    ) {
       early = await startEarlyLease(request, parts)
       const report = (error: KobeError) => given.log.error({ err: error.why }, error.message)
       onStop(clock.setTimer(OPERATOR_DELAY_MS, () => start().catch(report)))

@@ -96,6 +96,7 @@ interface FirstPoolOptions {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
+  readonly strict?: boolean | undefined
   /** Default: a fixed size of two. */
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
@@ -104,12 +105,12 @@ export async function ensureFirstPool(client: KubeClient, options: FirstPoolOpti
   await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
 }
 
-export function firstPool({ namespace, storage, version, sizing }: FirstPoolOptions): Draft<ClusterPool> {
+export function firstPool({ namespace, storage, version, sizing, strict }: FirstPoolOptions): Draft<ClusterPool> {
   return withClusterPoolDefaults({
     metadata: { name: FIRST_POOL, namespace },
     spec: {
       ...(sizing ?? { size: 2 }),
-      backend: { type: 'embedded', embedded: { isolation: 'process', storage } },
+      backend: { type: 'embedded', embedded: { isolation: 'process', storage, ...(strict && { strict }) } },
       cluster: { version },
     },
   })

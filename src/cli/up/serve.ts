@@ -13,6 +13,7 @@ import { endOf } from '../../operator/tls/authority/authority.ts'
 import { refreshTls } from '../../operator/tls/tls-refresh.ts'
 import { describeLeases, isInMemory, listHeldLeases, withHost } from './held-leases.ts'
 import type { Storage } from './host.ts'
+import { readChosenPool } from './pool-file.ts'
 import { printScreen, shellSetup } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
 import { readSettings, type UpSettings, writeSettings } from './settings.ts'
@@ -39,7 +40,9 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
       dir.clientFile,
       `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca }, null, 2)}\n`,
     )
-  const seedsPool = options.firstPool && isNewHost(served)
+  if (options.poolFile !== undefined || options.strict)
+    await (await readChosenPool(options, { namespace: options.namespace, storage: served.storage })).apply(client)
+  const seedsPool = options.firstPool && options.poolFile === undefined && isNewHost(served)
   if (seedsPool) {
     await ensureFirstPool(client, { namespace: options.namespace, storage: served.storage, version: EMBEDDED_VERSION })
   }

@@ -9,7 +9,13 @@ import type { TlsSource } from '../../operator/tls/tls-refresh.ts'
 import { type CommandContext, flagOf } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
 
-export interface UpOptions extends ListenerOptions {
+export interface PoolChoice {
+  /** The path of a ClusterPool's manifest. */
+  readonly poolFile?: string | undefined
+  readonly strict?: boolean | undefined
+}
+
+export interface UpOptions extends ListenerOptions, PoolChoice {
   readonly stateDir: string
   readonly memory: boolean
   readonly httpsPort?: number

@@ -86,6 +86,20 @@ describe.runIf(needs('kubectl'))('without an endpoint', () => {
     expect(readdirSync(job.temp)).toEqual([])
     await eventually('Kobe has ended', 30_000, async () => !existsSync(`/proc/${pid}/exe`))
   })
+
+  test('strict and pool-file shape the cluster, and the post step counts what was simulated', async () => {
+    const job = await startJob({ inClone: true })
+    const file = join(newFolder(), 'pool.yaml')
+    writeFileSync(file, 'kind: ClusterPool\nmetadata: {name: own}\nspec: {size: 1, backend: {embedded: {nodes: 2}}}')
+    expect(await job.use({ endpoint: '', strict: 'true', 'pool-file': file })).toMatchObject({ code: 0 })
+    const { log } = await job.run(`
+      kubectl get nodes
+      kubectl run a --image=a --overrides='{"spec": {"serviceAccountName": "absent"}}' 2>&1 || true
+      kubectl create job b --image=b
+      kubectl wait job/b --for=condition=Complete --timeout=2m`)
+    expect(log).toMatch(/simulated-2.*serviceaccount "absent" not found/s)
+    expect(await job.end()).toMatchObject([{ code: 0, log: expect.stringContaining('1 Job was only simulated') }])
+  })
 })
 
 describe.runIf(needs('kubectl'))('with a team server', () => {

@@ -1,0 +1,84 @@
+/** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
+import {
+  type Finding,
+  SIMULATION_REPORT_PATH,
+  type SimulationReport,
+  WOULD_NOT_START,
+} from '../api/simulation-report.ts'
+import { isRecord } from '../base/is-record.ts'
+import { plural } from '../base/plural.ts'
+import { KobeError } from '../client/errors.ts'
+import { accessOf } from '../client/keep-alive.ts'
+import { targetOf } from '../client/probe-cluster.ts'
+import { exchange } from '../client/transport.ts'
+
+type Say = (line: string) => void
+type Lease = Parameters<typeof accessOf>[0]
+
+const POLL_MS = 2_000
+const LIMITS = { timeoutMs: 5_000, maxResponseBytes: 4 << 20 }
+const MOST_LINES = 20
+
+/** Returns the error if the cluster does not answer, and undefined if it has no report. */
+async function readReport(lease: Lease, signal?: AbortSignal): Promise<SimulationReport | KobeError | undefined> {
+  const access = accessOf(lease)
+  if (!URL.canParse(access.server)) return undefined
+  try {
+    const request = { method: 'GET', path: SIMULATION_REPORT_PATH, signal, ...LIMITS } as const
+    const { status, body } = await exchange(targetOf(access), request)
+    return status === 200 && isReport(body) ? body : undefined
+  } catch (error) {
+    if (error instanceof KobeError) return error
+    if (signal?.aborted) return undefined
+    throw error
+  }
+}
+
+const isReport = (body: unknown): body is SimulationReport =>
+  isRecord(body) && Array.isArray(body['waiting']) && Array.isArray(body['passed'])
+
+const describe = ({ subject, reason, message }: Finding): string => `${subject}: ${reason}: ${message}`
+
+/** Says once what holds up each workload of a strict cluster, until the returned function is called. */
+export function followSimulation(lease: Lease, say: Say): () => void {
+  const stop = new AbortController()
+  const said = new Set<string>()
+  const sayOnce = (line: string): void => {
+    if (!said.has(line)) say(`waiting: ${line}`)
+    said.add(line)
+  }
+  let timer = setTimeout(poll, POLL_MS)
+  async function poll(): Promise<void> {
+    const report = await readReport(lease, stop.signal)
+    if (stop.signal.aborted || report === undefined) return
+    // The lease's keep-alive reports a cluster that does not answer.
+    if (!(report instanceof KobeError)) {
+      if (!report.strict) return
+      report.waiting.map(describe).forEach(sayOnce)
+    }
+    timer = setTimeout(poll, POLL_MS)
+  }
+  return () => {
+    stop.abort()
+    clearTimeout(timer)
+  }
+}
+
+/** Lists what a real cluster would have done differently. */
+export async function reportSimulation(lease: Lease, { warn, inform }: { warn: Say; inform: Say }): Promise<void> {
+  const report = await readReport(lease)
+  if (report === undefined) return
+  if (report instanceof KobeError) return warn(`the cluster's warnings could not be read: ${report.message}`)
+  const { notice, passed, jobs, tests } = report
+  if (notice !== undefined) warn(notice)
+  for (const finding of passed.slice(0, MOST_LINES)) warn(describe(finding))
+  if (passed.length > MOST_LINES) warn(`and ${passed.length - MOST_LINES} more`)
+  if (passed.some(({ reason }) => reason === WOULD_NOT_START))
+    warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
+  if (jobs + tests > 0) inform(describeCounts(report))
+}
+
+function describeCounts({ jobs, tests }: SimulationReport): string {
+  const counts = [...(jobs > 0 ? [plural(jobs, 'Job')] : []), ...(tests > 0 ? [plural(tests, 'Helm test')] : [])]
+  return `${counts.join(' and ')} ${jobs + tests === 1 ? 'was' : 'were'} only simulated: no container ran`
+}
