@@ -7,6 +7,7 @@
  * controller-runtime. `updates` names the survey of changed fields, `rules` that of validation rules, and `schemas` that of generated CRDs.
  * `npm run conformance -- vkobe [--control-plane embedded|upstream|host] [--resume] [--focus REGEXP]` runs the conformance suite.
  * `npm run conformance -- controllers [--record] [scenario...]` compares the workload controllers with kube-controller-manager.
+ * `npm run conformance -- pod-starts [--record [name...]]` compares which pods start on a strict member and on real kubelets.
  */
 
 import { parseArgs } from 'node:util'
@@ -22,6 +23,7 @@ import { compareControllers } from '../test/conformance/controllers/compare.ts'
 import { runEnvtest } from '../test/conformance/envtest/run-envtest.ts'
 import { compareLeased, LEASED, recordLeased } from '../test/conformance/leased/compare-leased.ts'
 import { compareSurvey, recordSurvey } from '../test/conformance/manifests/survey.ts'
+import { runPodStarts } from '../test/conformance/pod-starts/compare.ts'
 import { onRealServer, record } from '../test/conformance/record.ts'
 import { SCENARIOS } from '../test/conformance/scenarios/index.ts'
 import { startOurs } from '../test/conformance/servers.ts'
@@ -134,11 +136,12 @@ async function main(args: string[]): Promise<number> {
   const { values, positionals } = parseArgs({ args, options: { record: { type: 'boolean' } }, allowPositionals: true })
   if (positionals[0] === 'controllers')
     return await compareControllers(positionals.slice(1), values.record === true, say)
+  if (positionals[0] === 'pod-starts') return await runPodStarts(positionals.slice(1), values.record === true, say)
   const known = [...chosen([]).map(({ name }) => name), LEASED, ...Object.keys(SURVEYS)]
   const unknown = positionals.find((name) => !known.includes(name))
   if (unknown !== undefined) {
     console.error(
-      `There is no scenario "${unknown}". Use ${known.join(', ')}, or controllers, upstream, vkobe or envtest on its own.`,
+      `There is no scenario "${unknown}". Use ${known.join(', ')}, or controllers, pod-starts, upstream, vkobe or envtest on its own.`,
     )
     return 2
   }
