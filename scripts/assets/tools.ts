@@ -12,7 +12,7 @@ import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
 import { ensureEnvtestSuites, envtestSuitesDir } from './controller-runtime.ts'
-import { ensureTool, helm3Path } from './install-tools.ts'
+import { ctPath, ensureTool, helm3Path } from './install-tools.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
@@ -67,6 +67,10 @@ export const TOOLS = {
   helm3: {
     whyMissing: () => unless(existsSync(helm3Path()), '`npm run e2e -- pools/helm` fetches it'),
     fetch: () => ensureTool('helm'),
+  },
+  ct: {
+    whyMissing: () => unless(existsSync(ctPath()), '`npm run e2e -- charts/strict` fetches it'),
+    fetch: () => ensureTool('ct'),
   },
   /** A real kube-apiserver and etcd. */
   kubernetes: { whyMissing: () => unless(assetsDir(), '`npm run assets` fetches it'), fetch: ensureKubernetes },

@@ -1,0 +1,74 @@
+/** Follows docs/guides/test-a-chart.md with the built package and the real `ct`. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ctPath, helm3Path } from '../../../scripts/assets/install-tools.ts'
+import { installPackage } from '../../support/harness/built-package.ts'
+import { createTestKobe } from '../../support/harness/kobe.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
+import { shell, TOOL_PATH } from '../../support/harness/shell.ts'
+import { needs } from '../../support/needs.ts'
+import { NODE } from '../../support/run.ts'
+
+const blockOf = (heading: string, language: string): string =>
+  blocksOf('docs/guides/test-a-chart.md')
+    .find((block) => block.heading === heading && block.language === language)!
+    .lines.join('\n')
+
+describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 240_000 }, () => {
+  const project = createTestKobe()
+  const bin = join(project.dir, 'bin')
+  const save = (path: string, text: string) => {
+    mkdirSync(dirname(join(project.dir, path)), { recursive: true })
+    writeFileSync(join(project.dir, path), text, { mode: 0o755 })
+  }
+  async function job(script: string) {
+    const PATH = [bin, dirname(ctPath()), dirname(helm3Path()), TOOL_PATH].join(delimiter)
+    const { code, stdout, stderr } = await shell(project, script, { PATH })
+    // ct gives each namespace a random name.
+    return { code, output: anonymous(`${stdout}${stderr}`) }
+  }
+  const anonymous = (text: string): string => text.replace(/shop-\w{10}\//g, 'shop/')
+  async function follow(heading: string, code: number) {
+    const result = await job(blockOf(heading, ''))
+    for (const line of anonymous(blockOf(heading, 'text')).split('\n')) expect(result.output).toContain(line)
+    expect(result.code).toBe(code)
+    return result.output
+  }
+
+  beforeAll(async () => {
+    await installPackage(project.dir)
+    save('bin/kobe', `#!/bin/sh\nexec "${NODE}" "${project.dir}/node_modules/kobe/bin/kobe.js" "$@"\n`)
+    save('pool.yaml', blockOf('Describe the cluster', 'yaml'))
+  }, 600_000)
+  afterAll(() => project.dispose())
+
+  test('ct passes a good chart, fails a broken one, and without --strict passes it with a warning', async () => {
+    expect(await follow('Install the chart', 0)).not.toContain('kobe: warning')
+    save('shop/ci/tls-values.yaml', blockOf('See a mistake fail', 'yaml'))
+    await follow('See a mistake fail', 1)
+    expect(await job('kobe with-lease --local -- ct install --charts shop')).toEqual({
+      code: 0,
+      output: expect.stringMatching(/kobe: warning: Deployment shop\/shop: WouldNotStart: .*"shop-tls" not found/),
+    })
+  })
+
+  test('the cluster has the nodes and addons of the pool file, and says which version it serves', async () => {
+    save('old.yaml', `${blockOf('Describe the cluster', 'yaml')}\n  cluster: { version: v1.29.0 }\n`)
+    const read = "kubectl get nodes,sc -o 'jsonpath={range .items[*]}{.metadata.name}={.status.allocatable.cpu} {end}'"
+    expect(await job(`kobe with-lease --local --pool-file old.yaml -- ${read}`)).toEqual({
+      code: 0,
+      output: expect.stringMatching(/^simulated-1=4 simulated-2=4 gp3= standard= .*v1\.29\.0 only sets what/s),
+    })
+  })
+
+  test.each([
+    ['nodes: 2', 'node: 2', /bad\.yaml is not a valid pool.*embedded\.node/s],
+    ['type: embedded', 'type: k3s', /must be embedded/],
+    ['cpu: 4', 'cpu: four', /"four", which is not a positive quantity/],
+  ])('a pool file with a mistake in `%s` runs nothing', async (right, wrong, message) => {
+    save('bad.yaml', blockOf('Describe the cluster', 'yaml').replace(right, wrong))
+    const result = await job('kobe with-lease --local --pool-file bad.yaml -- true')
+    expect(result).toEqual({ code: 125, output: expect.stringMatching(message) })
+  })
+})
