@@ -2,7 +2,7 @@
 import { type Generator, readFromRoot } from './generated-files.ts'
 
 const CHART = 'deploy/chart/Chart.yaml'
-const PAGES = ['README.md', 'docs/guides/ci-jobs.md', 'docs/guides/getting-started.md', 'docs/guides/helm.md']
+const PAGES = ['docs/guides/ci-jobs.md', 'docs/guides/getting-started.md', 'docs/guides/helm.md']
 const VERSION_OF_FILE = /(?<=\b(?:kobe|kobe-client|kobe-image|helm-chart)-)\d[\w.-]*?(?=\.(?:tgz|tar|cdx\.json)\b)/g
 const VERSION_OF_IMAGE = /(?<=(?:\$KOBE_IMAGE|localhost\/kobe):)\d[\w.-]*\w/g
 
