@@ -723,6 +723,27 @@ spec:
                             - ignore
                             - enforce
                           description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
+                        nodeResources:
+                          type: object
+                          description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf:
+                              - type: integer
+                              - type: string
+                        strict:
+                          description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
+                          type: boolean
+                        assumePresent:
+                          description: Secrets and ConfigMaps that a program would write on a real cluster. Pods start without them, and get the Warning Event `AssumedPresent`.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 100
+                          type: array
+                          items:
+                            description: "`secret/NAME` or `configmap/NAME`, in any namespace. A `*` in the name matches any text."
+                            pattern: ^(secret|configmap)/[-a-z0-9.*]+$
+                            maxLength: 263
+                            type: string
                         unservedWebhooks:
                           type: string
                           enum:
@@ -2335,6 +2356,27 @@ spec:
                                 - ignore
                                 - enforce
                               description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
+                            nodeResources:
+                              type: object
+                              description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
+                              additionalProperties:
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                            strict:
+                              description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
+                              type: boolean
+                            assumePresent:
+                              description: Secrets and ConfigMaps that a program would write on a real cluster. Pods start without them, and get the Warning Event `AssumedPresent`.
+                              x-kubernetes-list-type: atomic
+                              maxItems: 100
+                              type: array
+                              items:
+                                description: "`secret/NAME` or `configmap/NAME`, in any namespace. A `*` in the name matches any text."
+                                pattern: ^(secret|configmap)/[-a-z0-9.*]+$
+                                maxLength: 263
+                                type: string
                             unservedWebhooks:
                               type: string
                               enum:
