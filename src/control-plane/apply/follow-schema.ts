@@ -7,7 +7,7 @@ import type { ValueType } from './value-type.ts'
 import type { Versions } from './versions.ts'
 
 /**
- * The same map when nothing changes. Managers of versions that are no longer served are left out.
+ * The same map when nothing changes. Managers of versions that are gone are left out.
  * @throws VersionError if `live` does not fit the version of one
  */
 export function followSchema(managers: Managers, versions: Versions, live: JsonObject = {}): Managers {

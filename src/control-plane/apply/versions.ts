@@ -17,7 +17,7 @@ export interface KindVersion {
   convert(object: JsonObject): JsonObject
 }
 
-/** Returns undefined for a version that is no longer served, whose managers are then dropped. */
+/** Returns undefined for a version that is gone, whose managers are then dropped. */
 export type Versions = (apiVersion: string) => KindVersion | undefined
 
 /** For most kinds, converting an object between versions changes only its `apiVersion`. */
@@ -50,11 +50,13 @@ export function versionsOf(
 
 function findVersion(
   registry: Pick<Registry, 'find'>,
-  { plural }: ResourceDefinition,
+  { plural, unservedVersions, conversionWebhook }: ResourceDefinition,
   apiVersion: string,
 ): ResourceDefinition | undefined {
   const slash = apiVersion.indexOf('/')
-  return registry.find(apiVersion.slice(0, Math.max(slash, 0)), apiVersion.slice(slash + 1), plural)
+  const served = registry.find(apiVersion.slice(0, Math.max(slash, 0)), apiVersion.slice(slash + 1), plural)
+  if (served !== undefined || conversionWebhook !== undefined) return served
+  return unservedVersions?.find(({ group, version }) => apiVersionOf(group, version) === apiVersion)
 }
 
 type Find = (apiVersion: string) => ResourceDefinition | undefined

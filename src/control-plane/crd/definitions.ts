@@ -16,10 +16,14 @@ export function definitionsOfCrd(crd: unknown): ResourceDefinition[] {
   const versions = versionsOf(crd)
   const storage = versions.find((version) => own(version, 'storage') === true) ?? {}
   const storageSchema = resourceSchema(storage)
+  const unservedVersions = versions
+    .filter((version) => own(version, 'served') !== true)
+    .map((version) => definitionOf(spec, version, textAt(storage, 'name')))
   return versions
     .filter((version) => own(version, 'served') === true)
     .map((version) => ({
       ...definitionOf(spec, version, textAt(storage, 'name')),
+      ...(unservedVersions.length > 0 && { unservedVersions }),
       ...(version === storage ? {} : { storageSchema: () => storageSchema }),
       ...deprecationOf(spec, version, versions),
       ...webhookVersionsOf(spec, version, versions),

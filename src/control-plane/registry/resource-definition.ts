@@ -34,6 +34,8 @@ export interface ResourceDefinition {
   readonly conversion?: StorageConversion
   /** The schema of the storage version. Set for the other versions of a custom kind. */
   readonly storageSchema?: () => Schema
+  /** The versions that the CRD lists but does not serve. Managers may have written in them. */
+  readonly unservedVersions?: readonly ResourceDefinition[]
   /** Set if a custom kind converts between its versions with a webhook. */
   readonly conversionWebhook?: ConversionWebhook
   /** Other versions of a custom kind that only its webhook can convert from and to this one. */
