@@ -29,7 +29,7 @@ crds:
   keep: true
 
 # The address of Kobe for clients outside the cluster, such as https://kobe.example.com, without a path.
-# Default: the address of a LoadBalancer Service. Required for an Ingress or a NodePort.
+# Default: the address of a LoadBalancer Service. Required for an Ingress, a Gateway or a NodePort.
 publicUrl: ""
 
 # "::" where pods have IPv6 addresses.
@@ -51,6 +51,14 @@ ingress:
   className: ""
   # Merged over the annotations that ingress-nginx needs.
   annotations: {}
+
+gateway:
+  # An HTTPRoute for the host of publicUrl on this Gateway, and a BackendTLSPolicy for HTTPS to the pods. It needs Gateway API 1.4.
+  name: ""
+  # Default: the release's namespace.
+  namespace: ""
+  # One of its listeners. Default: all that fit.
+  sectionName: ""
 
 tls:
   # The certificate for publicUrl.
@@ -99,6 +107,8 @@ vkobe:
   syncImage: ""
   # For pools with backend.vkobe.ingress: the right to manage Ingresses in the namespaces of their guests.
   ingress: false
+  # For pools with backend.vkobe.ingress.gateway, instead: the right to manage HTTPRoutes there.
+  gateway: false
   # For pools with backend.vkobe.metricsApi: the right to read the usage of nodes, and of the pods of their guests.
   metricsApi: false
 

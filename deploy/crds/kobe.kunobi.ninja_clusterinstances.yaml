@@ -503,9 +503,32 @@ spec:
                               maxLength: 189
                               type: string
                             className:
-                              description: IngressClass of the host that serves them.
+                              description: IngressClass of the host that serves them. Set either this or `gateway`.
                               minLength: 1
                               type: string
+                            gateway:
+                              description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                              type: object
+                              properties:
+                                name:
+                                  description: Its name.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                                namespace:
+                                  description: Its namespace.
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  maxLength: 63
+                                  type: string
+                                sectionName:
+                                  description: "Name of one of its listeners. Default: all that fit."
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                                - namespace
                             allowFrom:
                               description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
                               x-kubernetes-list-type: atomic
@@ -540,7 +563,7 @@ spec:
                               type: integer
                             annotations:
                               type: object
-                              description: Set on every Ingress on the host.
+                              description: Set on every Ingress or HTTPRoute on the host.
                               additionalProperties:
                                 type: string
                             allowedAnnotations:
@@ -561,7 +584,6 @@ spec:
                                 type: string
                           required:
                             - domain
-                            - className
                         metricsApi:
                           description: Serves the host's metrics API in each guest, for `kubectl top` and autoscalers.
                           type: boolean
@@ -2136,9 +2158,32 @@ spec:
                                   maxLength: 189
                                   type: string
                                 className:
-                                  description: IngressClass of the host that serves them.
+                                  description: IngressClass of the host that serves them. Set either this or `gateway`.
                                   minLength: 1
                                   type: string
+                                gateway:
+                                  description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Its name.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                    namespace:
+                                      description: Its namespace.
+                                      minLength: 1
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      maxLength: 63
+                                      type: string
+                                    sectionName:
+                                      description: "Name of one of its listeners. Default: all that fit."
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                  required:
+                                    - name
+                                    - namespace
                                 allowFrom:
                                   description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
                                   x-kubernetes-list-type: atomic
@@ -2173,7 +2218,7 @@ spec:
                                   type: integer
                                 annotations:
                                   type: object
-                                  description: Set on every Ingress on the host.
+                                  description: Set on every Ingress or HTTPRoute on the host.
                                   additionalProperties:
                                     type: string
                                 allowedAnnotations:
@@ -2194,7 +2239,6 @@ spec:
                                     type: string
                               required:
                                 - domain
-                                - className
                             metricsApi:
                               description: Serves the host's metrics API in each guest, for `kubectl top` and autoscalers.
                               type: boolean

@@ -209,7 +209,7 @@ spec:
         request.operation == 'DELETE' || variables.kind == 'Namespace' || variables.isOfClusterApi ||
         object.roleRef.kind == 'ClusterRole' && object.roleRef.name in
         (variables.kind == 'RoleBinding'
-        ? ['kobe-vkobe-guest', 'kobe-vkobe-syncer', 'kobe-vkobe-ingress', 'kobe-vkobe-pod-metrics']
+        ? ['kobe-vkobe-guest', 'kobe-vkobe-syncer', 'kobe-vkobe-ingress', 'kobe-vkobe-gateway', 'kobe-vkobe-pod-metrics']
         : ['kobe-vkobe-reader', 'kobe-vkobe-node-metrics'])
       message: Kobe may only bind its own roles for guests, and only kobe-vkobe-reader and kobe-vkobe-node-metrics in the cluster
       reason: Forbidden

@@ -17,6 +17,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   // `helm upgrade --reuse-values` leaves out values that the previous chart lacked.
   'vkobe.yaml': '(.Values.vkobe).enabled',
   'vkobe-ingress.yaml': '(.Values.vkobe).ingress',
+  'vkobe-gateway.yaml': '(.Values.vkobe).gateway',
   'vkobe-metrics.yaml': '(.Values.vkobe).metricsApi',
   'velero.yaml': '(.Values.velero).enabled',
   'cluster-api.yaml': '(.Values.rbac.clusterApi).pools',

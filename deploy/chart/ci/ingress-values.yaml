@@ -9,6 +9,7 @@ replicaCount: 3
 shutdownTimeoutSeconds: 120
 logLevel: debug
 publicUrl: https://kobe.example.com
+gateway: {name: public, namespace: edge, sectionName: websecure}
 ingress:
   enabled: true
   className: nginx

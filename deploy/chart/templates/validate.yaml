@@ -6,6 +6,12 @@
 {{- if and .ingress.enabled (include "kobe.publicHostIsIp" $) }}
   {{- fail "an Ingress needs a host name in publicUrl, not an IP address" }}
 {{- end }}
+{{- if and (.gateway).name (or (not .publicUrl) (include "kobe.publicHostIsIp" $)) }}
+  {{- fail "gateway.name needs a publicUrl with a host name. Set it to the address that clients use" }}
+{{- end }}
+{{- if and (not (.gateway).name) (or (.gateway).namespace (.gateway).sectionName) }}
+  {{- fail "gateway.namespace and gateway.sectionName need gateway.name" }}
+{{- end }}
 {{- if eq (eq .tls.source "secret") (empty .tls.secretName) }}
   {{- fail "tls.source=secret and tls.secretName must be set together" }}
 {{- end }}
@@ -33,7 +39,7 @@
 {{- if and (not .diagnostics.s3.url) (values .diagnostics.s3 | compact) }}
   {{- fail "the settings under diagnostics.s3 need diagnostics.s3.url" }}
 {{- end }}
-{{- range $name := list "syncImage" "ingress" "metricsApi" }}
+{{- range $name := list "syncImage" "ingress" "gateway" "metricsApi" }}
 {{- if and (get ($.Values.vkobe | default dict) $name) (not ($.Values.vkobe).enabled) }}
   {{- fail (printf "vkobe.%s needs vkobe.enabled=true" $name) }}
 {{- end }}

@@ -86,7 +86,17 @@ const IngressSchema = object(
       pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
       maxLength: 189,
     }),
-    className: name('IngressClass of the host that serves them.'),
+    className: optional(name('IngressClass of the host that serves them. Set either this or `gateway`.')),
+    gateway: optional(
+      object(
+        'Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.',
+        {
+          name: name('Its name.', { maxLength: 253 }),
+          namespace: name('Its namespace.', { pattern: DNS_LABEL, maxLength: 63 }),
+          sectionName: optional(name('Name of one of its listeners. Default: all that fit.', { maxLength: 253 })),
+        },
+      ),
+    ),
     allowFrom: optional(
       list("Admitted to the guest's pods by their network policy. Required with `networkPolicy`.", ControllerSchema),
     ),
@@ -95,7 +105,7 @@ const IngressSchema = object(
       'https',
     ),
     port: optional(count('Port in the URL. Default: that of the scheme.', PORT)),
-    annotations: optional(stringMap('Set on every Ingress on the host.')),
+    annotations: optional(stringMap('Set on every Ingress or HTTPRoute on the host.')),
     allowedAnnotations: optional(list('Annotations that a guest may set on the host.', name('A whole key.'))),
     ignoredAnnotations: optional(
       list(

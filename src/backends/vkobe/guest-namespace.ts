@@ -2,7 +2,10 @@
  * What a member has outside the namespace of its pod: the namespace of its guest's pods, the syncer's ClusterRoleBinding of the
  * same name, and the volumes of the guest's claims. None of them can have the member as its owner.
  */
+
 import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'
+import { HTTP_ROUTES } from '../../api/builtin/gateway.ts'
+import { INGRESSES } from '../../api/builtin/networking.ts'
 import { CLUSTER_ROLE_BINDINGS } from '../../api/builtin/rbac.ts'
 import { PERSISTENT_VOLUMES, type PersistentVolume } from '../../api/builtin/storage.ts'
 import { type KubeObject, ownerReference } from '../../api/resource.ts'
@@ -53,18 +56,21 @@ export async function createGuestNamespace({ host, clock }: HostMember, input: V
 }
 
 function explainBinding({ metadata: { name } }: Manifest, error: unknown): unknown {
-  const feature = /-(ingress|metrics)$/.exec(name)?.[1]
+  const feature = /-(ingress|gateway|metrics)$/.exec(name)?.[1]
   if (feature === undefined || !isKubeError(error, 'Forbidden', 'NotFound')) return error
   const field = feature === 'metrics' ? 'metricsApi' : feature
+  const setting = feature === 'gateway' ? 'ingress.gateway' : field
   const fix = `Set the chart's value vkobe.${field} to true, or apply deploy/rbac/vkobe-${feature}.yaml`
-  const message = `the operator lacks the rights for spec.backend.vkobe.${field}. ${fix}. The host says: ${error.message}`
+  const message = `the operator lacks the rights for spec.backend.vkobe.${setting}. ${fix}. The host says: ${error.message}`
   return new MemberProblemError(held(Reason.HostRefused, message))
 }
 
 /** The namespace is deleted only after the member's pod, which may wait for a lost node. Its URL must not. */
 export async function removeIngresses(client: KubeClient, target: MemberTarget): Promise<void> {
-  if (settingsOf(target).ingress === undefined) return
-  await removeAll(client, `/apis/networking.k8s.io/v1/namespaces/${guestNamespaceOf(target)}/ingresses`)
+  const { ingress } = settingsOf(target)
+  if (ingress === undefined) return
+  const { group, version, plural } = ingress.gateway ? HTTP_ROUTES : INGRESSES
+  await removeAll(client, `/apis/${group}/${version}/namespaces/${guestNamespaceOf(target)}/${plural}`)
 }
 
 /** Without its RoleBinding, the operator waits for the namespace to take them along. */

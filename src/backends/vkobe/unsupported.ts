@@ -23,7 +23,10 @@ export function unsupportedSettings(
 
 function ofIngress(template: Template): UnsupportedSetting[] {
   const { ingress, networkPolicy } = settingsOf(template)
-  if (ingress === undefined || ingress.allowFrom?.length || !networkPolicy) return []
+  if (ingress === undefined) return []
+  if ((ingress.className === undefined) === (ingress.gateway === undefined))
+    return [{ path: 'spec.backend.vkobe.ingress', what: 'a URL until exactly one of className and gateway is set' }]
+  if (ingress.allowFrom?.length || !networkPolicy) return []
   const what = "a URL until allowFrom names the ingress controller, which the guest's network policy would block"
   return [{ path: 'spec.backend.vkobe.ingress.allowFrom', what }]
 }

@@ -112,6 +112,7 @@ describe('settings', () => {
     [{}, { servers: 3 }, 'spec.cluster.servers'],
     [{ proxyPort: 9090 }, {}, 'spec.backend.vkobe.metricsPort'],
     [{ proxyPort: 9444, metricsApi: true }, {}, 'spec.backend.vkobe.proxyPort'],
+    [{ ingress: { domain: 'example.test' } }, {}, 'spec.backend.vkobe.ingress'],
     [{ ingress: { domain: 'example.test', className: 'c' } }, {}, 'spec.backend.vkobe.ingress.allowFrom'],
     [{ dataStoreRef: { name: 's' } }, { persistence: {} }, 'spec.cluster.persistence'],
   ])('%j with %j is refused at %s', (vkobe, cluster, path) => {

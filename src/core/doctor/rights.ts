@@ -46,6 +46,7 @@ const CHART_VALUES: Partial<Record<Need['set'], string>> = {
   members: 'members.enabled=true',
   vkobe: 'vkobe.enabled=true',
   'vkobe-ingress': 'vkobe.ingress=true',
+  'vkobe-gateway': 'vkobe.gateway=true',
   'vkobe-metrics': 'vkobe.metricsApi=true',
   'cluster-api': 'rbac.clusterApi.pools=true',
   'cluster-api-namespaces': 'rbac.clusterApi.namespaces=true',
@@ -67,7 +68,7 @@ export function poolNeeds({ metadata: { namespace = '' }, spec: { backend, snaps
 
 const vkobeSets = (vkobe: VkobeSettings | undefined): Need['set'][] => [
   'vkobe',
-  ...(vkobe?.ingress ? (['vkobe-ingress'] as const) : []),
+  ...(vkobe?.ingress ? ([vkobe.ingress.gateway ? 'vkobe-gateway' : 'vkobe-ingress'] as const) : []),
   ...(vkobe?.metricsApi ? (['vkobe-metrics'] as const) : []),
 ]
 

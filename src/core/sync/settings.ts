@@ -29,7 +29,9 @@ export interface SyncPolicy {
 export interface IngressSettings {
   /** The member's name. A guest may also use it with a prefix. */
   readonly host: string
-  readonly className: string
+  readonly className?: string | undefined
+  /** With it, the host gets HTTPRoutes instead of Ingresses. */
+  readonly gateway?: { readonly name: string; readonly namespace: string; readonly sectionName?: string } | undefined
   /** Whether the controller ends TLS, with a certificate of its own. */
   readonly tls: boolean
   readonly annotations?: Readonly<Record<string, string>> | undefined

@@ -1,5 +1,6 @@
 /** The part of the syncer that has the guest's Ingresses served by the host's controller. */
 import { SERVICES } from '../../api/builtin/core.ts'
+import { HTTP_ROUTES } from '../../api/builtin/gateway.ts'
 import { INGRESS_CLASSES, INGRESSES, type Ingress } from '../../api/builtin/networking.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import {
@@ -31,6 +32,9 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
     ...new Set(routesOf(ingress).flatMap((one) => ingresses.byIndex('routes', one))),
   ]
   backends.addIndex('ingress', ingressKeys)
+  const routes = settings.gateway && host.cache(HTTP_ROUTES)
+  routes?.addIndex('ingress', guestKeys)
+  const routesFor = (key: string) => routes?.byIndex('ingress', key) ?? []
   const twins = createPairController(frame, {
     type: INGRESSES,
     plan: (pair, { namespace, name }) =>
@@ -38,15 +42,20 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
         ...{ ...pair, place, settings },
         services: (pair.guest ? serviceNamesOf(pair.guest) : []).flatMap((one) => services.get(namespace, one) ?? []),
         backends: backends.byIndex('ingress', keyOf(namespace, name)),
+        routes: routesFor(keyOf(namespace, name)),
         ownClasses: classes.list().flatMap((one) => (isSynced(one) ? [] : one.metadata.name)),
         rivals: (pair.guest ? sharing(pair.guest) : [])
           .filter((one) => objectKey(one) !== keyOf(namespace, name))
-          .map((one) => cachedPair(frame, INGRESSES, refOf(one))),
+          .map((one) => ({
+            guest: one,
+            host: cachedPair(frame, INGRESSES, refOf(one)).host ?? routesFor(objectKey(one))[0],
+          })),
       }),
     sources: (controller) => [
       enqueueOnChange(host.cache(INGRESSES), controller, (one) => sharing(one).map(objectKey)),
       enqueueOnChange(services, controller, (one) => ingresses.byIndex('services', objectKey(one)).map(objectKey)),
       enqueueOnChange(backends, controller, ingressKeys),
+      ...(routes ? [enqueueOnChange(routes, controller, guestKeys)] : []),
       enqueueOnChange(classes, controller, () => ingresses.list().map(objectKey)),
     ],
   })

@@ -41,7 +41,8 @@ export function callApi(options: RequestOptions & { token: string; name?: string
 export const openCrd = (group: string, kind: string, version = 'v1') => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: `${kind.toLowerCase()}s.${group}` },
+  // Groups under k8s.io need the annotation.
+  metadata: { name: `${kind.toLowerCase()}s.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
   spec: {
     group,
     scope: 'Namespaced',

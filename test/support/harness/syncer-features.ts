@@ -8,7 +8,7 @@ import { newAuthorities } from '../../../src/backends/vkobe/credentials.ts'
 import { apiServerCommand, PKI_DIR } from '../../../src/backends/vkobe/render/control-plane.ts'
 import { PLACEHOLDER_FACTS } from '../../../src/backends/vkobe/render/input.ts'
 import { syncerConfigMap } from '../../../src/backends/vkobe/render/server.ts'
-import type { SyncerSettings } from '../../../src/core/sync/settings.ts'
+import type { IngressSettings, SyncerSettings } from '../../../src/core/sync/settings.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { startSimulatedWorld } from '../../../src/simulation/world.ts'
@@ -22,19 +22,48 @@ import { HOST_NAMESPACE } from './syncer-network.ts'
 
 export type SyncerFeatures = Awaited<ReturnType<typeof startSyncerFeatures>>
 
+type Gateway = IngressSettings['gateway']
+
+const HTTP_ROUTE_CRD = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: {
+    name: 'httproutes.gateway.networking.k8s.io',
+    annotations: { 'api-approved.kubernetes.io': 'unapproved, for tests' },
+  },
+  spec: {
+    group: 'gateway.networking.k8s.io',
+    scope: 'Namespaced',
+    names: { kind: 'HTTPRoute', plural: 'httproutes' },
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+      },
+    ],
+  },
+}
+
 const SERVICE_RANGE = '10.96.0.0/12'
 
-export async function startSyncerFeatures(controlPlane: 'upstream' | 'embedded', cleanup: AsyncDisposableStack) {
+export async function startSyncerFeatures(
+  controlPlane: 'upstream' | 'embedded',
+  cleanup: AsyncDisposableStack,
+  gateway?: Gateway,
+) {
   const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), 'kobe-features-')), (it) => rmSync(it, { recursive: true }))
   const hostServer = cleanup.adopt(await EMBEDDED_HOST.start(), (it) => it.stop())
   const host = hostServer.client()
   await host.create(NAMESPACES, { metadata: { name: HOST_NAMESPACE } })
+  if (gateway) await host.raw('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', HTTP_ROUTE_CRD)
   const world = { nodes: 1, timings: { ...FAST, leaseRenewMs: 10_000 } }
   const controllers = ['scheduler', 'machine', 'kubelet'] as const
   cleanup.adopt(await startSimulatedWorld({ client: host, ...world, controllers }), (it) => it.stop())
 
   const [[kubelet, webhook], [dns, health], [api, port]] = [await freePorts(), await freePorts(), await freePorts()]
-  const input = inputOf(controlPlane, api)
+  const input = inputOf(controlPlane, api, gateway)
   const keys = await newAuthorities(input)
   const here = (text = ''): string => text.replaceAll(PKI_DIR, dir)
   const write = (name: string, content: string): string => {
@@ -76,8 +105,12 @@ export async function startSyncerFeatures(controlPlane: 'upstream' | 'embedded',
   return { guest, host, keys, port, kubeconfigPath: settings.guestKubeconfig, name: rendered.ingress?.host ?? '' }
 }
 
-function inputOf(controlPlane: 'upstream' | 'embedded', proxyPort: number) {
-  const ingress = { domain: 'example.test', className: 'public', allowedAnnotations: ['example.test/size'] }
+function inputOf(controlPlane: 'upstream' | 'embedded', proxyPort: number, gateway: Gateway) {
+  const ingress = {
+    domain: 'example.test',
+    ...(gateway ? { gateway } : { className: 'public' }),
+    allowedAnnotations: ['example.test/size'],
+  }
   const backend = { type: 'vkobe' as const, vkobe: { controlPlane, proxyPort, ingress, metricsApi: true } }
   const { spec } = withClusterPoolDefaults({ metadata: { name: 'a' }, spec: { backend, cluster: { version: '1.36' } } })
   const addresses = { serviceCidr: SERVICE_RANGE, apiIp: '10.96.0.7', dnsIp: '10.96.0.8' }

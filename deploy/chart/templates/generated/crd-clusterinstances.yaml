@@ -507,9 +507,32 @@ spec:
                               maxLength: 189
                               type: string
                             className:
-                              description: IngressClass of the host that serves them.
+                              description: IngressClass of the host that serves them. Set either this or `gateway`.
                               minLength: 1
                               type: string
+                            gateway:
+                              description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                              type: object
+                              properties:
+                                name:
+                                  description: Its name.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                                namespace:
+                                  description: Its namespace.
+                                  minLength: 1
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  maxLength: 63
+                                  type: string
+                                sectionName:
+                                  description: "Name of one of its listeners. Default: all that fit."
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                                - namespace
                             allowFrom:
                               description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
                               x-kubernetes-list-type: atomic
@@ -544,7 +567,7 @@ spec:
                               type: integer
                             annotations:
                               type: object
-                              description: Set on every Ingress on the host.
+                              description: Set on every Ingress or HTTPRoute on the host.
                               additionalProperties:
                                 type: string
                             allowedAnnotations:
@@ -565,7 +588,6 @@ spec:
                                 type: string
                           required:
                             - domain
-                            - className
                         metricsApi:
                           description: Serves the host's metrics API in each guest, for `kubectl top` and autoscalers.
                           type: boolean
@@ -2140,9 +2162,32 @@ spec:
                                   maxLength: 189
                                   type: string
                                 className:
-                                  description: IngressClass of the host that serves them.
+                                  description: IngressClass of the host that serves them. Set either this or `gateway`.
                                   minLength: 1
                                   type: string
+                                gateway:
+                                  description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Its name.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                    namespace:
+                                      description: Its namespace.
+                                      minLength: 1
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      maxLength: 63
+                                      type: string
+                                    sectionName:
+                                      description: "Name of one of its listeners. Default: all that fit."
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                  required:
+                                    - name
+                                    - namespace
                                 allowFrom:
                                   description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
                                   x-kubernetes-list-type: atomic
@@ -2177,7 +2222,7 @@ spec:
                                   type: integer
                                 annotations:
                                   type: object
-                                  description: Set on every Ingress on the host.
+                                  description: Set on every Ingress or HTTPRoute on the host.
                                   additionalProperties:
                                     type: string
                                 allowedAnnotations:
@@ -2198,7 +2243,6 @@ spec:
                                     type: string
                               required:
                                 - domain
-                                - className
                             metricsApi:
                               description: Serves the host's metrics API in each guest, for `kubectl top` and autoscalers.
                               type: boolean

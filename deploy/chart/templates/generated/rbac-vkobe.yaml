@@ -360,7 +360,7 @@ spec:
     - expression: request.operation == 'DELETE' || variables.kind == 'ClusterRoleBinding' || ('pod-security.kubernetes.io/enforce' in variables.labels && variables.labels['pod-security.kubernetes.io/enforce'] in ['baseline', 'restricted'])
       message: the namespace of a guest must enforce the Pod Security level baseline or restricted
       reason: Forbidden
-    - expression: "request.operation == 'DELETE' || variables.kind == 'Namespace' || variables.isOfClusterApi || object.roleRef.kind == 'ClusterRole' && object.roleRef.name in (variables.kind == 'RoleBinding' ? ['kobe-vkobe-guest', 'kobe-vkobe-syncer', 'kobe-vkobe-ingress', 'kobe-vkobe-pod-metrics'] : ['kobe-vkobe-reader', 'kobe-vkobe-node-metrics'])"
+    - expression: "request.operation == 'DELETE' || variables.kind == 'Namespace' || variables.isOfClusterApi || object.roleRef.kind == 'ClusterRole' && object.roleRef.name in (variables.kind == 'RoleBinding' ? ['kobe-vkobe-guest', 'kobe-vkobe-syncer', 'kobe-vkobe-ingress', 'kobe-vkobe-gateway', 'kobe-vkobe-pod-metrics'] : ['kobe-vkobe-reader', 'kobe-vkobe-node-metrics'])"
       message: Kobe may only bind its own roles for guests, and only kobe-vkobe-reader and kobe-vkobe-node-metrics in the cluster
       reason: Forbidden
 ---

@@ -20,11 +20,11 @@ export const ingressController = (input: VkobeInput): Block[] =>
 
 export function featureSettings(input: VkobeInput): Pick<SyncerSettings, 'ingress' | 'metricsApi'> {
   const { ingress, metricsApi } = settingsOf(input)
-  const { annotations, allowedAnnotations, ignoredAnnotations } = ingress ?? {}
+  const { annotations, allowedAnnotations, ignoredAnnotations, gateway } = ingress ?? {}
   return {
     ingress: ingress && {
       ...{ host: memberHost(input, ingress), className: ingress.className, tls: ingress.scheme === 'https' },
-      ...{ annotations, allowedAnnotations, ignoredAnnotations },
+      ...{ annotations, allowedAnnotations, ignoredAnnotations, gateway },
     },
     metricsApi: metricsApi ? { port: METRICS_API_PORT, clientCaFile: `${PKI_DIR}/${FRONT_PROXY_CA}` } : undefined,
   }

@@ -62,6 +62,7 @@ const quotaOf = (input: VkobeInput): Record<string, string | number> => ({
   ...DEFAULT_QUOTA,
   'services.nodeports': impliedNodePorts(input),
   ...(settingsOf(input).ingress && { 'count/ingresses.networking.k8s.io': 50 }),
+  ...(settingsOf(input).ingress?.gateway && { 'count/httproutes.gateway.networking.k8s.io': 100 }),
   ...settingsOf(input).quota,
 })
 

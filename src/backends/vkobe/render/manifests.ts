@@ -47,9 +47,15 @@ export function guestAccess(input: VkobeInput): [Manifest, ...Manifest[]] {
   })
   const { ingress, metricsApi } = settingsOf(input)
   const syncer = syncerAccountOf(input)
+  const routing = ingress?.gateway ? 'gateway' : 'ingress'
   const forIngress = [
-    binding('RoleBinding', { name: 'kobe-operator-ingress', namespace, labels }, 'kobe-vkobe-ingress', OPERATOR_NAME),
-    binding('RoleBinding', { name: 'kobe-syncer-ingress', namespace, labels }, 'kobe-vkobe-ingress', syncer),
+    binding(
+      'RoleBinding',
+      { name: `kobe-operator-${routing}`, namespace, labels },
+      `kobe-vkobe-${routing}`,
+      OPERATOR_NAME,
+    ),
+    binding('RoleBinding', { name: `kobe-syncer-${routing}`, namespace, labels }, `kobe-vkobe-${routing}`, syncer),
   ]
   const forMetrics = [
     binding('RoleBinding', { name: 'kobe-syncer-metrics', namespace, labels }, 'kobe-vkobe-pod-metrics', syncer),

@@ -82,6 +82,9 @@ export const GRANTS = {
     {"role":"Role kobe-velero","namespaced":true,"apiGroups":[""],"resources":["pods"],"verbs":["get","list","create","delete"]},
     {"role":"Role kobe-velero","namespaced":true,"apiGroups":[""],"resources":["secrets"],"verbs":["get","create","delete"]},
   ],
+  'vkobe-gateway': [
+    {"role":"ClusterRole kobe-vkobe-bind-gateway","namespaced":false,"apiGroups":["rbac.authorization.k8s.io"],"resources":["clusterroles"],"resourceNames":["kobe-vkobe-gateway"],"verbs":["bind"]},
+  ],
   'vkobe-ingress': [
     {"role":"ClusterRole kobe-vkobe-bind-ingress","namespaced":false,"apiGroups":["rbac.authorization.k8s.io"],"resources":["clusterroles"],"resourceNames":["kobe-vkobe-ingress"],"verbs":["bind"]},
   ],

@@ -5,33 +5,33 @@
  *   it asks for something that is not allowed                      the same; clear its address, and say why
  *   otherwise                                                      rules down, address up
  *
+ * With a Gateway, HTTPRoutes take the place of the twin, and the address is the member's name once the Gateway has accepted them.
+ *
  * The twin leads to Services of its own, which always select the guest's pods. A Service's usual twin would not do: a headless
  * Service has none, and one that loses its selector would lead to any address until the Ingress is removed.
  */
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
+import { HTTP_ROUTES } from '../../../api/builtin/gateway.ts'
 import type { IngressServiceBackend, ServicePort } from '../../../api/builtin/generated/types.ts'
 import { INGRESSES, type Ingress } from '../../../api/builtin/networking.ts'
-import { type DraftObject, isDeleting } from '../../../api/resource.ts'
+import { type DraftObject, isDeleting, type KubeObject } from '../../../api/resource.ts'
 import type { Note } from '../../../api/write.ts'
 import { hostLabels } from '../labels.ts'
-import { guestOf, type HostPlace, hashedName, hostMetadata, SYNCED_LABEL, syncerKey } from '../names.ts'
+import { guestOf, hostMetadata, SYNCED_LABEL, syncerKey } from '../names.ts'
 import { type Action, ignored, NOTHING, type Pair, type Plan, removeFromHost, warning } from '../plan.ts'
 import { unparked } from '../services/address.ts'
 import { ensure } from '../services/ensure.ts'
 import type { IngressSettings } from '../settings.ts'
+import { areAccepted, backendName, type ObservedRoutes, planRoutes, rejections } from './http-routes.ts'
 import { CLASS_ANNOTATION, pathsOf, refusalsOf } from './refusals.ts'
 
-export interface ObservedIngress extends Pair<Ingress> {
-  readonly place: HostPlace
-  readonly settings: IngressSettings
-  /** Those of the guest's Services that the Ingress names and that exist. */
-  readonly services: readonly Service[]
+export interface ObservedIngress extends Pair<Ingress>, ObservedRoutes {
   /** The host's Services that were created for an Ingress of this name. */
   readonly backends: readonly Service[]
   /** The IngressClasses of controllers that run in the guest. */
   readonly ownClasses: readonly string[]
-  /** The guest's other Ingresses that have one of its routes. Those without a twin get no requests. */
-  readonly rivals: readonly Pair<Ingress>[]
+  /** The guest's other Ingresses that have one of its routes. Those with nothing on the host get no requests. */
+  readonly rivals: readonly { readonly guest: Ingress | undefined; readonly host: KubeObject | undefined }[]
 }
 
 /** Label of a host Service that was created for an Ingress. */
@@ -56,30 +56,40 @@ export const routesOf = ({ spec }: Ingress): string[] =>
   )
 
 export function planIngress(observed: ObservedIngress): Plan {
-  const { guest, host, services, backends, settings, ownClasses } = observed
+  const { guest, host, services, backends, settings, ownClasses, routes = [] } = observed
   if (host !== undefined && guestOf(host) === undefined) return NOTHING
-  const removal = [...removeFromHost(INGRESSES, host), ...backends.flatMap((one) => removeFromHost(SERVICES, one))]
+  const removal = [
+    ...removeFromHost(INGRESSES, host),
+    ...routes.flatMap((one) => removeFromHost(HTTP_ROUTES, one)),
+    ...backends.flatMap((one) => removeFromHost(SERVICES, one)),
+  ]
   if (guest === undefined || isDeleting(guest)) return { actions: removal }
   // The address goes first: without a twin, it cannot be told from one that the guest's own controller has written.
   if (ownClasses.includes(classOf(guest)))
-    return { actions: [...(host ? planStatus(guest, undefined) : []), ...removal] }
+    return { actions: [...((host ?? routes[0]) ? planStatus(guest, undefined) : []), ...removal] }
   const refusals = refusalsOf(guest, services, settings)
   if (refusals.length > 0) {
     const note = warning('Refused', `This Ingress is not served. ${refusals.join(' ')}`)
     return { actions: [...removal, ...planStatus(guest, undefined)], notes: [note] }
   }
   return {
-    actions: [...planBackends(guest, observed), ...planTwin(guest, observed), ...planStatus(guest, host)],
-    notes: notesOf(guest, observed),
+    actions: [...planBackends(guest, observed), ...planServing(guest, observed)],
+    notes: [...notesOf(guest, observed), ...rejections(routes)],
   }
+}
+
+function planServing(guest: Ingress, observed: ObservedIngress): Action[] {
+  const { host, settings, routes = [] } = observed
+  if (settings.gateway === undefined)
+    return [...planTwin(guest, observed), ...planStatus(guest, host?.status?.loadBalancer?.ingress)]
+  return [
+    ...planRoutes(guest, observed),
+    ...planStatus(guest, areAccepted(routes) ? [{ hostname: settings.host }] : undefined),
+  ]
 }
 
 const classOf = ({ metadata, spec }: Ingress): string =>
   spec?.ingressClassName ?? metadata.annotations?.[CLASS_ANNOTATION] ?? ''
-
-/** No twin of a Service has this ending, so no EndpointSlice of the guest can belong to it. */
-const backendName = ({ metadata: { namespace, name } }: Ingress, service: string): string =>
-  `${hashedName(service.slice(0, 40), `${namespace}/${name}/${service}`)}-ingress`
 
 function planBackends(guest: Ingress, { services, backends, place }: ObservedIngress): Action[] {
   const own = hostMetadata(guest, place)
@@ -133,8 +143,7 @@ function twinSpec(guest: Ingress, { className, tls }: IngressSettings): object {
   return { ingressClassName: className, rules, tls: tls ? [{ hosts }] : undefined }
 }
 
-function planStatus(guest: Ingress, host: Ingress | undefined): Action[] {
-  const ingress = host?.status?.loadBalancer?.ingress
+function planStatus(guest: Ingress, ingress: readonly object[] | undefined): Action[] {
   if (ingress === undefined && guest.status?.loadBalancer?.ingress === undefined) return []
   return [{ kind: 'PatchStatus', side: 'guest', type: INGRESSES, object: guest, status: { loadBalancer: { ingress } } }]
 }

@@ -1,0 +1,30 @@
+{{- with (.Values.gateway).name }}
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: kobe
+  {{- include "kobe.metadata" $ | nindent 2 }}
+spec:
+  parentRefs:
+    - name: {{ quote . }}
+      namespace: {{ $.Values.gateway.namespace | default $.Release.Namespace | quote }}
+      {{- with $.Values.gateway.sectionName }}
+      sectionName: {{ quote . }}
+      {{- end }}
+  hostnames: [{{ include "kobe.publicHost" $ | quote }}]
+  rules:
+    - backendRefs: [{name: kobe, port: {{ $.Values.service.port }}}]
+      # Watches and exec sessions of leased clusters pass through.
+      timeouts: {request: 0s}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: BackendTLSPolicy
+metadata:
+  name: kobe
+  {{- include "kobe.metadata" $ | nindent 2 }}
+spec:
+  targetRefs: [{group: "", kind: Service, name: kobe, sectionName: https}]
+  validation:
+    hostname: kobe.{{ $.Release.Namespace }}.svc
+    caCertificateRefs: [{group: "", kind: ConfigMap, name: kobe-client}]
+{{- end }}

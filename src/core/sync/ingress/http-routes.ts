@@ -1,0 +1,86 @@
+/**
+ * A guest's Ingress as HTTPRoutes on the pool's Gateway. The rules of a route hold for all of its names, so each name gets routes of
+ * its own. IMPORTANT: a route without a name would serve every name of the Gateway; the Ingress must have passed `refusalsOf`.
+ */
+import type { Service } from '../../../api/builtin/core.ts'
+import { HTTP_ROUTES, type HttpRoute } from '../../../api/builtin/gateway.ts'
+import type { HTTPIngressPath } from '../../../api/builtin/generated/types.ts'
+import type { Ingress } from '../../../api/builtin/networking.ts'
+import type { Note } from '../../../api/write.ts'
+import { type HostPlace, hashedName, hostMetadata } from '../names.ts'
+import { type Action, removeFromHost, warning } from '../plan.ts'
+import { ensure } from '../services/ensure.ts'
+import type { IngressSettings } from '../settings.ts'
+import { CLASS_ANNOTATION } from './refusals.ts'
+
+/** The most that the Gateway API allows in one route. */
+const MOST_RULES = 16
+
+export interface ObservedRoutes {
+  readonly place: HostPlace
+  readonly settings: IngressSettings
+  /** Those of the guest's Services that the Ingress names and that exist. */
+  readonly services: readonly Service[]
+  /** The host's HTTPRoutes that were created for an Ingress of this name. */
+  readonly routes?: readonly HttpRoute[]
+}
+
+/** No twin of a Service has this ending, so no EndpointSlice of the guest can belong to it. */
+export const backendName = ({ metadata: { namespace, name } }: Ingress, service: string): string =>
+  `${hashedName(service.slice(0, 40), `${namespace}/${name}/${service}`)}-ingress`
+
+/** The defaults of the CRD are spelled out, so that a stored route equals the wanted one. */
+export function planRoutes(guest: Ingress, { place, settings, services, routes = [] }: ObservedRoutes): Action[] {
+  const own = hostMetadata(guest, place)
+  const allowed = (settings.allowedAnnotations ?? []).filter((key) => key !== CLASS_ANNOTATION)
+  const ofGuest = Object.entries(guest.metadata.annotations ?? {}).filter(([key]) => allowed.includes(key))
+  const annotations = { ...settings.annotations, ...Object.fromEntries(ofGuest), ...own.annotations }
+  const parentRefs = [{ group: HTTP_ROUTES.group, kind: 'Gateway', ...settings.gateway }]
+  const wanted = [...Map.groupBy(guest.spec?.rules ?? [], ({ host }) => host)].flatMap(([host, ofHost]) => {
+    const rules = ofHost.flatMap(({ http }) => http?.paths ?? []).map((path) => ruleOf(guest, path, services))
+    return Array.from({ length: Math.ceil(rules.length / MOST_RULES) }, (_, part) => ({
+      metadata: {
+        ...own,
+        name: hashedName(guest.metadata.name.slice(0, 40), `${own.name}/${host}/${part}`),
+        annotations,
+      },
+      spec: { parentRefs, hostnames: [host], rules: rules.slice(part * MOST_RULES, (part + 1) * MOST_RULES) },
+    }))
+  })
+  const storedAs = (name: string) => routes.find(({ metadata }) => metadata.name === name)
+  const unused = routes.filter((route) => !wanted.some(({ metadata }) => metadata.name === route.metadata.name))
+  return [
+    ...unused.flatMap((route) => removeFromHost(HTTP_ROUTES, route)),
+    ...wanted.flatMap((route) =>
+      ensure({ side: 'host', type: HTTP_ROUTES }, route, storedAs(route.metadata.name), allowed),
+    ),
+  ]
+}
+
+/** A route names ports only by number. Without a backend, the Gateway answers the path with 500. */
+function ruleOf(
+  guest: Ingress,
+  { path, pathType, backend: { service } }: HTTPIngressPath,
+  services: readonly Service[],
+) {
+  const { name = '', port: wanted } = service ?? {}
+  const ports = services.find(({ metadata }) => metadata.name === name)?.spec?.ports ?? []
+  const found = ports.filter((one) => (wanted?.name ? one.name === wanted.name : one.port === wanted?.number))
+  const [port] = found.map((one) => one.port)
+  return {
+    matches: [{ path: { type: pathType === 'Exact' ? 'Exact' : 'PathPrefix', value: path || '/' } }],
+    ...(port && { backendRefs: [{ group: '', kind: 'Service', name: backendName(guest, name), port, weight: 1 }] }),
+  }
+}
+
+const acceptanceOf = ({ status }: HttpRoute) =>
+  status?.parents?.flatMap(({ conditions = [] }) => conditions).find(({ type }) => type === 'Accepted')
+
+export const areAccepted = (routes: readonly HttpRoute[]): boolean =>
+  routes.length > 0 && routes.every((route) => acceptanceOf(route)?.status === 'True')
+
+export function rejections(routes: readonly HttpRoute[]): Note[] {
+  const rejected = routes.map(acceptanceOf).find((condition) => condition?.status === 'False')
+  const message = `The pool's Gateway does not accept the route (${rejected?.reason}). Have its listeners checked for allowedRoutes and hostname.`
+  return rejected === undefined ? [] : [warning('NotAccepted', message)]
+}
