@@ -30,7 +30,7 @@ export interface Ledger {
 
 /** The pods of a workload, and the attempts to create one, differ only in their names. */
 const withoutPodName = (message: string): string =>
-  message.replace(/\(pod: "[^"]*", /, '(').replace(/^pods "[^"]*" is/, 'its pods are')
+  message.replace(/\(pod: "[^"]*", /, '(').replace(/^.*?pods "[^"]*" is/, 'its pods are')
 
 export function createLedger({ caches, clock, recorder }: ManagerDeps): Ledger {
   const passed = new LRUCache<string, Finding>({ max: MOST_ENTRIES })

@@ -125,7 +125,7 @@ describe('in strict mode', { timeout: 120_000 }, () => {
     await create(DEPLOYMENTS, 'web', { spec: { selector: { matchLabels: of('shop').labels }, template } })
     await until('it is reported', () => world.findings().waiting.length > 0)
     expect(world.findings().waiting).toEqual([
-      { subject: 'Deployment shop/web', reason: 'FailedCreate', message: expect.stringContaining('"late" not found') },
+      { subject: 'Deployment shop/web', reason: 'FailedCreate', message: expect.stringMatching(/^its pods .*"late"/) },
     ])
     await create(SERVICE_ACCOUNTS, 'late')
     await until('it is mended', () => world.findings().waiting.length === 0)
