@@ -14,6 +14,14 @@ test.for(Array.from({ length: SEEDS }, (_, index) => index + 1))(
   },
 )
 
+test('the check and the result name a Job on a node that is not Ready', async () => {
+  const job = { name: 'job', kind: 'Job', replicas: 1, on: 4, script: { 'run-for': '10h' } } as const
+  await inWorld(restartOf({ dead: 4, apps: [job] }), async ({ check, operate }) => {
+    expect((await check()).jobs).toMatchObject([{ job: 'Job default/job' }])
+    expect((await operate()).message).toContain('Ended while running: Job default/job')
+  })
+})
+
 test('the observer finds harm and an untrue success where an override causes them', async () => {
   const scenario = restartOf({ apps: [{ name: 'web', kind: 'Deployment', replicas: 2, on: 1, trouble: 'quota' }] })
   await inWorld(scenario, async ({ operate, verdicts }) => {

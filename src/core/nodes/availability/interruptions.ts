@@ -19,7 +19,7 @@ import {
   isLive,
   isReadyPod,
   isRevised,
-  leavingNodes,
+  nodesToDrain,
   readyPods,
   storedNumber,
   type Workload,
@@ -31,10 +31,10 @@ type Interrupted = NonNullable<OperationLock['interrupted']>
 /** How many workloads or Jobs a plan or a result names. */
 export const MOST_NAMED = 20
 
-/** The jobs that the drains of the batch are about to end. */
+/** The jobs that the drains of the batch are about to end. A node that is not Ready may only be cut off, and still run its jobs. */
 export function jobsToEnd(facts: RunFacts): Interrupted {
   const { spec, now } = facts
-  return [...leavingNodes(facts).values()].flatMap((member) => {
+  return nodesToDrain(facts).flatMap((member) => {
     const mayFinish = !isForced(facts) && now < (jobDeadline(facts, member) ?? Number.POSITIVE_INFINITY)
     return (member.workload?.jobs ?? [])
       .filter((pod) => !(mayFinish && isLongJob(pod, spec.drain.waitCompleted?.matchLabels)))

@@ -201,15 +201,23 @@ function isQuotaJustFull(refusal: string): boolean {
   return used?.every((amount, index) => amount <= (limited?.[index] ?? 0)) === true
 }
 
-/** The nodes of the batch that are still to be drained. A node that is down runs no pods. */
-export const leavingNodes = memoize(({ batch, byName }: RunFacts): ReadonlyMap<string, ClusterNode> => {
-  const members = (batch?.nodes ?? []).flatMap(({ name, bootId, failed, skipped, withdrawn }) => {
+/** The nodes of the batch that are still to be drained, Ready or not. */
+export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
+  (batch?.nodes ?? []).flatMap(({ name, bootId, failed, skipped, withdrawn }) => {
     const member = byName.get(name)
     const isLeaving = (failed ?? skipped ?? withdrawn) === undefined && member?.node?.bootId === bootId
-    return member !== undefined && isLeaving && isServing(member) ? member : []
+    return member !== undefined && isLeaving ? member : []
   })
-  return new Map(members.map((member) => [member.name, member]))
-})
+
+/** Those of them that serve. The pods of a node that is down serve nobody. */
+export const leavingNodes = memoize(
+  (facts: RunFacts): ReadonlyMap<string, ClusterNode> =>
+    new Map(
+      nodesToDrain(facts)
+        .filter(isServing)
+        .map((member) => [member.name, member]),
+    ),
+)
 
 export const leavingControllers = (facts: RunFacts): string[] => [
   ...new Set([...leavingNodes(facts).values()].flatMap(({ workload }) => workload?.controllers ?? [])),

@@ -65,11 +65,12 @@ export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
   const members = batches.flatMap((batch) => batch.members)
   const pods = members.filter(isServing).flatMap(({ name }) => podsOn(facts, name))
   const isLong = (pod: TrimmedPod): boolean => isLongJob(pod, facts.spec.drain.waitCompleted?.matchLabels)
+  const jobs = members.flatMap(({ name }) => podsOn(facts, name)).filter((pod) => isRunningJob(pod) && !isLong(pod))
   const gaps = [...forecasts.flatMap(({ gap }) => gap ?? []), ...undrained(facts, pods), ...soleDaemons(facts, pods)]
   return {
     pods,
     gaps: [...new Map(gaps.map((gap) => [JSON.stringify(gap), gap])).values()],
-    jobs: [...new Set(pods.filter((pod) => isRunningJob(pod) && !isLong(pod)).map(ownerName))],
+    jobs: [...new Set(jobs.map(ownerName))],
     /** Evicted pods whose successors do not have to become Ready. */
     others: pods.filter((pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !workloadOfPod(facts, pod)),
     starts: [...new Map(forecasts.flatMap(({ start }) => (start ? [[start.message, start]] : []))).values()],
