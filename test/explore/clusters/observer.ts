@@ -147,7 +147,7 @@ export class Observer {
   }
 
   /** Judges an operation that has ended or frozen. `undone` are the nodes that it should have changed and has not. */
-  ended({ phase, message }: { phase: string; message: string }, undone: readonly string[]): void {
+  ended({ phase, message, frozen }: Record<'phase' | 'message' | 'frozen', string>, undone: readonly string[]): void {
     for (const app of this.#downSince.keys()) this.#noteGap(app)
     this.#downSince.clear()
     for (const { name } of this.#interrupted)
@@ -159,6 +159,7 @@ export class Observer {
     const free = undone.filter((node) => !this.#isBlocked(node))
     const isAllOrNothing = this.#scenario.operation === 'scale-down' && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
+    if (this.#isHeldByDaemon(frozen)) return
     // A dead node may boot and still not return.
     const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isReady)
     if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
@@ -170,6 +171,15 @@ export class Observer {
     const { operation, maxUnavailable, ingredients } = this.#scenario
     if (!ingredients.some(({ dead }) => dead) || operation === 'rotation') return false
     return operation !== 'restart' || maxUnavailable === 1
+  }
+
+  /** A new node cannot run the old revision of a DaemonSet, and may not take pods without it. The freeze must name the DaemonSet. */
+  #isHeldByDaemon(message: string): boolean {
+    const broken = this.#apps.filter(({ kind, later }) => kind === 'DaemonSet' && later === 'typo')
+    return (
+      this.#scenario.operation === 'rotation' &&
+      broken.some(({ name }) => message.includes(`DaemonSet default/${name}`))
+    )
   }
 
   #isBlocked(node: string): boolean {

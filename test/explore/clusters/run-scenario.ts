@@ -2,6 +2,7 @@
 import { CONFIG_MAPS, NAMESPACES } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
+import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { demoMachines, demoNodes } from '../../../src/cli/up/demo-nodes.ts'
 import { checkWorkers } from '../../../src/controllers/cluster/check-cluster.ts'
@@ -122,7 +123,7 @@ function undoneNodes({ scenario: { operation }, api }: World, before: readonly S
   return before.filter(isUndone).map(({ metadata }) => metadata.name)
 }
 
-/** A frozen rotation is cancelled, as its owner would do. */
+/** A frozen rotation is cancelled, and its freeze is lifted before a repeat, as its owner would do. */
 async function operate({ scenario, api, clock }: World, name: string, more: object) {
   const ref = { name, namespace }
   const spec = {
@@ -131,17 +132,22 @@ async function operate({ scenario, api, clock }: World, name: string, more: obje
     ...OPERATIONS[scenario.operation],
     ...more,
   }
+  for (const { metadata } of api.all(CONFIG_MAPS))
+    if (metadata.labels?.[Label.trigger] === 'freeze') api.delete(CONFIG_MAPS, metadata)
   api.create(NODE_OPERATIONS, withNodeOperationDefaults({ metadata: ref, spec }))
   const deadline = clock.now() + (120 + scenario.workers * 20) * MINUTE_MS
   let changedAt = clock.now()
   api.listeners.push(({ object }) => {
     if (['Pod', 'ManagedCluster', 'ConfigMap'].includes(object.kind)) changedAt = clock.now()
   })
+  let frozen = ''
   for (;;) {
     await (clock.now() - changedAt > IDLE_MS ? clock.skip(IDLE_MS) : clock.advance(5_000))
     const { phase = 'Pending', message = '', finishedAt } = api.get(NODE_OPERATIONS, ref).status ?? {}
+    if (phase === 'Frozen') frozen ||= message
     if (phase === 'Frozen') api.patch(NODE_OPERATIONS, ref, { spec: { cancel: true } })
-    if (finishedAt && api.get(MANAGED_CLUSTERS, CLUSTER).status.operation === undefined) return { phase, message }
+    if (finishedAt && api.get(MANAGED_CLUSTERS, CLUSTER).status.operation === undefined)
+      return { phase, message, frozen }
     if (clock.now() > deadline) throw new Error(`seed ${scenario.seed}: the operation does not end: ${message}`)
   }
 }
@@ -182,10 +188,10 @@ async function startWorld(world: World) {
     check: () => checkWorkers(api.client(), clock),
     /** Runs the scenario's operation to its end, and has it judged. */
     async operate(spec: object = {}, check?: ClusterCheck) {
-      const result = await operate(world, `attempt-${++attempts}`, spec)
+      const { frozen, ...result } = await operate(world, `attempt-${++attempts}`, spec)
       const undone = undoneNodes(world, before)
       if (check) observer.foresaw(check, result)
-      observer.ended(result, undone)
+      observer.ended({ ...result, frozen }, undone)
       return { ...result, undone }
     },
   }
