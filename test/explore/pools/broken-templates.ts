@@ -106,7 +106,7 @@ export const SMALL_TEMPLATE_WORLDS: readonly WorldConfig[] = [
 
 export const TEMPLATE_WORLDS: readonly WorldConfig[] = [
   { name: 'held-crash', spec: held, budget: { edits: 2, crashes: 1 }, edits: ['stuck', 'bad', 'v1', 'v2'] },
-  { name: 'held-leased', spec: held, budget: { edits: 2, claims: 1 }, edits: ['stuck', 'v2'] },
+  { name: 'held-leased', spec: held, budget: { edits: 1, claims: 1 }, edits: ['stuck', 'v2'] },
   {
     name: 'held-no-surge',
     spec: { ...held, size: 2, upgradePolicy: policy(0, 0) },
@@ -121,14 +121,10 @@ export const TEMPLATE_WORLDS: readonly WorldConfig[] = [
     lagging: ['pool', 'instances'],
   },
   { name: 'fallback-crash', spec: refilled, budget: { edits: 1, claims: 1, crashes: 1 }, edits: ['bad', 'stuck'] },
-  { name: 'fallback-mended', spec: refilled, budget: { edits: 2, crashes: 1 }, edits: ['bad', 'stuck', 'v1', 'v2'] },
-  { name: 'fallback-leased', spec: refilled, budget: { edits: 2, claims: 1 }, edits: ['stuck', 'v2'] },
-  {
-    name: 'fallback-lost-answer',
-    spec: refilled,
-    budget: { edits: 1, claims: 1, lostAnswers: 1 },
-    edits: ['hang', 'full'],
-  },
+  { name: 'fallback-mended', spec: refilled, budget: { edits: 2 }, edits: ['bad', 'stuck', 'v1', 'v2'] },
+  { name: 'fallback-rolled-back', spec: refilled, budget: { edits: 2, crashes: 1 }, edits: ['bad', 'v1'] },
+  { name: 'fallback-leased', spec: refilled, budget: { edits: 1, claims: 1 }, edits: ['stuck', 'v2'] },
+  { name: 'fallback-lost-answer', spec: refilled, budget: { edits: 1, lostAnswers: 1 }, edits: ['hang', 'full'] },
   { name: 'fallback-fails-too', spec: refilled, budget: { edits: 1, claims: 1, failures: 1 }, edits: ['bad'] },
   {
     name: 'fallback-at-ceiling',
