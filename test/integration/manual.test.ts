@@ -2,6 +2,7 @@
 import { existsSync, globSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
 import { KOBE_VERSION } from '../../src/version.ts'
 import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/harness/manual.ts'
 import { ROOT } from '../support/run.ts'
@@ -115,4 +116,12 @@ test('the manual names the image and the files of this version', () => {
     /(?<=\$KOBE_IMAGE:|localhost\/kobe:)[\d.]+|(?<=(?:kobe|client|image|chart)-)[\d.*]+(?=\.t(?:gz|ar))/g,
   )
   expect(new Set(tags)).toEqual(new Set([KOBE_VERSION]))
+})
+
+test('the security page names every role that can be installed', () => {
+  const manifests = pages('deploy/rbac/*.yaml').flatMap((path) => parseAllDocuments(readFromRoot(path)))
+  const roles = manifests.filter((one) => /^(Cluster)?Role$/.test(String(one.get('kind'))))
+  const names = roles.map((role) => role.getIn(['metadata', 'name']))
+  expect(names).toContain('kobe-operator')
+  expect(names.filter((name) => !readFromRoot('SECURITY.md').includes(`\`${name}\``))).toEqual([])
 })
