@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
+import { LOOPBACK_ONLY } from '../tests/loopback-only.ts'
 import { sharedCache } from './cache.ts'
 
 type Command = readonly [string, ...string[]]
@@ -48,6 +49,24 @@ const RECIPES = {
       ['javac', '-proc:none', '-cp', join(out, '*'), '-d', out, 'Judge.java'],
     ],
     run: (out) => ['java', '-XX:TieredStopAtLevel=1', '-cp', [out, join(out, '*')].join(delimiter), 'Judge'],
+  },
+  keycloak: {
+    requires: [['mvn', '--version']],
+    build: (out) => [
+      ['mvn', '--batch-mode', '--quiet', COPY_JARS, `-DoutputDirectory=${out}`],
+      ['sh', '-ec', 'cd "$0"; tar -xzf *.tar.gz --strip-components=1; rm *.tar.gz', out],
+      // Without an address of its own, it looks for a directory service on this machine's bus.
+      [
+        'env',
+        `HOME=${out}`,
+        `DBUS_SYSTEM_BUS_ADDRESS=unix:path=${out}/none`,
+        ...LOOPBACK_ONLY,
+        join(out, 'bin', 'kc.sh'),
+        'build',
+        '--db=dev-file',
+      ],
+    ],
+    run: (out) => [join(out, 'bin', 'kc.sh')],
   },
   python: python((source) => [join(source, 'judge.py')]),
   moto: python((source) => [join(source, 'serve.py')]),

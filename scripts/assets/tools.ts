@@ -21,12 +21,15 @@ import { ensureKubectl } from './kubectl.ts'
 import { assetsDir, ensureKubernetes } from './kubernetes.ts'
 import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
 import { ensureMetricsServer, metricsServerPath } from './metrics-server.ts'
+import { ensureNpmPackage, type NpmPackage, npmPackageDir } from './npm-tarball.ts'
 import { ensureOpenssh, opensshProgram } from './openssh.ts'
+import { actPath, ensureAct, GITLAB_CI_LOCAL, WINDOWS_NODE } from './other-systems.ts'
 import { ensurePolicyEngine, policyEngineDir } from './policy-engine.ts'
 import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
 import { ensurePrometheus, ensurePromtool, prometheusPath, promtoolPath } from './prometheus.ts'
 import { ensureShells, findShells } from './shells.ts'
 import { ensureVelero, veleroArchives } from './velero.ts'
+import { ensureVirtualMachine, virtualMachineDir } from './virtual-machine.ts'
 
 interface Tool {
   /** Returns undefined if the tool is there. */
@@ -52,6 +55,23 @@ const judge = (name: JudgeName): Tool => ({
   whyMissing: () => unless(judgeCommand(name), 'it is not built; `npm run assets -- judges` builds it'),
   fetch: () => buildJudges([name]),
 })
+
+const installed = (programs: Readonly<Record<string, string>>): string | undefined =>
+  Object.entries(programs)
+    .filter(([program]) => spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
+    .map(([, debianPackage]) => `install the Debian package ${debianPackage}`)[0]
+
+const npmProgram = (wanted: NpmPackage, programs: Readonly<Record<string, string>>): Tool => ({
+  whyMissing: () =>
+    installed(programs) ?? unless(existsSync(npmPackageDir(wanted)), '`npm run test:release -- systems` fetches it'),
+  fetch: () => ensureNpmPackage(wanted),
+})
+
+const whyNoVirtualMachine = (): string | undefined =>
+  whyNotRoot() ?? installed({ 'qemu-system-x86_64': 'qemu-system-x86', mmdebstrap: 'mmdebstrap' })
+
+const whyNotRoot = (): string | undefined =>
+  unless(process.platform === 'linux' && process.getuid?.() === 0, 'run as root on Linux')
 
 const fetchCluster = (): unknown =>
   whyNoCluster() ?? [ensureKubernetes(), ensureContainers()].find((result) => whySkipped(result) !== undefined)
@@ -157,11 +177,25 @@ export const TOOLS = {
     whyMissing: () => unless(arm64Emulator(), 'it comes from the packages of Debian'),
     fetch: ensureArm64Emulator,
   },
+  /** The test commands run such a file in a network namespace that has only loopback. */
+  'own-network': { whyMissing: whyNoNetworkNamespace },
+  'virtual-machine': {
+    whyMissing: () =>
+      whyNoVirtualMachine() ?? unless(existsSync(virtualMachineDir()), '`npm run test:release -- vm` builds it'),
+    fetch: () => whyNoVirtualMachine() ?? ensureVirtualMachine(),
+  },
+  act: {
+    whyMissing: () => unless(existsSync(actPath()), '`npm run test:release -- systems` fetches it'),
+    fetch: ensureAct,
+  },
+  'gitlab-ci-local': npmProgram(GITLAB_CI_LOCAL, { rsync: 'rsync' }),
+  'windows-node': npmProgram(WINDOWS_NODE, { wine: 'wine' }),
+  keycloak: judge('keycloak'),
   fabric8: judge('fabric8'),
   python: judge('python'),
   moto: judge('moto'),
   cs: judge('cs'),
-  root: { whyMissing: () => unless(process.platform === 'linux' && process.getuid?.() === 0, 'run as root on Linux') },
+  root: { whyMissing: whyNotRoot },
   'git-history': {
     whyMissing() {
       const { stdout } = spawnSync('git', ['rev-parse', '--is-shallow-repository'], { cwd: ROOT, encoding: 'utf8' })

@@ -58,7 +58,7 @@ async function runFiles(
   if (update) args.push('--update')
   const equipped = files.filter((file) => toolsOf(file).every((tool) => missingTools[tool] === undefined))
   const sharing = equipped.filter(sharesCluster)
-  const apart = files.filter((file) => toolsOf(file).includes('cluster-api') && !missingTools['cluster-api'])
+  const apart = equipped.filter((file) => toolsOf(file).some((tool) => ['cluster-api', 'own-network'].includes(tool)))
   const others = files.filter((file) => !sharing.includes(file) && !apart.includes(file))
   const total = tiers.flatMap(filesOf).length
   const run = async (some: readonly string[], prefix: readonly string[] = []): Promise<Result[]> =>

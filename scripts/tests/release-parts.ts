@@ -38,6 +38,8 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     '{Dockerfile,package.json,scripts/{build,release}.ts}',
     '{bin,deploy/chart,scripts/{archive,bundle,image},src/operator}/**',
   ],
+  vm: ['src/providers/reboot/**', 'src/core/node-jobs/**', 'scripts/assets/virtual-machine.*', 'scripts/cluster/*.sh'],
+  systems: ['action.yml', 'action/**', 'src/{http/auth/oidc,client/login}/**', 'src/cli/{run-child,show-lease}.ts'],
   envtest: ['src/{envtest,control-plane}/**'],
   clients: ['src/control-plane/**', 'src/http/{auth,connect,leases}/**'],
   recordings: ['test/integration/control-plane/{cel,rbac}-*'],
