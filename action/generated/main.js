@@ -1923,17 +1923,17 @@ init_is_record();
 init_errors();
 init_transport();
 const LIMITS = {
-	timeoutMs: 5e3,
+	timeoutMs: 15e3,
 	maxResponseBytes: 4 << 20
 };
 const MOST_LINES = 20;
-async function readReport(lease, signal) {
+async function readReport(lease, query, signal) {
 	const access = accessOf(lease);
 	if (!URL.canParse(access.server)) return void 0;
 	try {
 		const request = {
 			method: "GET",
-			path: SIMULATION_REPORT_PATH,
+			path: `${SIMULATION_REPORT_PATH}${query}`,
 			signal,
 			...LIMITS
 		};
@@ -1948,13 +1948,14 @@ async function readReport(lease, signal) {
 const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
 const describe = ({ subject, reason, message }) => `${subject}: ${reason}: ${message}`;
 async function reportSimulation(lease, { warn, inform }) {
-	const report = await readReport(lease);
+	const report = await readReport(lease, "?final");
 	if (report === void 0) return;
 	if (report instanceof KobeError) return warn(`the cluster's warnings could not be read: ${report.message}`);
-	const { notice, passed, jobs, tests } = report;
+	const { notice, strict, waiting, passed, jobs, tests } = report;
 	if (notice !== void 0) warn(notice);
-	for (const finding of passed.slice(0, MOST_LINES)) warn(describe(finding));
-	if (passed.length > MOST_LINES) warn(`and ${passed.length - MOST_LINES} more`);
+	const lines = [...(strict ? waiting : []).map((one) => `still waiting: ${describe(one)}`), ...passed.map(describe)];
+	for (const line of lines.slice(0, MOST_LINES)) warn(line);
+	if (lines.length > MOST_LINES) warn(`and ${lines.length - MOST_LINES} more`);
 	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; in strict mode (--strict) it does not start here either");
 	if (jobs + tests > 0) inform(describeCounts(report));
 }

@@ -19,10 +19,15 @@ export interface Findings {
   readonly waiting: readonly Finding[]
   /** What was let through with a warning. */
   readonly passed: readonly Finding[]
+  /** Whether a pod is on its way, and not known to be held up. */
+  readonly isStarting?: boolean
   /** The number of Jobs, and of Helm tests, whose pods have started. */
   readonly jobs: number
   readonly tests: number
 }
+
+/** A final report also has what has only just begun to wait. */
+export type ReadFindings = (isFinal?: boolean) => Findings
 
 export const NO_FINDINGS: Findings = { waiting: [], passed: [], jobs: 0, tests: 0 }
 

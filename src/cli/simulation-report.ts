@@ -16,15 +16,19 @@ type Say = (line: string) => void
 type Lease = Parameters<typeof accessOf>[0]
 
 const POLL_MS = 2_000
-const LIMITS = { timeoutMs: 5_000, maxResponseBytes: 4 << 20 }
+const LIMITS = { timeoutMs: 15_000, maxResponseBytes: 4 << 20 }
 const MOST_LINES = 20
 
 /** Returns the error if the cluster does not answer, and undefined if it has no report. */
-async function readReport(lease: Lease, signal?: AbortSignal): Promise<SimulationReport | KobeError | undefined> {
+async function readReport(
+  lease: Lease,
+  query: string,
+  signal?: AbortSignal,
+): Promise<SimulationReport | KobeError | undefined> {
   const access = accessOf(lease)
   if (!URL.canParse(access.server)) return undefined
   try {
-    const request = { method: 'GET', path: SIMULATION_REPORT_PATH, signal, ...LIMITS } as const
+    const request = { method: 'GET', path: `${SIMULATION_REPORT_PATH}${query}`, signal, ...LIMITS } as const
     const { status, body } = await exchange(targetOf(access), request)
     return status === 200 && isReport(body) ? body : undefined
   } catch (error) {
@@ -49,7 +53,7 @@ export function followSimulation(lease: Lease, say: Say): () => void {
   }
   let timer = setTimeout(poll, POLL_MS)
   async function poll(): Promise<void> {
-    const report = await readReport(lease, stop.signal)
+    const report = await readReport(lease, '', stop.signal)
     if (stop.signal.aborted || report === undefined) return
     // The lease's keep-alive reports a cluster that does not answer.
     if (!(report instanceof KobeError)) {
@@ -66,13 +70,15 @@ export function followSimulation(lease: Lease, say: Say): () => void {
 
 /** Lists what a real cluster would have done differently. */
 export async function reportSimulation(lease: Lease, { warn, inform }: { warn: Say; inform: Say }): Promise<void> {
-  const report = await readReport(lease)
+  const report = await readReport(lease, '?final')
   if (report === undefined) return
   if (report instanceof KobeError) return warn(`the cluster's warnings could not be read: ${report.message}`)
-  const { notice, passed, jobs, tests } = report
+  const { notice, strict, waiting, passed, jobs, tests } = report
   if (notice !== undefined) warn(notice)
-  for (const finding of passed.slice(0, MOST_LINES)) warn(describe(finding))
-  if (passed.length > MOST_LINES) warn(`and ${passed.length - MOST_LINES} more`)
+  // Helm does not wait for every pod, so a command can succeed while one is held up.
+  const lines = [...(strict ? waiting : []).map((one) => `still waiting: ${describe(one)}`), ...passed.map(describe)]
+  for (const line of lines.slice(0, MOST_LINES)) warn(line)
+  if (lines.length > MOST_LINES) warn(`and ${lines.length - MOST_LINES} more`)
   if (passed.some(({ reason }) => reason === WOULD_NOT_START))
     warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
   if (jobs + tests > 0) inform(describeCounts(report))

@@ -50,7 +50,7 @@ export interface ControlPlaneOptions {
    */
   readonly onReplace?: (replace: () => Promise<void>) => Promise<void>
   /** Its result is served at `/simulation`, for the holder of a cluster with simulated pods. */
-  readonly simulationReport?: () => object
+  readonly simulationReport?: (isFinal: boolean) => Promise<object>
   /** Set it if pods really run. The server then mounts their tokens, and passes requests on to their kubelet and their Services. */
   readonly containers?: ContainerOptions
   /** Where admission and conversion webhooks may be called. Default: nowhere. */

@@ -6,7 +6,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { NODES } from '../api/builtin/node.ts'
-import { type Findings, NO_FINDINGS } from '../api/simulation-report.ts'
+import { NO_FINDINGS, type ReadFindings } from '../api/simulation-report.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { createIfMissing } from '../kube/get-if-present.ts'
 import { objectKey } from '../kube/object-key.ts'
@@ -80,7 +80,7 @@ export interface SimulatedWorld {
   /** Makes one more node, at any time; a Node of that name stays as it is. To take one away, delete the Node. */
   addNode(spec: NodeSpec): Promise<void>
   /** What waits and what was let through. Empty without `checks`. */
-  readonly findings: () => Findings
+  readonly findings: ReadFindings
   /** Ends all controllers. Nodes and pods stay as they are, and go on with the next start. */
   stop(): Promise<void>
 }

@@ -40,7 +40,7 @@ interface DispatchDeps {
   /** Set if pods really run. */
   readonly forwarder?: Forwarder | undefined
   readonly replaceable?: Replaceable | undefined
-  readonly simulationReport?: (() => object) | undefined
+  readonly simulationReport?: ((isFinal: boolean) => Promise<object>) | undefined
   readonly clientCa: string
   /** Reported by `/version`. */
   readonly version: string
@@ -171,7 +171,8 @@ async function answerOther(
 ): Promise<Answer> {
   if (path === '/logs/audit.log' && http.method === 'GET')
     return { status: 200, contentType: 'text/plain', body: admission.auditLog() }
-  if (path === '/simulation' && simulationReport !== undefined) return jsonAnswer(200, simulationReport())
+  if (path === '/simulation' && simulationReport !== undefined)
+    return jsonAnswer(200, await simulationReport(query.has('final')))
   if (!isServedRoot(path)) throw new NoSuchPage()
   if (http.method !== 'GET' && http.method !== 'HEAD') throw methodNotAllowed()
   const { accept = '', host = '' } = http.headers

@@ -3,7 +3,7 @@ import { LRUCache } from 'lru-cache'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting, type KubeObject } from '../../api/resource.ts'
-import { ASSUMED_PRESENT, type Finding, type Findings, WOULD_NOT_START } from '../../api/simulation-report.ts'
+import { ASSUMED_PRESENT, type Finding, type ReadFindings, WOULD_NOT_START } from '../../api/simulation-report.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import { cacheOf } from '../../workload-controllers/engine/caches.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
@@ -25,7 +25,7 @@ interface Holdup {
 export interface Ledger {
   /** Returns a recorder that also enters the Events here. */
   readonly recorder: ManagerDeps['recorder']
-  readonly findings: () => Findings
+  readonly findings: ReadFindings
 }
 
 /** The pods of a workload, and the attempts to create one, differ only in their names. */
@@ -65,9 +65,9 @@ export function createLedger({ caches, clock, recorder }: ManagerDeps): Ledger {
     counts[test === undefined ? 'jobs' : 'tests'] += 1
   }
 
-  function isHeldUp({ about: { kind = '', metadata }, since }: Holdup): boolean {
+  function isHeldUp({ about: { kind = '', metadata } }: Holdup): boolean {
     const current = cacheOf(caches, kind)?.get(metadata.namespace, metadata.name)
-    if (clock.now() - since < PATIENCE_MS || current?.metadata.uid !== metadata.uid || isDeleting(current)) return false
+    if (current?.metadata.uid !== metadata.uid || isDeleting(current)) return false
     if (kind === 'PersistentVolumeClaim') return (current as PersistentVolumeClaim).status?.phase !== 'Bound'
     return kind !== 'Pod' || !(isReady(current as Pod) || (current as Pod).status?.phase === 'Succeeded')
   }
@@ -84,12 +84,15 @@ export function createLedger({ caches, clock, recorder }: ManagerDeps): Ledger {
         },
       }
     },
-    findings() {
+    findings(isFinal) {
       const waiting = [...holdups.values()]
         .reverse()
-        .filter(isHeldUp)
+        .filter((holdup) => (isFinal || clock.now() - holdup.since >= PATIENCE_MS) && isHeldUp(holdup))
         .map(({ finding }) => [JSON.stringify(finding), finding] as const)
-      return { waiting: [...new Map(waiting).values()], passed: [...passed.values()].reverse(), ...counts }
+      const isStarting = caches.pods
+        .list()
+        .some(({ metadata, status }) => status?.phase === 'Pending' && !holdups.has(metadata.uid))
+      return { waiting: [...new Map(waiting).values()], isStarting, passed: [...passed.values()].reverse(), ...counts }
     },
   }
 }

@@ -53,6 +53,22 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     })
   })
 
+  test('a command that succeeds is told what still waits', async () => {
+    const held =
+      "kubectl wait pod/web '--for=jsonpath={.status.containerStatuses[0].state.waiting.reason}=InvalidImageName'"
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web' },
+      spec: { containers: [{ name: 'web', image: 'nginx:' }] },
+    }
+    save('pod.json', JSON.stringify(pod))
+    expect(await job(`kobe with-lease --local --strict -- sh -c "kubectl apply -f pod.json && ${held}"`)).toEqual({
+      code: 0,
+      output: expect.stringContaining('kobe: warning: still waiting: Pod default/web: '),
+    })
+  })
+
   test('the cluster has the nodes and addons of the pool file, and says which version it serves', async () => {
     save('old.yaml', `${blockOf('Describe the cluster', 'yaml')}\n  cluster: { version: v1.29.0 }\n`)
     const read = "kubectl get nodes,sc -o 'jsonpath={range .items[*]}{.metadata.name}={.status.allocatable.cpu} {end}'"

@@ -79,8 +79,8 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
     await replace()
     if (!isClosed) workloads = startWorkloads(options, record, controlPlane, 'atRest')
   }
-  const simulationReport = (): SimulationReport => ({
-    ...(workloads?.findings() ?? NO_FINDINGS),
+  const simulationReport = async (isFinal: boolean): Promise<SimulationReport> => ({
+    ...((await workloads?.findings(isFinal)) ?? NO_FINDINGS),
     strict: record.simulation?.strict === true,
     notice: record.version && versionNotice(record.version),
   })

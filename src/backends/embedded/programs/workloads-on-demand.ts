@@ -1,7 +1,7 @@
 /** Loads `workloads.ts` when a member first has work for it, so that an idle member pays nothing for it. */
 import { extname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Findings, NO_FINDINGS } from '../../../api/simulation-report.ts'
+import { type Findings, NO_FINDINGS, type ReadFindings } from '../../../api/simulation-report.ts'
 import type { ControlPlane } from '../../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../../kube/clock.ts'
 import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
@@ -27,6 +27,10 @@ const FURTHER_TRIGGERS = [
 const RETRY_MS = 5_000
 const REST_MS = 1_000
 const PAUSE_MS = 100
+/** The waits of a final report. */
+const START_TIMEOUT_MS = 8_000
+const FINAL_PAUSE_MS = 250
+const SETTLE_MS = 3_000
 /** From the member's start. Later writes may be those of its holder, who does not expect to wait. */
 const FILLING_MS = 5_000
 
@@ -40,7 +44,8 @@ const FILLING_MS = 5_000
 export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
 
 export interface RunningWorkloads {
-  findings(): Findings
+  /** A final report first gives the simulation a moment to act on the last writes. */
+  findings(isFinal: boolean): Promise<Findings>
   stop(): Promise<void>
 }
 
@@ -49,9 +54,13 @@ export function runWorkloadsOnDemand(
   options: WorkloadsOptions,
   objects: ObjectsState = 'inUse',
 ): RunningWorkloads {
-  let findings = (): Findings => NO_FINDINGS
-  const onStarted = (read: () => Findings): void => {
+  let findings: ReadFindings = () => NO_FINDINGS
+  // The objects of a file have been checked before.
+  let hasChanged = objects !== 'atRest'
+  const started = Promise.withResolvers<void>()
+  const onStarted = (read: ReadFindings): void => {
     findings = read
+    started.resolve()
   }
   const stopping = new AbortController()
   let running: Promise<void> | undefined
@@ -60,7 +69,9 @@ export function runWorkloadsOnDemand(
   const rested =
     objects === 'atRest'
       ? Promise.race([
-          controlPlane.nextWrite(),
+          controlPlane.nextWrite().then(() => {
+            hasChanged = true
+          }),
           Promise.allSettled([delay(REST_MS, undefined, { signal: stopping.signal })]),
         ])
       : Promise.resolve()
@@ -70,7 +81,15 @@ export function runWorkloadsOnDemand(
     running = due.then(() => keepRunning({ ...options, onStarted }, stopping.signal))
   })
   return {
-    findings: () => findings(),
+    async findings(isFinal) {
+      if (isFinal && running !== undefined && hasChanged && options.simulatedNodes > 0) {
+        await Promise.race([started.promise, delay(START_TIMEOUT_MS, undefined, { ref: false })])
+        const deadline = systemClock.monotonic() + SETTLE_MS
+        do await pauseInWrites(controlPlane, systemClock, deadline, FINAL_PAUSE_MS)
+        while (findings().isStarting && systemClock.monotonic() < deadline)
+      }
+      return findings(isFinal)
+    },
     async stop() {
       stopping.abort()
       await running
@@ -83,10 +102,11 @@ export async function pauseInWrites(
   server: Pick<ControlPlane, 'nextWrite'>,
   clock: Clock,
   deadline: number,
+  pauseMs = PAUSE_MS,
 ): Promise<void> {
   for (let hasWritten = true; hasWritten && clock.monotonic() < deadline; ) {
     const written = server.nextWrite().then(() => true)
-    hasWritten = await Promise.race([written, clock.after(PAUSE_MS).then(() => false)])
+    hasWritten = await Promise.race([written, clock.after(pauseMs).then(() => false)])
   }
 }
 

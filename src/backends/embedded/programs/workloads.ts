@@ -7,7 +7,7 @@ import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../
 import { CRON_JOBS, JOBS } from '../../../api/builtin/batch.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
 import type { ResourceType } from '../../../api/resource.ts'
-import type { Findings } from '../../../api/simulation-report.ts'
+import type { ReadFindings } from '../../../api/simulation-report.ts'
 import { createInformer } from '../../../kube/cache/informer.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
@@ -33,7 +33,7 @@ export interface WorkloadsOptions {
   readonly simulatedNodes: number
   readonly simulation?: SimulationSettings | undefined
   /** Hands over the function that reads the simulation's findings. */
-  readonly onStarted?: (findings: () => Findings) => void
+  readonly onStarted?: (findings: ReadFindings) => void
   /** False for a member of an earlier release, which gets its nodes with its first workload. */
   readonly hasInitialObjects: boolean
   readonly version: string | undefined
