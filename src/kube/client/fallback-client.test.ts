@@ -117,6 +117,14 @@ describe('while there is a watch', () => {
   })
 })
 
+test('a read that hangs goes to the next server although no watch is open', async () => {
+  const { a, clock, client } = two()
+  a.state.hung = true
+  const reading = client.get(PODS, ref)
+  await clock.advance(9_000)
+  expect(await reading).toMatchObject({ metadata: { name: 'b' } })
+})
+
 test('closing closes all', () => {
   const { a, b, client } = two()
   client.close()

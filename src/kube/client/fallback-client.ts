@@ -2,7 +2,7 @@
  * One client for several API servers of a cluster, preferring the one that last responded. An unreachable read fails over to
  * the others. A write is never repeated, because it may have been applied; it fails, and the next request fails over.
  *
- * A server that dies silently leaves watches hanging, so the current one is probed while any are open:
+ * A server that dies silently leaves watches and requests hanging, so the current one is probed while any are open:
  * - serves: any response but 5xx
  * - sick: 5xx, as during shutdown; switch if another server is healthy
  * - silent: timeout; switch, and close open requests even if there is no other server
@@ -52,7 +52,6 @@ class Fallback implements ClosableKube {
   readonly #servers: readonly Server[]
   readonly #options: Required<FallbackOptions>
   #current: Server
-  #watches = 0
   #cancelProbe: (() => void) | undefined
   #isClosed = false
 
@@ -97,6 +96,7 @@ class Fallback implements ClosableKube {
     const server = this.#current
     const left = Promise.withResolvers<never>()
     server.waiting.add(left.reject)
+    this.#probeLater()
     try {
       return await Promise.race([call(server.client), left.promise])
     } catch (error) {
@@ -115,7 +115,6 @@ class Fallback implements ClosableKube {
     const cut = new AbortController()
     const leave = (error: KubeError): void => cut.abort(error)
     server.waiting.add(leave)
-    this.#watches += 1
     this.#probeLater()
     try {
       const signal = options.signal === undefined ? cut.signal : AbortSignal.any([options.signal, cut.signal])
@@ -126,7 +125,6 @@ class Fallback implements ClosableKube {
       throw error
     } finally {
       server.waiting.delete(leave)
-      this.#watches -= 1
     }
   }
 
@@ -148,13 +146,13 @@ class Fallback implements ClosableKube {
     client.disconnect?.()
   }
 
-  /** One probe at a time; stops when no watch is open. */
+  /** One probe at a time; stops when nothing is open. */
   #probeLater(): void {
     if (this.#cancelProbe !== undefined || this.#isClosed) return
     const { clock, probeEveryMs } = this.#options
     const again = (): void => {
       this.#cancelProbe = undefined
-      if (this.#watches > 0) this.#probeLater()
+      if (this.#current.waiting.size > 0) this.#probeLater()
     }
     this.#cancelProbe = clock.setTimer(probeEveryMs, () => {
       this.#probeRound().then(again, again)
@@ -163,7 +161,7 @@ class Fallback implements ClosableKube {
 
   async #probeRound(): Promise<void> {
     const server = this.#current
-    const health = this.#watches === 0 ? 'serves' : await this.#probe(server)
+    const health = server.waiting.size === 0 ? 'serves' : await this.#probe(server)
     if (health === 'serves') return
     const others = this.#servers.filter((other) => other !== server)
     const found = await Promise.all(others.map((other) => this.#probe(other)))
