@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -57,6 +58,18 @@ test.each<[string, () => string | Buffer]>([
   const before = hash()
   write(name, content())
   expect(hash()).toBe(before)
+})
+
+test('a backup is not, but another archive is', () => {
+  const { path, write, hash } = aChart()
+  write('.kobe/host.kubeconfig', 'a')
+  write('files/host.txt', 'a')
+  const before = hash()
+  write('.kobe-backup-a1B2c3/archive', '')
+  execFileSync('tar', ['-czf', 'backup.tgz', './.kobe'], { cwd: path })
+  expect(hash()).toBe(before)
+  execFileSync('tar', ['-czf', 'files.tgz', './files'], { cwd: path })
+  expect(hash()).not.toBe(before)
 })
 
 test('a chart that Helm could not load has no hash, and the reason is named', () => {

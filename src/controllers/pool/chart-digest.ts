@@ -12,6 +12,7 @@ import {
   statSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
+import { constants, gunzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
 import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
 import { parseHelmIgnore } from './helm-ignore.ts'
@@ -23,7 +24,7 @@ const MOST = { files: 5_000, bytes: 20 * 2 ** 20 }
 
 /** Helm stores every file of a chart in the release, where the next holder can read it. So Kobe's credentials are left out. */
 const isPrivateFolder = (path: string): boolean =>
-  /[\\/]\.config[\\/]kobe$/.test(path) || existsSync(join(path, 'host.kubeconfig'))
+  /[\\/](\.config[\\/]kobe|\.kobe-backup-\w+)$/.test(path) || existsSync(join(path, 'host.kubeconfig'))
 /** The kubeconfig of a lease, or a file of `kobe save`. */
 const CREDENTIALS = /^kobe-cluster \d+ \d+ |\bserver"?: *["']?https?:\/\/\S+\/connect\/lease-[0-9a-f]{8}/
 const CREDENTIALS_WITHIN_BYTES = 2 ** 20
@@ -46,7 +47,7 @@ export function createLocalCharts(): LocalCharts {
   const known = new LRUCache<string, { readonly isPrivate: boolean; digest?: string }>({ max: 4 * MOST.files })
   const entryOf = (path: string, { ino, ctimeMs, size }: Stats) => {
     const version = `${path} ${ino} ${ctimeMs} ${size}`
-    const entry = known.get(version) ?? { isPrivate: CREDENTIALS.test(headOf(path, size)) }
+    const entry = known.get(version) ?? { isPrivate: holdsCredentials(headOf(path, size)) }
     known.set(version, entry)
     return entry
   }
@@ -70,11 +71,25 @@ interface Files {
   digest(path: string, stats: Stats): string
 }
 
-function headOf(path: string, size: number): string {
+/** An archive of the state directory begins with one of these entries, or with small files before them. */
+const STATE_ENTRY = /\0\.\/[^/\0]+\/(\.kobe-state|host\.kubeconfig|(host|members|diagnostics)\/)\0/
+
+function holdsCredentials(head: Buffer): boolean {
+  if (CREDENTIALS.test(head.toString('latin1'))) return true
+  try {
+    const start = gunzipSync(head.subarray(0, 2 ** 14), { finishFlush: constants.Z_SYNC_FLUSH })
+    return STATE_ENTRY.test(start.toString('latin1'))
+  } catch {
+    // It is not compressed, so it is no backup.
+    return false
+  }
+}
+
+function headOf(path: string, size: number): Buffer {
   const head = Buffer.alloc(Math.min(size, CREDENTIALS_WITHIN_BYTES))
   const file = openSync(path, 'r')
   try {
-    return head.toString('latin1', 0, readSync(file, head))
+    return head.subarray(0, readSync(file, head))
   } finally {
     closeSync(file)
   }
