@@ -215,3 +215,12 @@ test('a node whose DaemonSet does not come back stays out of the load balancers 
     await clock.advance(MINUTE_MS)
     expect(JSON.stringify(node().metadata)).not.toContain('exclude')
   }))
+
+test('the check names a workload that is short already, and one that keeps data in an emptyDir', () => {
+  const cache = web({ name: 'cache', pod: { volumes: [{ name: 'data', emptyDir: {} }] } })
+  return inWorld(restartOf({ apps: [web({ script: { 'never-ready': 'true' } }), cache] }), async ({ check }) => {
+    const notChecked = (await check()).notChecked.join('\n')
+    expect(notChecked).toMatch(/short of Ready pods already: Deployment default\/web \(0 of \d Ready\)$/m)
+    expect(notChecked).toMatch(/emptyDir volumes.*: Deployment default\/cache$/m)
+  })
+})

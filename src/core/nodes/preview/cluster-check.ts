@@ -1,7 +1,8 @@
 /** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
 
 import { controllerOf } from '../../../api/resource.ts'
-import { ownerName } from '../../drain/pod.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { hasEmptyDir, ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
@@ -15,7 +16,7 @@ import type { NodesObserved } from '../model.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { dryRun } from './dry-run.ts'
 import { consequenceOf, MOST_PREVIEWED_NODES } from './planned-pods.ts'
-import { type ForeseenGap, foresee, JOB_FIX, unrecoverable } from './planned-workloads.ts'
+import { alreadyShort, type ForeseenGap, foresee, JOB_FIX, unrecoverable } from './planned-workloads.ts'
 import { type PredictedBatch, predictBatches } from './predict-batches.ts'
 
 interface NodeFinding {
@@ -82,7 +83,14 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     gaps: gaps.map((gap) => ({ ...gap, services: servicesOfWorkload(gap.workload) })),
     jobs: jobs.filter((job) => !bare.has(job)).map((job) => ({ job, fix: JOB_FIX })),
     unreadable: scheduling.unreadable.map(({ resource }) => resource),
-    notChecked: notChecked(scheduling, batches, unjudged),
+    notChecked: [
+      ...notChecked(scheduling, batches, unjudged),
+      ...about('whether these recover, because they are short of Ready pods already', alreadyShort(facts)),
+      ...about(
+        'whether these need the data in their emptyDir volumes, which a drain deletes',
+        pods.filter((pod) => needsNewPlace(pod) && hasEmptyDir(pod)).map(ownerName),
+      ),
+    ],
   }
 }
 
@@ -112,6 +120,9 @@ const withoutRoom = ({ members, waitsFor }: PredictedBatch): NodeFinding[] =>
     .filter(({ reason }) => reason === 'NoRoom')
     .flatMap((problem) => members.map(({ name }) => ({ node: name, ...problem })))
 
+const about = (what: string, names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`${what}: ${someOf([...new Set(names)])}`]
+
 function notChecked(
   scheduling: SchedulingFacts,
   batches: readonly PredictedBatch[],
@@ -119,8 +130,6 @@ function notChecked(
 ): string[] {
   const webhooks = allWebhooks(scheduling)
   const unknown = batches.flatMap(({ placements }) => placements).filter(({ verdict }) => verdict === 'Unknown')
-  const about = (what: string, names: readonly string[]): string[] =>
-    names.length === 0 ? [] : [`${what}: ${someOf([...new Set(names)])}`]
   const evictionHooks = webhooks.filter((one) => intercepts(one, 'pods/eviction')).map(({ name }) => name)
   return [
     `whether eviction webhooks or admission policies would refuse an eviction, because none was tried${evictionHooks.length === 0 ? '' : `; these webhooks see evictions: ${someOf(evictionHooks)}`}`,

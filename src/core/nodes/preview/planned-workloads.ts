@@ -219,7 +219,7 @@ function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenG
     .map(({ name }) => gapOf(name, { cause: 'it is Ready on one node', fix: 'run it on a second node' }))
 }
 
-function alreadyShort(facts: RunFacts): string[] {
+export function alreadyShort(facts: RunFacts): string[] {
   const workloads = allWorkloads(facts).map((one) => ({
     name: one.name,
     all: one.wanted,
