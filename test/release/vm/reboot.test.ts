@@ -39,10 +39,7 @@ describe.runIf(needs('kubectl', 'own-network', 'virtual-machine'))('a virtual ma
     const options = { controllers: '*', flags: ['--allow-privileged', `--advertise-address=${OUTER_LOOPBACK}`] }
     pair = cleanup.adopt(await startRealPair(options), (it) => it.stop())
     machine = await startVirtualMachine(cleanup)
-    const kubeconfig = readFileSync(pair.kubeconfigPath, 'utf8').replace(
-      /( +)server: https:\/\/127\.0\.0\.1/,
-      `$1tls-server-name: localhost\n$1server: https://${OUTER_LOOPBACK}`,
-    )
+    const kubeconfig = readFileSync(pair.kubeconfigPath, 'utf8').replace('//127.0.0.1', `//${OUTER_LOOPBACK}`)
     await machine.shell(`systemctl start containerd
       for image in /opt/images/*; do ctr -n k8s.io images import $image; done
       ctr -n k8s.io images tag docker.io/library/busybox:1.35 docker.io/library/busybox:1.37
