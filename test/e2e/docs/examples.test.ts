@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { copyBuildTo } from '../../../scripts/bundle/cached-build.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { blocksOf } from '../../support/harness/manual.ts'
 import { shellOk } from '../../support/harness/shell.ts'
@@ -20,7 +19,6 @@ describe.runIf(needs('kubectl'))('examples', { timeout: 400_000 }, () => {
   beforeAll(async () => {
     kobe = createTestKobe()
     symlinkSync(EXAMPLES, join(kobe.dir, 'examples'))
-    copyBuildTo(ROOT)
     await kobe.up(['--demo', 'nodes'])
   })
   afterAll(() => kobe.dispose())
