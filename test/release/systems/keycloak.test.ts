@@ -87,7 +87,7 @@ describe.runIf(needs('kubectl', 'own-network', 'keycloak'))('Keycloak', { timeou
       `issuer: ${url}/realms/team`,
     )
     await kubectl(server.hostKubeconfig, ['apply', '-f', '-'], { input: policy })
-    const status = async () => await (await fetch(`${options.env['KOBE_ENDPOINT']}/v1/status`)).text()
+    const status = async () => await (await fetch(`${options.env['KOBE_ENDPOINT']}/.well-known/kunobi-auth`)).text()
     await until('Kobe offers the login', async () => (await status()).includes('kobe-cli'))
     const refusal = (words: RegExp) => ({ code: 3, output: expect.stringMatching(words) })
 
