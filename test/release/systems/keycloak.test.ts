@@ -59,7 +59,8 @@ describe.runIf(needs('kubectl', 'own-network', 'keycloak'))('Keycloak', { timeou
       },
     })
     cleanup.defer(async () => {
-      keycloak.child.kill('SIGKILL')
+      // The script passes this signal on to Java.
+      keycloak.child.kill('SIGTERM')
       await keycloak.exited
     })
     await server.up(['--no-pool'])
