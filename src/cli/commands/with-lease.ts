@@ -165,13 +165,15 @@ function refusePoolChoice(choice: PoolChoice): void {
 async function runLocally(context: CommandContext, flags: Flags, choice: PoolChoice): Promise<number> {
   requireServerRuntime('with-lease --local')
   const { withLocalKobe } = await import('../up/local.ts')
-  return await withLocalKobe(context, choice, ({ endpoint, token, pool, api, onLeased }) => {
+  return await withLocalKobe(context, choice, async ({ endpoint, token, pool, api, onLeased }) => {
     if (flags.pool !== undefined && flags.pool !== pool) {
       throw usageError(
         `\`--\` must come before the command: ${flags.pool} was read as a pool, and --local has no such pool`,
         'run `kobe with-lease --local -- <command>`',
       )
     }
+    // Only the operator knows the template that a file is compared with, and this request starts it.
+    if (flags.openFile !== undefined) await api.call('listPools', {})
     return runWithLease(context, api, { ...flags, pool, onLeased }, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
   })
 }
