@@ -1,10 +1,11 @@
 /** Reads the README and the guides, for the tests that run their commands. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { expect } from 'vitest'
 import { parse } from 'yaml'
 import { ROOT } from '../run.ts'
 
-/** test/e2e/docs/commands.test.ts runs every block without a language in these pages. */
+/** test/e2e/docs/guide-output.test.ts runs every block without a language in these pages. */
 export const RUN_IN_ORDER = [
   'README.md',
   ...[
@@ -31,6 +32,10 @@ export interface Block {
   /** Commands have none, or `sh`. Output and manifests have another. */
   readonly language: string
   readonly lines: readonly string[]
+  /** The name of a whole file, from an info string such as `yaml title="pool.yaml"`. */
+  readonly file: string | undefined
+  /** What a block of commands prints: the next block, if that has the language `text` and the same heading. */
+  readonly output?: readonly string[]
 }
 
 export const readFromRoot = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
@@ -42,11 +47,47 @@ export function blocksOf(page: string): Block[] {
   for (const line of readFromRoot(page).split('\n')) {
     if (line.startsWith('```')) {
       lines = lines === undefined ? [] : undefined
-      if (lines !== undefined) blocks.push({ heading, language: line.slice(3), lines })
+      const [, language = '', file] = /^```(\w*)(?: title="(.*)")?/.exec(line)!
+      if (lines !== undefined) blocks.push({ heading, language, lines, file })
     } else if (lines !== undefined) lines.push(line)
     else if (line.startsWith('## ')) heading = line.slice(3)
   }
-  return blocks
+  return blocks.map((block, index) => {
+    const next = blocks[index + 1]
+    const hasOutput = isCommands(block) && next?.language === 'text' && next.heading === block.heading
+    return hasOutput ? { ...block, output: next.lines } : block
+  })
+}
+
+export const isCommands = ({ language, file }: Block): boolean => ['', 'sh'].includes(language) && file === undefined
+
+/** The names and times that differ from run to run. */
+const VARYING: readonly (readonly [RegExp, string])[] = [
+  [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.]*Z?|\b\d\d:\d\d:\d\d\b/g, 'TIME'],
+  [/\b(\d+(\.\d+)? ?(ms|[smhd]))+\b/g, 'DURATION'],
+  [/(\/tmp\/[\w.-]+|\/home\/ada)\b/g, 'HOME'],
+  [/(?<=(127\.0\.0\.1|localhost):|\bpid )\d+/g, 'NUMBER'],
+  [/\b[\da-f]{8,}(-[\da-f]{4,})*\b/g, 'ID'],
+  // Kubernetes generates names without vowels.
+  [/(?<=-)[b-df-hj-np-tv-xz\d]{5,10}\b/g, 'ID'],
+  [/(?<=\bpool-[\w-]+-)\d+\b/g, 'NUMBER'],
+  [/[ \t]+/g, ' '],
+]
+
+const comparable = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => VARYING.reduce((text, [pattern, mask]) => text.replace(pattern, mask), line).trim())
+    .filter((line) => line !== '')
+
+/** Compares what the commands printed with the output in the manual, where `...` stands for any lines, or for any text within a line. */
+export function expectPrinted({ output }: Pick<Block, 'output'>, printed: string): void {
+  if (output === undefined) return
+  const asText = (lines: string[]) => lines.map((line) => `${line}\n`).join('')
+  const [expected, actual] = [comparable(output), asText(comparable(printed.split('\n')))]
+  const pattern = expected.map((line) =>
+    line === '...' ? '(?:.*\n)*?' : `${line.replace(/[^\w ]/g, '\\$&').replaceAll('\\.\\.\\.', '.*')}\n`,
+  )
+  if (!new RegExp(`^${pattern.join('')}$`).test(actual)) expect(actual).toBe(asText(expected))
 }
 
 /** The lines of a block without their comments. */
