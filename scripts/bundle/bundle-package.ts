@@ -1,20 +1,25 @@
-/** Bundles every program and export of the package in one run. They share `chunks/`, which also holds all libraries. */
+/** Bundles the programs and exports of the package. Most of them share `chunks/`, which also holds the libraries. */
 import { cpSync } from 'node:fs'
 import { dirname, extname, isAbsolute, join, posix, relative } from 'node:path'
-import { type OutputChunk, type Plugin, rolldown } from 'rolldown'
+import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 
 /** The sources that are started, imported by users, or loaded by a computed path. Each has the same place in `dist` as in `src`. */
 const ENTRIES = [
   'main',
   'client/index',
   'standalone/index',
-  'backends/embedded/programs/member-process',
   'backends/embedded/programs/shared-process',
   'backends/embedded/programs/workloads',
   'control-plane/yaml/yaml-worker',
   'envtest/main',
   'pki/certificates',
 ]
+
+/** A member starts in two thirds of the time, and needs 10 MiB less, if its sources are one file without the code of other programs. */
+const MEMBER = 'backends/embedded/programs/member-process'
+
+/** The libraries that a member imports at their first use. They stay out of its file, which is read at every start. */
+const LOADED_LATE = ['jose', 'yaml']
 
 /** The libraries that sources load with `createRequire` at their first use. Each becomes a file in `required/`. */
 const REQUIRED = ['re2js', 'ws']
@@ -29,19 +34,33 @@ const TO_DIST = '%TO_DIST%'
 const slashed = (path: string): string => path.replaceAll('\\', '/')
 
 export async function bundlePackage(root: string, dist: string): Promise<OutputChunk[]> {
+  const sources = (names: readonly string[]) => names.map((name) => [name, join(root, 'src', `${name}.ts`)])
+  const libraries = [...REQUIRED, ...LOADED_LATE].map((name) => [`required/${name}`, name])
+  const paths = Object.fromEntries(LOADED_LATE.map((name) => [name, `../../../required/${name}.js`]))
+  const chunks = await Promise.all([
+    bundle(root, { input: Object.fromEntries([...sources(ENTRIES), ...libraries]), external: NATIVE }, { dir: dist }),
+    bundle(
+      root,
+      { input: Object.fromEntries(sources([MEMBER])), external: LOADED_LATE },
+      { dir: dist, codeSplitting: false, paths },
+    ),
+  ])
+  // These are read or run from beside the code.
+  cpSync(join(root, 'src', 'control-plane', 'generated'), join(dist, 'control-plane', 'generated'), { recursive: true })
+  cpSync(join(root, 'node_modules', 'open', 'xdg-open'), join(dist, 'chunks', 'xdg-open'))
+  return chunks.flat()
+}
+
+async function bundle(root: string, input: InputOptions, options: OutputOptions): Promise<OutputChunk[]> {
   const src = join(root, 'src')
   await using build = await rolldown({
-    input: Object.fromEntries([
-      ...ENTRIES.map((name) => [name, join(src, `${name}.ts`)]),
-      ...REQUIRED.map((name) => [`required/${name}`, name]),
-    ]),
+    ...input,
     cwd: root,
     platform: 'node',
     // Otherwise a chunk could import from a program, and so start it.
     preserveEntrySignatures: 'strict',
     checks: { ineffectiveDynamicImport: false },
     transform: { target: 'node20.19', define: { __dirname: 'import.meta.dirname' } },
-    external: NATIVE,
     resolve: {
       // The ES modules of the AWS SDK have named exports; its CommonJS build would be bundled as one default export.
       mainFields: ['module', 'main'],
@@ -52,14 +71,11 @@ export async function bundlePackage(root: string, dist: string): Promise<OutputC
     plugins: [requiredLibraries(src), placedAtItsSource(placeInDist(src)), finishChunks],
   })
   const { output } = await build.write({
-    dir: dist,
+    ...options,
     format: 'esm',
     chunkFileNames: 'chunks/[name]-[hash].js',
     comments: false,
   })
-  // These are read or run from beside the code.
-  cpSync(join(src, 'control-plane', 'generated'), join(dist, 'control-plane', 'generated'), { recursive: true })
-  cpSync(join(root, 'node_modules', 'open', 'xdg-open'), join(dist, 'chunks', 'xdg-open'))
   return output.filter((part) => part.type === 'chunk')
 }
 

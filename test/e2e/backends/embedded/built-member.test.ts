@@ -1,7 +1,7 @@
 /** A member that runs from `dist` behaves like its sources, including the modules that it loads lazily. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type HostHandle, startHost } from '../../../../src/backends/embedded/host-process.ts'
 import { programIn } from '../../../../src/backends/embedded/processes/package-copy.ts'
@@ -62,12 +62,8 @@ test('it contains the lazily loaded modules: rules, patterns, access, documents,
   expect(answers.map(({ status }) => status)).toEqual([201, 422, 201, 201, 200, 201])
 })
 
-test('an idle member loads neither the simulation nor, through node:http, undici', async () => {
-  const loaded = new Set([PROGRAM])
-  for (const path of loaded) {
-    const code = await readFile(path, 'utf8')
-    expect(code.match(/from "node:http"|function startSimulatedWorld/g), path).toBeNull()
-    for (const [, name] of code.matchAll(/^import [^;]*?"(\.[^"]+)";$/gm)) loaded.add(join(dirname(path), name!))
-  }
-  expect(loaded.size).toBeGreaterThan(1)
+test('an idle member loads one file, without the simulation and, through node:http, undici', async () => {
+  const code = await readFile(PROGRAM, 'utf8')
+  expect(code.match(/from "(node:http"|\.)|function startSimulatedWorld/g)).toBeNull()
+  expect(code).toContain('function startMemberServer')
 })
