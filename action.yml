@@ -7,7 +7,7 @@ inputs:
   require-endpoint:
     description: With true, a missing endpoint is an error, and no Kobe is started on the runner. Default is false.
   strict:
-    description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them. Default is false.
+    description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them, and such a pod fails the job. Default is false.
   pool-file:
     description: The file of an embedded ClusterPool for a Kobe that is started on the runner. Default is a pool with one node and no addons.
   pool:

@@ -8,7 +8,7 @@ import { omitUndefined } from '../src/base/omit-undefined.ts'
 import { leaseVariables } from '../src/cli/dotenv.ts'
 import { reportFailure, reportKeeping } from '../src/cli/failure-report.ts'
 import { createLogProgress } from '../src/cli/progress.ts'
-import { reportSimulation } from '../src/cli/simulation-report.ts'
+import { POD_CANNOT_START, reportSimulation } from '../src/cli/simulation-report.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
 import { keepLease, releaseAfterForks } from '../src/client/end-lease.ts'
 import { KobeError } from '../src/client/errors.ts'
@@ -224,22 +224,25 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const api = connect(runner, held)
   for (const line of read(folder, TROUBLE).split('\n').filter(Boolean)) runner.report('warning', line)
   const loss = read(folder, LOSS).trim() || (await findLoss(runner, api, held))
-  if (loss === undefined && held.bound !== undefined)
-    await reportSimulation(held.bound, {
-      warn: (line) => runner.report('warning', line),
-      inform: (line) => runner.report('info', line),
-    })
-  const isKept = loss === undefined && (await afterFailure(runner, api, folder, held))
+  const say = (level: 'error' | 'warning' | 'info') => (line: string) => runner.report(level, line)
+  const levels = { fail: say('error'), warn: say('warning'), inform: say('info') }
+  const hasFailed = loss === undefined && held.bound !== undefined && (await reportSimulation(held.bound, levels))
+  const status = hasFailed && runner.input('job-status') !== 'cancelled' ? 'failure' : runner.input('job-status')
+  const isKept = loss === undefined && (await afterFailure(runner, api, folder, { ...held, status }))
   rmSync(join(folder, HELD))
-  if (isKept) return
+  if (!isKept) await release(runner, api, held.id)
+  if (loss !== undefined) throw new KobeError('ended', 'the cluster was lost while the job ran', { why: loss })
+  if (hasFailed) throw new KobeError('stalled', POD_CANNOT_START)
+}
+
+async function release(runner: Runner, api: KobeApi, id: string): Promise<void> {
   try {
-    await releaseAfterForks(api, held.id)
-    runner.report('info', `${held.id} released`)
+    await releaseAfterForks(api, id)
+    runner.report('info', `${id} released`)
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
-    runner.report('warning', `${held.id} could not be released, and ends at its idle timeout: ${explain(error)}`)
+    runner.report('warning', `${id} could not be released, and ends at its idle timeout: ${explain(error)}`)
   }
-  if (loss !== undefined) throw new KobeError('ended', 'the cluster was lost while the job ran', { why: loss })
 }
 
 export async function report(runner: Runner, folder: string, dir: string | undefined): Promise<void> {
@@ -251,9 +254,13 @@ export async function report(runner: Runner, folder: string, dir: string | undef
 }
 
 /** Returns whether the cluster is kept. */
-async function afterFailure(runner: Runner, api: KobeApi, folder: string, held: Held): Promise<boolean> {
-  const { id, bound, keepFor, target } = held
-  const status = runner.input('job-status')
+async function afterFailure(
+  runner: Runner,
+  api: KobeApi,
+  folder: string,
+  job: Held & { status: string | undefined },
+): Promise<boolean> {
+  const { id, bound, keepFor, target, status } = job
   if ((status !== 'failure' && status !== 'cancelled') || bound === undefined) return false
   if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir)
   if (keepFor === undefined || status === 'cancelled') return false

@@ -1918,12 +1918,16 @@ function createLogProgress(stderr, now = () => performance.now()) {
 }
 // src/api/simulation-report.ts
 const SIMULATION_REPORT_PATH = "/simulation";
+const FINAL_WAIT_MS = {
+	strict: 3e4,
+	otherwise: 3e3
+};
 // src/cli/simulation-report.ts
 init_is_record();
 init_errors();
 init_transport();
 const LIMITS = {
-	timeoutMs: 15e3,
+	timeoutMs: 2 * FINAL_WAIT_MS.strict,
 	maxResponseBytes: 4 << 20
 };
 const MOST_LINES = 20;
@@ -1947,17 +1951,26 @@ async function readReport(lease, query, signal) {
 }
 const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
 const describe = ({ subject, reason, message }) => `${subject}: ${reason}: ${message}`;
-async function reportSimulation(lease, { warn, inform }) {
-	const report = await readReport(lease, "?final");
-	if (report === void 0) return;
-	if (report instanceof KobeError) return warn(`the cluster's warnings could not be read: ${report.message}`);
-	const { notice, strict, waiting, passed, jobs, tests } = report;
+const POD_CANNOT_START = "a pod could not start, which fails a job on a strict cluster";
+async function reportSimulation(lease, { fail, warn, inform }, signal) {
+	const report = await readReport(lease, "?final", signal);
+	if (report instanceof KobeError) warn(`the cluster's warnings could not be read: ${report.message}`);
+	if (report === void 0 || report instanceof KobeError) return false;
+	const { notice, strict, isIncomplete, passed, jobs, tests } = report;
 	if (notice !== void 0) warn(notice);
-	const lines = [...(strict ? waiting : []).map((one) => `still waiting: ${describe(one)}`), ...passed.map(describe)];
-	for (const line of lines.slice(0, MOST_LINES)) warn(line);
-	if (lines.length > MOST_LINES) warn(`and ${lines.length - MOST_LINES} more`);
+	const waiting = strict ? report.waiting : [];
+	const stopped = waiting.filter(({ cannotStart }) => cannotStart);
+	sayFirst(warn, [...waiting.filter(({ cannotStart }) => !cannotStart).map(describeWaiting), ...passed.map(describe)]);
 	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; in strict mode (--strict) it does not start here either");
+	if (isIncomplete) warn("the cluster was still changing, so not every pod was checked; let the job wait for its pods");
 	if (jobs + tests > 0) inform(describeCounts(report));
+	sayFirst(fail, stopped.map(describeWaiting));
+	return stopped.length > 0;
+}
+const describeWaiting = (one) => `${one.isDeleted ? "deleted while it waited" : "still waiting"}: ${describe(one)}`;
+function sayFirst(say, lines) {
+	for (const line of lines.slice(0, MOST_LINES)) say(line);
+	if (lines.length > MOST_LINES) say(`and ${lines.length - MOST_LINES} more`);
 }
 function describeCounts({ jobs, tests }) {
 	return `${[...jobs > 0 ? [plural(jobs, "Job")] : [], ...tests > 0 ? [plural(tests, "Helm test")] : []].join(" and ")} ${jobs + tests === 1 ? "was" : "were"} only simulated: no container ran`;
@@ -2773,21 +2786,31 @@ async function finish(runner, folder, held) {
 	const api = connect(runner, held);
 	for (const line of read(folder, TROUBLE).split("\n").filter(Boolean)) runner.report("warning", line);
 	const loss = read(folder, LOSS).trim() || await findLoss(runner, api, held);
-	if (loss === void 0 && held.bound !== void 0) await reportSimulation(held.bound, {
-		warn: (line) => runner.report("warning", line),
-		inform: (line) => runner.report("info", line)
+	const say = (level) => (line) => runner.report(level, line);
+	const levels = {
+		fail: say("error"),
+		warn: say("warning"),
+		inform: say("info")
+	};
+	const hasFailed = loss === void 0 && held.bound !== void 0 && await reportSimulation(held.bound, levels);
+	const status = hasFailed && runner.input("job-status") !== "cancelled" ? "failure" : runner.input("job-status");
+	const isKept = loss === void 0 && await afterFailure(runner, api, folder, {
+		...held,
+		status
 	});
-	const isKept = loss === void 0 && await afterFailure(runner, api, folder, held);
 	rmSync(join(folder, HELD));
-	if (isKept) return;
+	if (!isKept) await release(runner, api, held.id);
+	if (loss !== void 0) throw new KobeError("ended", "the cluster was lost while the job ran", { why: loss });
+	if (hasFailed) throw new KobeError("stalled", POD_CANNOT_START);
+}
+async function release(runner, api, id) {
 	try {
-		await releaseAfterForks(api, held.id);
-		runner.report("info", `${held.id} released`);
+		await releaseAfterForks(api, id);
+		runner.report("info", `${id} released`);
 	} catch (error) {
 		if (!(error instanceof KobeError)) throw error;
-		runner.report("warning", `${held.id} could not be released, and ends at its idle timeout: ${explain(error)}`);
+		runner.report("warning", `${id} could not be released, and ends at its idle timeout: ${explain(error)}`);
 	}
-	if (loss !== void 0) throw new KobeError("ended", "the cluster was lost while the job ran", { why: loss });
 }
 async function report(runner, folder, dir) {
 	const bound = heldIn(folder)?.bound;
@@ -2795,9 +2818,8 @@ async function report(runner, folder, dir) {
 	await reportFailure(bound, dir, (line) => runner.report("info", line), runner.input("job-status") === "cancelled" ? AbortSignal.timeout(CANCELLED_REPORT_MS) : void 0);
 	writePrivate(join(folder, REPORTED), "");
 }
-async function afterFailure(runner, api, folder, held) {
-	const { id, bound, keepFor, target } = held;
-	const status = runner.input("job-status");
+async function afterFailure(runner, api, folder, job) {
+	const { id, bound, keepFor, target, status } = job;
 	if (status !== "failure" && status !== "cancelled" || bound === void 0) return false;
 	if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir);
 	if (keepFor === void 0 || status === "cancelled") return false;

@@ -14,20 +14,26 @@ export interface Finding {
   readonly message: string
 }
 
+export interface Waiting extends Finding {
+  /** Whether it keeps a pod from starting. That fails the job of a strict cluster. */
+  readonly cannotStart: boolean
+  readonly isDeleted: boolean
+}
+
 export interface Findings {
   /** What has been held up for some seconds, and still is. */
-  readonly waiting: readonly Finding[]
+  readonly waiting: readonly Waiting[]
   /** What was let through with a warning. */
   readonly passed: readonly Finding[]
-  /** Whether a pod is on its way, and not known to be held up. */
-  readonly isStarting?: boolean
+  /** Set in a final report if the simulation has not caught up with the last writes in time. */
+  readonly isIncomplete?: boolean
   /** The number of Jobs, and of Helm tests, whose pods have started. */
   readonly jobs: number
   readonly tests: number
 }
 
-/** A final report also has what has only just begun to wait. */
-export type ReadFindings = (isFinal?: boolean) => Findings
+/** The longest that a final report waits for the simulation. Only that of a strict cluster decides a job. */
+export const FINAL_WAIT_MS = { strict: 30_000, otherwise: 3_000 }
 
 export const NO_FINDINGS: Findings = { waiting: [], passed: [], jobs: 0, tests: 0 }
 

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import type { LeasedCluster } from '../client/lease-cluster.ts'
 import type { CommandContext } from './define-command.ts'
 import { interruptCode } from './interrupt.ts'
-import { followSimulation, reportSimulation } from './simulation-report.ts'
+import { followSimulation, POD_CANNOT_START, reportSimulation } from './simulation-report.ts'
 import { EXIT } from './user-error.ts'
 
 interface FailureOptions {
@@ -14,8 +14,8 @@ interface FailureOptions {
 }
 
 interface JobReport {
-  /** Says what the simulation of an embedded cluster has let through. */
-  afterCommand(): Promise<void>
+  /** Says what the simulation of an embedded cluster has let through. Returns the job's exit code. */
+  afterCommand(exitCode: number): Promise<number>
   /** Returns whether the cluster is kept. A job that was cancelled has not failed. */
   afterFailure(): Promise<boolean>
   /** Waits for a report in progress, which needs the cluster. */
@@ -49,10 +49,17 @@ export function watchJob(
   signal.addEventListener('abort', onSignal)
   const stopFollowing = followSimulation(cluster, say)
   return {
-    async afterCommand() {
+    async afterCommand(exitCode) {
       stopFollowing()
+      if (signal.aborted) return exitCode
+      const fail = (line: string) => say(`error: ${line}`)
       const warn = (line: string) => say(`warning: ${line}`)
-      if (!signal.aborted) await reportSimulation(cluster, { warn, inform: (line) => output.hint(`kobe: ${line}`) })
+      const inform = (line: string) => output.hint(`kobe: ${line}`)
+      const hasFailed = await reportSimulation(cluster, { fail, warn, inform }, signal)
+      if (exitCode !== EXIT.ok) return exitCode
+      if (signal.aborted) return interruptCode(signal)
+      if (hasFailed) say(`the command succeeded, but ${POD_CANNOT_START}`)
+      return hasFailed ? EXIT.failure : EXIT.ok
     },
     async afterFailure() {
       if (!signal.aborted) await start()

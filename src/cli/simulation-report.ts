@@ -1,8 +1,10 @@
 /** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
 import {
+  FINAL_WAIT_MS,
   type Finding,
   SIMULATION_REPORT_PATH,
   type SimulationReport,
+  type Waiting,
   WOULD_NOT_START,
 } from '../api/simulation-report.ts'
 import { isRecord } from '../base/is-record.ts'
@@ -16,7 +18,7 @@ type Say = (line: string) => void
 type Lease = Parameters<typeof accessOf>[0]
 
 const POLL_MS = 2_000
-const LIMITS = { timeoutMs: 15_000, maxResponseBytes: 4 << 20 }
+const LIMITS = { timeoutMs: 2 * FINAL_WAIT_MS.strict, maxResponseBytes: 4 << 20 }
 const MOST_LINES = 20
 
 /** Returns the error if the cluster does not answer, and undefined if it has no report. */
@@ -68,20 +70,37 @@ export function followSimulation(lease: Lease, say: Say): () => void {
   }
 }
 
-/** Lists what a real cluster would have done differently. */
-export async function reportSimulation(lease: Lease, { warn, inform }: { warn: Say; inform: Say }): Promise<void> {
-  const report = await readReport(lease, '?final')
-  if (report === undefined) return
-  if (report instanceof KobeError) return warn(`the cluster's warnings could not be read: ${report.message}`)
-  const { notice, strict, waiting, passed, jobs, tests } = report
+export const POD_CANNOT_START = 'a pod could not start, which fails a job on a strict cluster'
+
+/** Lists what a real cluster would have done differently. Returns whether a strict cluster has a pod that could not start. */
+export async function reportSimulation(
+  lease: Lease,
+  { fail, warn, inform }: Record<'fail' | 'warn' | 'inform', Say>,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const report = await readReport(lease, '?final', signal)
+  if (report instanceof KobeError) warn(`the cluster's warnings could not be read: ${report.message}`)
+  if (report === undefined || report instanceof KobeError) return false
+  const { notice, strict, isIncomplete, passed, jobs, tests } = report
   if (notice !== undefined) warn(notice)
   // Helm does not wait for every pod, so a command can succeed while one is held up.
-  const lines = [...(strict ? waiting : []).map((one) => `still waiting: ${describe(one)}`), ...passed.map(describe)]
-  for (const line of lines.slice(0, MOST_LINES)) warn(line)
-  if (lines.length > MOST_LINES) warn(`and ${lines.length - MOST_LINES} more`)
+  const waiting = strict ? report.waiting : []
+  const stopped = waiting.filter(({ cannotStart }) => cannotStart)
+  sayFirst(warn, [...waiting.filter(({ cannotStart }) => !cannotStart).map(describeWaiting), ...passed.map(describe)])
   if (passed.some(({ reason }) => reason === WOULD_NOT_START))
     warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
+  if (isIncomplete) warn('the cluster was still changing, so not every pod was checked; let the job wait for its pods')
   if (jobs + tests > 0) inform(describeCounts(report))
+  sayFirst(fail, stopped.map(describeWaiting))
+  return stopped.length > 0
+}
+
+const describeWaiting = (one: Waiting): string =>
+  `${one.isDeleted ? 'deleted while it waited' : 'still waiting'}: ${describe(one)}`
+
+function sayFirst(say: Say, lines: readonly string[]): void {
+  for (const line of lines.slice(0, MOST_LINES)) say(line)
+  if (lines.length > MOST_LINES) say(`and ${lines.length - MOST_LINES} more`)
 }
 
 function describeCounts({ jobs, tests }: SimulationReport): string {

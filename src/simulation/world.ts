@@ -6,7 +6,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { NODES } from '../api/builtin/node.ts'
-import { NO_FINDINGS, type ReadFindings } from '../api/simulation-report.ts'
+import { type Findings, NO_FINDINGS } from '../api/simulation-report.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { createIfMissing } from '../kube/get-if-present.ts'
 import { objectKey } from '../kube/object-key.ts'
@@ -15,6 +15,7 @@ import type { ManagedController } from '../workload-controllers/engine/planned-c
 import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
 import { createAutoscalerController } from './autoscaler/controller.ts'
 import { awaitNodes } from './await-nodes.ts'
+import { catchUp } from './catch-up.ts'
 import { createLedger } from './checks/ledger.ts'
 import type { Checked } from './checks/obstacle.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
@@ -80,7 +81,9 @@ export interface SimulatedWorld {
   /** Makes one more node, at any time; a Node of that name stays as it is. To take one away, delete the Node. */
   addNode(spec: NodeSpec): Promise<void>
   /** What waits and what was let through. Empty without `checks`. */
-  readonly findings: ReadFindings
+  findings(): Findings
+  /** The same for a job that has ended. It first waits until the controllers have acted on the last writes. */
+  finalFindings(timeoutMs: number): Promise<Findings>
   /** Ends all controllers. Nodes and pods stay as they are, and go on with the next start. */
   stop(): Promise<void>
 }
@@ -94,8 +97,8 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
   const timings = resolveTimings(options.timings)
   const { deps: shared, signal, start, stop } = createManager(options)
   const { checks } = options
-  const { recorder, findings } = checks ? createLedger(shared) : { ...shared, findings: () => NO_FINDINGS }
-  const deps = { ...shared, recorder, checks, timings, uuid: randomUUID }
+  const ledger = checks && createLedger(shared)
+  const deps = { ...shared, recorder: (ledger ?? shared).recorder, checks, timings, uuid: randomUUID }
   const controllers = (options.controllers ?? WORLD_CONTROLLERS).map((name) => ({ name, ...CONTROLLERS[name](deps) }))
   if (checks?.strict) retryWithNewAccounts(deps, controllers)
   let nodesUp: Promise<void> | undefined
@@ -110,7 +113,16 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
     await stop()
     throw error
   }
-  return { addNode: (spec) => addNode(options.client, spec), findings, stop }
+  return {
+    addNode: (spec) => addNode(options.client, spec),
+    findings: () => ledger?.findings() ?? NO_FINDINGS,
+    async finalFindings(timeoutMs) {
+      if (ledger === undefined) return NO_FINDINGS
+      const hasCaughtUp = await catchUp({ ...deps, controllers, held: ledger.held }, timeoutMs)
+      return { ...ledger.findings(true), isIncomplete: !hasCaughtUp }
+    },
+    stop,
+  }
 }
 
 const POD_MAKERS: readonly WorldControllerName[] = [

@@ -52,6 +52,22 @@ test('a cluster that cannot be read or kept is released, and the exit code stand
   expect(result).toMatchObject({ code: 7, stderr: expect.stringMatching(/no report.*could not be kept.* released/s) })
 })
 
+test.each([
+  [{ waiting: [{ subject: 'Pod a/b', cannotStart: true }] }, 0, 1, 'error: still waiting: Pod a/b'],
+  [{ waiting: [{ subject: 'Pod a/b', cannotStart: true, isDeleted: true }] }, 7, 7, 'error: deleted while it waited'],
+  [{ waiting: [{ subject: 'Pod a/b', cannotStart: false }] }, 0, 0, 'warning: still waiting: Pod a/b'],
+  [{ waiting: [{ subject: 'Pod a/b', cannotStart: true }], strict: false }, 0, 0, 'released'],
+  [{ isIncomplete: true }, 0, 0, 'warning: the cluster was still changing'],
+])('the report %j turns the exit code %i into %i', async (report, given, code, line) => {
+  bench.answers[`GET /v1/leases/${ID}`] = json(200, {
+    ...BOUND,
+    kubeconfig: ` server: ${bench.server.url}\n token: t\n`,
+  })
+  bench.answers['GET /simulation'] = json(200, { strict: true, waiting: [], passed: [], ...report })
+  const result = await bench.kobe('with-lease', 'ci', '--', 'sh', '-c', `exit ${given}`)
+  expect(result).toMatchObject({ code, stderr: expect.stringContaining(line) })
+})
+
 test('SIGTERM writes the report within the grace period, although the cluster stops answering', async () => {
   const kubeconfig = ` server: ${bench.server.url}\n token: t\n`
   bench.answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, kubeconfig })

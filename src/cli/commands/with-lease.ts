@@ -45,8 +45,9 @@ export const withLeaseCommand = defineCommand({
     'ignores any other Kobe. The command also gets KOBE_ENDPOINT and KOBE_TOKEN, so that `kobe` commands in it reach this one.',
     'The command starts as soon as its cluster answers. The first `kobe` command in it may wait a second for the rest of Kobe, and so',
     'do --ttl, --idle-timeout, --name, --metadata, --fresh, --from-file and --pool-file.',
-    '--strict and --pool-file need --local. In a strict cluster, kobe prints within seconds why a pod waits. After any embedded',
-    'cluster, it lists the pods that Kubernetes would not have started, and counts the Jobs and tests that were only simulated.',
+    '--strict and --pool-file need --local. In a strict cluster, kobe prints within seconds why a pod waits. If the command succeeds',
+    'although a pod could not start, kobe exits with 1. After any embedded cluster, it lists the pods that Kubernetes would not have',
+    'started, and counts the Jobs and tests that were only simulated.',
     '',
     'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
     'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
@@ -232,7 +233,7 @@ async function runWithLease(
       ? interruptCode(signal)
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
     loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
-    if (loss === undefined) await report.afterCommand()
+    if (loss === undefined) exitCode = await report.afterCommand(exitCode)
     isKept = exitCode !== 0 && loss === undefined && (await report.afterFailure())
   } finally {
     await report.finish()

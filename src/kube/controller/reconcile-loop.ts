@@ -53,6 +53,8 @@ export interface Controller {
   /** Like `enqueue`, but at the front of the queue. */
   enqueueFirst(key: string): void
   enqueueAfter(key: string, ms: number): void
+  /** Whether it runs and has no work. A key that waits for a delay, or after an error, does not count. */
+  isIdle(): boolean
   /** Works until the signal aborts; resolves when the passes under way have ended. Called once. */
   run(signal: AbortSignal): Promise<void>
 }
@@ -74,6 +76,7 @@ export class ReconcileLoop implements Controller {
   /** When the reconciles in progress started, oldest first, until they are logged as slow. */
   readonly #startedAt = new Map<string, number>()
   #cancelSlowCheck: (() => void) | undefined
+  #hasStarted = false
 
   constructor(options: LoopOptions) {
     this.#options = options
@@ -98,6 +101,10 @@ export class ReconcileLoop implements Controller {
     this.#queue.addAfter(key, ms)
   }
 
+  isIdle(): boolean {
+    return this.#hasStarted && this.#queue.isEmpty() && this.#conflicts.size === 0
+  }
+
   /** Drops the delayed reconcile of a key, if it has one. */
   cancelDelay(key: string): void {
     this.#queue.cancelDelay(key)
@@ -106,6 +113,7 @@ export class ReconcileLoop implements Controller {
   async run(signal: AbortSignal): Promise<void> {
     const { concurrency = DEFAULT_CONCURRENCY, sources } = this.#options
     const subscriptions = sources?.(this) ?? []
+    this.#hasStarted = true
     try {
       await Promise.all(Array.from({ length: concurrency }, () => this.#work(signal)))
     } finally {

@@ -29,6 +29,8 @@ export interface WorkQueue {
   done(key: string): void
   /** Keys that are ready and not yet taken. */
   depth(): number
+  /** Whether no key is ready or taken. */
+  isEmpty(): boolean
   /** Drops all waits and keys; later additions are ignored. */
   close(): void
 }
@@ -165,6 +167,10 @@ class KeyedQueue implements WorkQueue {
 
   depth(): number {
     return this.#ready.size + this.#first.size
+  }
+
+  isEmpty(): boolean {
+    return this.depth() + this.#processing.size === 0
   }
 
   close(): void {

@@ -35,7 +35,7 @@ interface Writer {
 const KINDS: readonly SourceKind[] = ['Secret', 'ConfigMap']
 const MOST_REMEMBERED = 1000
 /** Waiting pods ask the same questions again and again. */
-const ANSWER_TTL_MS = 1_000
+export const ANSWER_TTL_MS = 1_000
 
 export class Writers {
   readonly #deps: ManagerDeps

@@ -87,7 +87,7 @@ describe.runIf(needs('kubectl'))('without an endpoint', () => {
     await eventually('Kobe has ended', 30_000, async () => !existsSync(`/proc/${pid}/exe`))
   })
 
-  test('strict and pool-file shape the cluster, and the post step counts what was simulated', async () => {
+  test('strict and pool-file shape the cluster, and the post step counts what was simulated and fails for a pod that cannot start', async () => {
     const job = await startJob({ inClone: true })
     const file = join(newFolder(), 'pool.yaml')
     writeFileSync(file, 'kind: ClusterPool\nmetadata: {name: own}\nspec: {size: 1, backend: {embedded: {nodes: 2}}}')
@@ -96,9 +96,17 @@ describe.runIf(needs('kubectl'))('without an endpoint', () => {
       kubectl get nodes
       kubectl run a --image=a --overrides='{"spec": {"serviceAccountName": "absent"}}' 2>&1 || true
       kubectl create job b --image=b
-      kubectl wait job/b --for=condition=Complete --timeout=2m`)
+      kubectl wait job/b --for=condition=Complete --timeout=2m
+      kubectl create deployment c --image=c:`)
     expect(log).toMatch(/simulated-2.*serviceaccount "absent" not found/s)
-    expect(await job.end()).toMatchObject([{ code: 0, log: expect.stringContaining('1 Job was only simulated') }])
+    expect(await job.end()).toMatchObject([
+      {
+        code: 1,
+        log: expect.stringMatching(
+          /1 Job was only simulated.*::error::kobe: still waiting: Deployment default\/c: .* released/s,
+        ),
+      },
+    ])
   })
 })
 

@@ -53,19 +53,23 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     })
   })
 
-  test('a command that succeeds is told what still waits', async () => {
-    const held =
-      "kubectl wait pod/web '--for=jsonpath={.status.containerStatuses[0].state.waiting.reason}=InvalidImageName'"
-    const pod = {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: { name: 'web' },
-      spec: { containers: [{ name: 'web', image: 'nginx:' }] },
-    }
-    save('pod.json', JSON.stringify(pod))
-    expect(await job(`kobe with-lease --local --strict -- sh -c "kubectl apply -f pod.json && ${held}"`)).toEqual({
+  test('a command that succeeds fails if its last write makes a pod that cannot start', async () => {
+    expect(await job('kobe with-lease --local --strict -- kubectl create deployment web --image=nginx:')).toEqual({
+      code: 1,
+      output: expect.stringMatching(/kobe: error: still waiting: Deployment default\/web: .*the command succeeded, but/s),
+    })
+  })
+
+  test('a workload whose pods are refused does not look like a fault of Kobe', async () => {
+    save(
+      'refused.sh',
+      `kubectl create deployment web --image=web --replicas=0
+      kubectl patch deployment web -p '{"spec": {"replicas": 1, "template": {"spec": {"priorityClassName": "absent"}}}}'
+      kubectl wait deployment/web --for=condition=ReplicaFailure --timeout=2m`,
+    )
+    expect(await job('kobe with-lease --local -- sh -e refused.sh')).toEqual({
       code: 0,
-      output: expect.stringContaining('kobe: warning: still waiting: Pod default/web: '),
+      output: expect.not.stringContaining('kobe:'),
     })
   })
 

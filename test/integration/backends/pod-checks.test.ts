@@ -59,6 +59,16 @@ async function startCluster(strict: boolean, assumePresent: string[] = []) {
         return pod.status?.containerStatuses?.[0]?.state?.waiting?.message
       })
     },
+    /** The workloads that fail the job. */
+    async failing(): Promise<string[]> {
+      const { waiting, isIncomplete } = await world.finalFindings(60_000)
+      expect(isIncomplete).toBe(false)
+      return waiting.filter(({ cannotStart }) => cannotStart).map(({ subject }) => subject).sort()
+    },
+    deploy(name: string, spec: object, annotations = {}) {
+      const template = { metadata: { ...of(name), annotations }, spec }
+      return create(DEPLOYMENTS, name, { spec: { selector: { matchLabels: of(name).labels }, template } })
+    },
     passed: () => world.findings().passed.map(({ subject, reason, message }) => `${subject}: ${reason}: ${message}`),
   }
 }
@@ -124,11 +134,62 @@ describe('in strict mode', { timeout: 120_000 }, () => {
     const template = { metadata: of('shop'), spec: { serviceAccountName: 'late', containers: [main] } }
     await create(DEPLOYMENTS, 'web', { spec: { selector: { matchLabels: of('shop').labels }, template } })
     await until('it is reported', () => world.findings().waiting.length > 0)
-    expect(world.findings().waiting).toEqual([
+    expect(world.findings().waiting).toMatchObject([
       { subject: 'Deployment shop/web', reason: 'FailedCreate', message: expect.stringMatching(/^its pods .*"late"/) },
     ])
     await create(SERVICE_ACCOUNTS, 'late')
     await until('it is mended', () => world.findings().waiting.length === 0)
+  })
+})
+
+describe('the final report of a strict cluster', { timeout: 120_000 }, () => {
+  const noAccount = { serviceAccountName: 'late', containers: [main] }
+
+  test('has the pods of the last writes, and none that the last writes have mended', async () => {
+    const { client, create, deploy, failing } = await startCluster(true)
+    await deploy('account', noAccount)
+    await deploy('init', { initContainers: reading('tls').containers, containers: [{ ...main, name: 'later' }] })
+    await deploy('scaled', { containers: [main], nodeSelector: { disk: 'none' } })
+    await deploy('scaled-account', { ...noAccount, serviceAccountName: 'absent' })
+    await deploy('secret', reading('tls'))
+    expect(await failing()).toEqual(
+      ['account', 'init', 'scaled', 'scaled-account', 'secret'].map((name) => `Deployment shop/${name}`),
+    )
+    for (const name of ['scaled', 'scaled-account'])
+      await client.patch(DEPLOYMENTS, { namespace, name }, { type: 'merge', body: { spec: { replicas: 0 } } })
+    await create(SERVICE_ACCOUNTS, 'late')
+    await create(SECRETS, 'tls', { data: { a: '' } })
+    expect(await failing()).toEqual([])
+  })
+
+  test('has a workload that was deleted while it waited, unless it had been mended', async () => {
+    const { client, create, deploy, failing } = await startCluster(true)
+    await deploy('account', noAccount)
+    await deploy('mended', reading('key'))
+    await deploy('secret', reading('tls'))
+    await failing()
+    await create(SECRETS, 'key', { data: { a: '' } })
+    await failing()
+    await client.delete(NAMESPACES, { name: namespace })
+    await until('all are gone', async () => (await client.list(DEPLOYMENTS, { namespace })).items.length === 0)
+    expect(await failing()).toEqual(['Deployment shop/account', 'Deployment shop/secret'])
+  })
+
+  test('does not fail for a claim without a pod, a scripted crash, or a pod that is meant to wait', async () => {
+    const { create, deploy, failing, world } = await startCluster(true)
+    const resources = { requests: { storage: '1Gi' } }
+    await create(VOLUME_CLAIMS, 'data', { spec: { storageClassName: 'no', accessModes: ['ReadWriteOnce'], resources } })
+    await deploy('crash', { containers: [main] }, { [POD_ANNOTATIONS.crashAfter]: '1ms' })
+    await deploy('account', noAccount, { [POD_ANNOTATIONS.neverReady]: 'true' })
+    await deploy('secret', reading('tls'), { [POD_ANNOTATIONS.neverReady]: 'true' })
+    await until('all wait', async () => (await world.finalFindings(0)).waiting.length === 4)
+    expect(await failing()).toEqual([])
+  })
+
+  test('says so if its time runs out', async () => {
+    const { deploy, world } = await startCluster(true)
+    await deploy('web', reading('tls'))
+    expect(await world.finalFindings(100)).toMatchObject({ isIncomplete: true })
   })
 })
 

@@ -1,9 +1,10 @@
 /** Loads `workloads.ts` when a member first has work for it, so that an idle member pays nothing for it. */
 import { extname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Findings, NO_FINDINGS, type ReadFindings } from '../../../api/simulation-report.ts'
+import { FINAL_WAIT_MS, type Findings, NO_FINDINGS } from '../../../api/simulation-report.ts'
 import type { ControlPlane } from '../../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../../kube/clock.ts'
+import type { SimulatedWorld } from '../../../simulation/world.ts'
 import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
 
 const TRIGGERS = [
@@ -27,10 +28,8 @@ const FURTHER_TRIGGERS = [
 const RETRY_MS = 5_000
 const REST_MS = 1_000
 const PAUSE_MS = 100
-/** The waits of a final report. */
-const START_TIMEOUT_MS = 8_000
-const FINAL_PAUSE_MS = 250
-const SETTLE_MS = 3_000
+/** How long a final report waits for the simulation to start. */
+const START_TIMEOUT_MS = 15_000
 /** From the member's start. Later writes may be those of its holder, who does not expect to wait. */
 const FILLING_MS = 5_000
 
@@ -44,7 +43,7 @@ const FILLING_MS = 5_000
 export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
 
 export interface RunningWorkloads {
-  /** A final report first gives the simulation a moment to act on the last writes. */
+  /** A final report first waits until the simulation has acted on the last writes. */
   findings(isFinal: boolean): Promise<Findings>
   stop(): Promise<void>
 }
@@ -54,12 +53,12 @@ export function runWorkloadsOnDemand(
   options: WorkloadsOptions,
   objects: ObjectsState = 'inUse',
 ): RunningWorkloads {
-  let findings: ReadFindings = () => NO_FINDINGS
+  let world: SimulatedWorld | undefined
   // The objects of a file have been checked before.
   let hasChanged = objects !== 'atRest'
   const started = Promise.withResolvers<void>()
-  const onStarted = (read: ReadFindings): void => {
-    findings = read
+  const onStarted = (current: SimulatedWorld): void => {
+    world = current
     started.resolve()
   }
   const stopping = new AbortController()
@@ -82,13 +81,11 @@ export function runWorkloadsOnDemand(
   })
   return {
     async findings(isFinal) {
-      if (isFinal && running !== undefined && hasChanged && options.simulatedNodes > 0) {
-        await Promise.race([started.promise, delay(START_TIMEOUT_MS, undefined, { ref: false })])
-        const deadline = systemClock.monotonic() + SETTLE_MS
-        do await pauseInWrites(controlPlane, systemClock, deadline, FINAL_PAUSE_MS)
-        while (findings().isStarting && systemClock.monotonic() < deadline)
-      }
-      return findings(isFinal)
+      if (!isFinal || running === undefined || !hasChanged || options.simulatedNodes === 0)
+        return world?.findings() ?? NO_FINDINGS
+      await Promise.race([started.promise, delay(START_TIMEOUT_MS, undefined, { ref: false })])
+      const timeoutMs = FINAL_WAIT_MS[options.simulation?.strict ? 'strict' : 'otherwise']
+      return (await world?.finalFindings(timeoutMs)) ?? { ...NO_FINDINGS, isIncomplete: true }
     },
     async stop() {
       stopping.abort()
@@ -102,11 +99,10 @@ export async function pauseInWrites(
   server: Pick<ControlPlane, 'nextWrite'>,
   clock: Clock,
   deadline: number,
-  pauseMs = PAUSE_MS,
 ): Promise<void> {
   for (let hasWritten = true; hasWritten && clock.monotonic() < deadline; ) {
     const written = server.nextWrite().then(() => true)
-    hasWritten = await Promise.race([written, clock.after(pauseMs).then(() => false)])
+    hasWritten = await Promise.race([written, clock.after(PAUSE_MS).then(() => false)])
   }
 }
 

@@ -7,7 +7,6 @@ import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../
 import { CRON_JOBS, JOBS } from '../../../api/builtin/batch.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
 import type { ResourceType } from '../../../api/resource.ts'
-import type { ReadFindings } from '../../../api/simulation-report.ts'
 import { createInformer } from '../../../kube/cache/informer.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
@@ -18,6 +17,7 @@ import { type Log, silentLog } from '../../../kube/log.ts'
 import {
   CLOUD_CONTROLLERS,
   NEW_CLUSTER_CONTROLLERS,
+  type SimulatedWorld,
   startSimulatedWorld,
   WORLD_CONTROLLERS,
 } from '../../../simulation/world.ts'
@@ -32,8 +32,7 @@ export interface WorkloadsOptions {
   readonly authority: () => Authority
   readonly simulatedNodes: number
   readonly simulation?: SimulationSettings | undefined
-  /** Hands over the function that reads the simulation's findings. */
-  readonly onStarted?: (findings: ReadFindings) => void
+  readonly onStarted?: (world: SimulatedWorld) => void
   /** False for a member of an earlier release, which gets its nodes with its first workload. */
   readonly hasInitialObjects: boolean
   readonly version: string | undefined
@@ -94,7 +93,7 @@ async function simulate(
     checks: { strict: simulation.strict === true, assumePresent: simulation.assumePresent ?? [] },
     maxPods: MAX_PODS,
   })
-  onStarted?.(world.findings)
+  onStarted?.(world)
   try {
     if (hasInitialObjects) await runSigner(run, authority)
     if (!run.signal.aborted) await once(run.signal, 'abort')
