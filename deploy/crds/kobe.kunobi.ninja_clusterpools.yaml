@@ -760,13 +760,13 @@ spec:
                           description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
                           type: boolean
                         assumePresent:
-                          description: Secrets and ConfigMaps that a program would write on a real cluster. Pods start without them, and get the Warning Event `AssumedPresent`.
+                          description: Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
                           items:
-                            description: "`secret/NAME` or `configmap/NAME`, in any namespace. A `*` in the name matches any text."
-                            pattern: ^(secret|configmap)/[-a-z0-9.*]+$
+                            description: "`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text."
+                            pattern: ^(secret|configmap|sysctl)/[-_a-z0-9.*]+$
                             maxLength: 263
                             type: string
                         unservedWebhooks:

@@ -85,11 +85,14 @@ const EmbeddedSchema = object(
     ),
     assumePresent: optional(
       list(
-        'Secrets and ConfigMaps that a program would write on a real cluster. Pods start without them, and get the Warning Event `AssumedPresent`.',
-        text('`secret/NAME` or `configmap/NAME`, in any namespace. A `*` in the name matches any text.', {
-          pattern: '^(secret|configmap)/[-a-z0-9.*]+$',
-          maxLength: 263,
-        }),
+        'Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.',
+        text(
+          '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text.',
+          {
+            pattern: '^(secret|configmap|sysctl)/[-_a-z0-9.*]+$',
+            maxLength: 263,
+          },
+        ),
         { maxItems: 100 },
       ),
     ),

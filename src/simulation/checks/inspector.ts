@@ -12,6 +12,7 @@ import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
 import { conditionOf } from '../../workload-controllers/objects/pods.ts'
 import { claimNamesOf } from '../../workload-controllers/volumes/pod-claims.ts'
 import { exclusiveClaimConflict } from '../scheduler/claim-checks.ts'
+import { deviceProblem } from '../scheduler/device-checks.ts'
 import type { CheckOptions, Obstacle } from './obstacle.ts'
 import { podObstacles } from './pod-checks.ts'
 import { referencesOf, type Source } from './sources.ts'
@@ -82,8 +83,10 @@ async function earlierObstacles({ client, caches }: ManagerDeps, pod: Pod): Prom
   const claims = claimNamesOf(pod).flatMap((claim) => caches.claims.get(namespace, claim) ?? [])
   const conflict =
     claims.length === 0 ? undefined : exclusiveClaimConflict(pod, claims, caches.pods.byIndex(BY_NAMESPACE, namespace))
+  const devices = await deviceProblem(client, pod)
   return [
     ...(account === undefined ? [{ effect: 'holds', reason: 'FailedCreate', message: noAccount } as const] : []),
     ...(conflict === undefined ? [] : [{ effect: 'holds', reason: 'FailedScheduling', message: conflict } as const]),
+    ...(devices === undefined ? [] : [{ effect: 'holds', ...devices } as const]),
   ]
 }

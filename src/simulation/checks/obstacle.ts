@@ -18,7 +18,8 @@ export interface Checked {
 export type SourceKind = 'Secret' | 'ConfigMap'
 
 export interface Missing {
-  readonly kind: SourceKind
+  /** A `Sysctl` is missing from those that the kubelet allows. */
+  readonly kind: SourceKind | 'Sysctl'
   readonly name: string
   /** `content`: the object exists and has no keys at all. */
   readonly lacks: 'object' | 'content' | 'key'

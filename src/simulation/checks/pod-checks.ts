@@ -3,6 +3,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { Pod, Volume } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { quantityOf } from '../../api/quantity.ts'
+import { SAFE_SYSCTLS } from '../../base/pod-baseline.ts'
 import { nodeMatches } from '../../core/placement/node-affinity.ts'
 import { hostPortsOf, portsCollide, requestsOf } from '../../core/placement/requests.ts'
 import { freeOn, Snapshot } from '../../core/placement/snapshot.ts'
@@ -25,6 +26,7 @@ export function podObstacles(facts: PodFacts): Obstacle[] {
   const { pod, sourceOf } = facts
   return [
     ...rejections(facts).map((rejection) => ({ effect: 'rejects', ...rejection }) as const),
+    ...forbiddenSysctls(pod),
     ...usedVolumes(pod).flatMap((volume) => volumeObstacles(volume, facts)),
     ...sandboxProblems(pod).map(
       (message) =>
@@ -54,6 +56,20 @@ function rejections({ pod, node, neighbours }: PodFacts): Rejection[] {
   const taken = host.residents.flatMap((resident) => hostPortsOf(resident.pod))
   const collides = hostPortsOf(pod).some((port) => taken.some((other) => portsCollide(port, other)))
   return collides ? failed('NodePorts', "node(s) didn't have free ports for the requested pod ports") : []
+}
+
+function forbiddenSysctls({ spec }: Pod): Obstacle[] {
+  const withDots = (name: string) =>
+    /^[^.]*\//.test(name) ? name.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.')) : name
+  return (spec.securityContext?.sysctls ?? [])
+    .map(({ name }) => withDots(name))
+    .filter((name) => !SAFE_SYSCTLS.has(name))
+    .map((name) => ({
+      effect: 'rejects',
+      reason: 'SysctlForbidden',
+      message: `forbidden sysctl: "${name}" not allowlisted`,
+      missing: { kind: 'Sysctl', name, lacks: 'object' },
+    }))
 }
 
 /** The API still accepts these types, but the kubelet has no plugin for them. */

@@ -68,7 +68,7 @@ export class Writers {
       ...(annotationOf(pod, POD_ANNOTATIONS.assumePresent)?.split(',') ?? []),
     ]
     if (declared.some((pattern) => matchesGlob(path, pattern.trim()))) return `${path} is declared to be present`
-    if (missing.lacks === 'key') return undefined
+    if (missing.lacks === 'key' || missing.kind === 'Sysctl') return undefined
     const reader = this.#writerOf(pod)
     const others = this.#candidates().filter(({ workload }) => workload !== reader.workload)
     const rights = await Promise.all(others.map((writer) => this.#may(writer, reader.namespace, missing)))
@@ -106,7 +106,7 @@ export class Writers {
   }
 
   async #may(writer: Writer, namespace: string, { kind, name, lacks }: Missing): Promise<boolean> {
-    if (writer.namespace === namespace && writer.created?.includes(kind)) return true
+    if (writer.namespace === namespace && writer.created?.some((one) => one === kind)) return true
     const user = `system:serviceaccount:${writer.namespace}:${writer.account}`
     const groups = ['system:serviceaccounts', `system:serviceaccounts:${writer.namespace}`, 'system:authenticated']
     const resource = `${kind.toLowerCase()}s`

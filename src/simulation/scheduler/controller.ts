@@ -19,6 +19,7 @@ import {
 import { conditionOf, isFinished } from '../../workload-controllers/objects/pods.ts'
 import { claimNamesOf } from '../../workload-controllers/volumes/pod-claims.ts'
 import type { Checked } from '../checks/obstacle.ts'
+import { deviceProblem } from './device-checks.ts'
 import { isPending, type ObservedPending, planBinding } from './plan-binding.ts'
 
 export function createScheduler(deps: ManagerDeps & Checked): ManagedController {
@@ -36,6 +37,12 @@ export function createScheduler(deps: ManagerDeps & Checked): ManagedController 
     const named = claimNamesOf(pod).flatMap((name) => claims.get(pod.metadata.namespace, name) ?? [])
     const storage = { claims: [...new Set(named)], classes: storageClasses.list(), volumes: facts.volumes }
     return { ...facts, namespaces: namespaces.list(), storage }
+  }
+
+  async function withDevices(pod: Pod): Promise<ObservedPending | undefined> {
+    const devices = await deviceProblem(deps.client, pod)
+    const observed = observe(pod)
+    return observed && { ...observed, devices }
   }
 
   /** The cache shows the binding, or the pod has gone. */
@@ -76,7 +83,7 @@ export function createScheduler(deps: ManagerDeps & Checked): ManagedController 
       name: 'scheduler',
       component: DEFAULT_SCHEDULER,
       subjects: pods,
-      observe,
+      observe: (pod) => (deps.checks?.strict && pod.spec.resourceClaims && isPending(pod) ? withDevices : observe)(pod),
       plan: planBinding,
       sources: [roomChanges],
       concurrency: 1,

@@ -15,6 +15,7 @@ import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.
 import { withCondition } from '../../workload-controllers/objects/conditions.ts'
 import { conditionOf, controllerRef } from '../../workload-controllers/objects/pods.ts'
 import { claimsProblem, exclusiveClaimConflict, NO_VOLUME, type Storage, volumeWrites } from './claim-checks.ts'
+import type { DeviceProblem } from './device-checks.ts'
 
 export interface ObservedPending extends SnapshotFacts {
   readonly pod: Pod
@@ -22,7 +23,11 @@ export interface ObservedPending extends SnapshotFacts {
   readonly pods: readonly Pod[]
   /** Set if the pod has to wait for its claims. */
   readonly storage?: Storage | undefined
+  readonly devices?: DeviceProblem | undefined
 }
+
+/** Nothing watches the objects that resource claims need. */
+const RECHECK_DEVICES_MS = 1_000
 
 /** Whether the pod is waiting for this scheduler. */
 export function isPending({ spec, metadata, status }: Pod): boolean {
@@ -33,8 +38,10 @@ export function isPending({ spec, metadata, status }: Pod): boolean {
 }
 
 export function planBinding(observed: ObservedPending, now: number): Plan {
-  const { pod, storage } = observed
+  const { pod, storage, devices } = observed
   if (!isPending(pod)) return { actions: [], notes: [] }
+  if (devices !== undefined)
+    return { ...unschedulable(pod, devices.message, now, devices.reason), requeueAfterMs: RECHECK_DEVICES_MS }
   const problem = storage && claimsProblem(pod, storage)
   if (problem !== undefined)
     return unschedulable(pod, `0/${observed.nodes.length} nodes are available: ${problem}.`, now)
@@ -61,13 +68,13 @@ function notScheduled({ status }: Pod, reason: string, message: string, now: num
   return { ...status, conditions: withCondition(status?.conditions, condition, now) }
 }
 
-function unschedulable(pod: Pod, message: string, now: number): Plan {
+function unschedulable(pod: Pod, message: string, now: number, reason = 'FailedScheduling'): Plan {
   const old = conditionOf(pod.status?.conditions, 'PodScheduled')
   // An unchanged reason is not reported again.
   if (old?.status === 'False' && old.message === message) return { actions: [], notes: [] }
   const status = notScheduled(pod, 'Unschedulable', message, now)
   const action: Action = { kind: 'PatchStatus', type: PODS, object: pod, status }
-  const note: Note = { type: 'Warning', reason: 'FailedScheduling', message }
+  const note: Note = { type: 'Warning', reason, message }
   return { actions: [action], notes: [note] }
 }
 

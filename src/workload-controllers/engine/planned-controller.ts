@@ -33,7 +33,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
   readonly component: string
   readonly subjects: Informer<T>
   /** Returns the input of the planner, or undefined if there is nothing to do for this object. */
-  readonly observe: (subject: T) => Observed | undefined | Promise<Observed>
+  readonly observe: (subject: T) => Observed | undefined | Promise<Observed | undefined>
   readonly plan: (observed: Observed, now: number) => Plan
   /** Kinds that it creates or deletes. */
   readonly dependents?: readonly Informer<KubeObject>[]

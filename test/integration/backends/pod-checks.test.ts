@@ -63,7 +63,10 @@ async function startCluster(strict: boolean, assumePresent: string[] = []) {
     async failing(): Promise<string[]> {
       const { waiting, isIncomplete } = await world.finalFindings(60_000)
       expect(isIncomplete).toBe(false)
-      return waiting.filter(({ cannotStart }) => cannotStart).map(({ subject }) => subject).sort()
+      return waiting
+        .filter(({ cannotStart }) => cannotStart)
+        .map(({ subject }) => subject)
+        .sort()
     },
     deploy(name: string, spec: object, annotations = {}) {
       const template = { metadata: { ...of(name), annotations }, spec }
@@ -127,6 +130,41 @@ describe('in strict mode', { timeout: 120_000 }, () => {
     expect(await start('a', reading('web-tls'))).toBe('started')
     expect(await start('b', reading('key'), { annotations })).toBe('started')
     expect(await start('c', reading('a'), { annotations })).toBe('secret "a" not found')
+  })
+
+  test('an unsafe sysctl fails the pod, unless it is declared', async () => {
+    const { create, start, world } = await startCluster(true, ['sysctl/kernel.msg*'])
+    const setting = (name: string) => ({ containers: [main], securityContext: { sysctls: [{ name, value: '1' }] } })
+    expect(await start('safe', setting('net/ipv4/tcp_syncookies'))).toBe('started')
+    expect(await start('declared', setting('kernel.msgmax'))).toBe('started')
+    await create(PODS, 'unsafe', { spec: setting('net.core.somaxconn') })
+    expect((await world.finalFindings(60_000)).waiting).toMatchObject([
+      { reason: 'SysctlForbidden', message: 'forbidden sysctl: "net.core.somaxconn" not allowlisted' },
+    ])
+  })
+
+  test('a pod waits for its resource claim or template, and then for their classes', async () => {
+    const { create, deploy, world } = await startCluster(true)
+    const kind = kindsOf('resource.k8s.io')
+    const causes = async () =>
+      (await world.finalFindings(60_000)).waiting.map((one) => `${one.reason}: ${one.message}`).sort()
+    await deploy('a', { containers: [main], resourceClaims: [{ name: 'gpu', resourceClaimName: 'shared' }] })
+    await deploy('b', { containers: [main], resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'own' }] })
+    expect(await causes()).toEqual([
+      expect.stringMatching(/^FailedResourceClaimCreation: PodResourceClaim gpu: resource claim template "own"/),
+      'FailedScheduling: could not find ResourceClaim "shop/shared"',
+    ])
+    const asking = (request: object) => ({ spec: { devices: { requests: [{ name: 'one', ...request }] } } })
+    const deviceClassName = 'gpu.example.com'
+    await create(kind('ResourceClaim', 'resourceclaims'), 'shared', asking({ exactly: { deviceClassName } }))
+    const spec = asking({ firstAvailable: [{ name: 'large', deviceClassName }] })
+    await create(kind('ResourceClaimTemplate', 'resourceclaimtemplates'), 'own', { spec })
+    expect(await causes()).toEqual([
+      'FailedScheduling: request one/large: device class gpu.example.com does not exist',
+      'FailedScheduling: request one: device class gpu.example.com does not exist',
+    ])
+    await create(kind('DeviceClass', 'deviceclasses', false), deviceClassName, { spec: {} })
+    expect(await causes()).toEqual([])
   })
 
   test('a workload is reported while its account is missing, and no longer', async () => {
@@ -199,9 +237,14 @@ test('by default, pods start and claims are bound, each with a warning', { timeo
   await create(VOLUME_CLAIMS, 'data', { spec: { storageClassName: 'fast', accessModes: ['ReadWriteOnce'], resources } })
   expect(await start('correct', { containers: [main] })).toBe('started')
   expect(await start('web', { ...reading('tls'), serviceAccountName: 'absent' })).toBe('started')
-  await until('all are reported', () => passed().length >= 3)
+  const securityContext = { sysctls: [{ name: 'kernel.sem', value: '1' }] }
+  const resourceClaims = [{ name: 'gpu', resourceClaimName: 'gpu' }]
+  expect(await start('tuned', { containers: [main], securityContext, resourceClaims })).toBe('started')
+  await until('all are reported', () => passed().length >= 5)
   expect(passed().sort()).toEqual([
     'PersistentVolumeClaim shop/data: WouldNotStart: ProvisioningFailed: storageclass.storage.k8s.io "fast" not found',
+    'Pod shop/tuned: WouldNotStart: FailedScheduling: could not find ResourceClaim "shop/gpu"',
+    'Pod shop/tuned: WouldNotStart: SysctlForbidden: forbidden sysctl: "kernel.sem" not allowlisted',
     'Pod shop/web: WouldNotStart: CreateContainerConfigError: secret "tls" not found',
     'Pod shop/web: WouldNotStart: FailedCreate: error looking up service account shop/absent: serviceaccount "absent" not found',
   ])
