@@ -74,17 +74,19 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
   })
 }
 
-/** `BudgetExhausted: default/web-1 (PodDisruptionBudget default/web; 12 attempts; last answer: ...)` */
+/** `BudgetExhausted: default/web-1 (PodDisruptionBudget default/web; 12 attempts)` */
 export function describeBlockers(blockers: readonly Blocker[]): string {
   return blockers.map(describe).join('; ')
 }
 
 function describe({ cause, pods, budgets, lastAnswer, attempts, advice }: Blocker): string {
+  // The server's answer would only repeat that the budget is exhausted.
+  const isExplained = cause === 'BudgetExhausted' && budgets.length > 0
   const details = [
     ...(budgets.length === 0 ? [] : [`PodDisruptionBudget ${budgets.join(', ')}`]),
     ...(advice === undefined ? [] : [advice]),
     ...(attempts === 0 ? [] : [plural(attempts, 'attempt')]),
-    ...(lastAnswer === undefined ? [] : [`last answer: ${lastAnswer}`]),
+    ...(lastAnswer === undefined || isExplained ? [] : [`last answer: ${lastAnswer}`]),
   ]
   return `${cause}: ${someOf(pods)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`
 }

@@ -72,7 +72,7 @@ describe('the rules of the drain helper', () => {
     expect(plan.requeueAfterMs).toBe(3_000)
   })
 
-  test('the failure names the node, the pods, their budgets and the last response', () => {
+  test('the failure names the node, the pods, and their budgets or else the last response', () => {
     const budgets = [
       {
         metadata: { namespace: 'default', name: 'app', uid: 'uid-app' },
@@ -81,8 +81,9 @@ describe('the rules of the drain helper', () => {
     ]
     const observed = observe({ pods: [pod('a')], memory: answered(['a', 'Budget'], ['a', 'Budget']), budgets })
     expect(planDrain(observed, 300_000).message).toBe(
-      'node n1: 1 of 1 pods still to go after 300 s: BudgetExhausted: default/a (PodDisruptionBudget default/app; 2 attempts; last answer: said Budget)',
+      'node n1: 1 of 1 pods still to go after 300 s: BudgetExhausted: default/a (PodDisruptionBudget default/app; 2 attempts)',
     )
+    expect(planDrain({ ...observed, budgets: [] }, 300_000).message).toContain('(2 attempts; last answer: said Budget)')
   })
 })
 
