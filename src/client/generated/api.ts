@@ -8784,6 +8784,12 @@ export interface Operations {
          */
         pods: 'real' | 'simulated' | 'none'
         /**
+         * What new members get, in order.
+         *
+         * Items: An addon's name, with the name and version of a chart from a repository.
+         */
+        addons: string[]
+        /**
          * Ready members that an upgrade must leave.
          */
         floor: number

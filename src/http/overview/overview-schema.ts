@@ -20,6 +20,10 @@ const PoolItem = object('One pool.', {
   version: text('Kubernetes version of new members.'),
   limit: count('The most members that it may have.'),
   pods: choice(['real', 'simulated', 'none'], 'Whether pods run in its members.'),
+  addons: array(
+    'What new members get, in order.',
+    text("An addon's name, with the name and version of a chart from a repository."),
+  ),
   floor: count('Ready members that an upgrade must leave.'),
   notes: array("The planner's current notes, one for each reason.", NoteView),
   may: may(['lease']),

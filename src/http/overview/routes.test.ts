@@ -41,6 +41,23 @@ async function follow(app: FastifyInstance, query: string, token = TOKEN) {
 }
 
 describe('the overview', () => {
+  it("names a pool's addons and charts, but not their content", async () => {
+    const world = await start()
+    const chart = { repository: 'https://charts.example.com', name: 'store', version: '1.2.3', valuesYaml: 'a: hidden' }
+    await world.pool('a', {
+      spec: {
+        addons: [
+          { name: 'crds', manifest: 'hidden' },
+          { name: 'shop', chart },
+        ],
+      },
+    })
+    await world.synced()
+    const { body } = await world.call('GET', '/v1/overview?collections=pools')
+    expect(body.pools).toMatchObject([{ addons: ['crds', 'shop (store 1.2.3)'] }])
+    expect(JSON.stringify(body)).not.toContain('hidden')
+  })
+
   it('shows each caller only what its rule allows, and what it may do', async () => {
     const world = await start({ deps: { supportsFork: () => true } })
     const clusters = [{ names: ['prod'], verbs: ['view' as const] }]

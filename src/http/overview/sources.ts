@@ -93,6 +93,9 @@ function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
     version: pool.spec.cluster.version,
     limit: ceiling,
     pods: backend === 'embedded' ? embeddedPods : 'real',
+    addons: pool.spec.addons.map(({ name, chart }) =>
+      chart?.version ? `${name} (${chart.name} ${chart.version})` : name,
+    ),
     floor,
     notes: [...new Map(notes.map((note) => [note.reason, note])).values()],
   }

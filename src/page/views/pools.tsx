@@ -125,6 +125,7 @@ export function Pool({ name }: { name: string }) {
     <View title={name} {...headingOf(pool, own)}>
       <div class="card">
         <PoolState pool={pool} members={own} />
+        {pool.addons.length > 0 && <p class="muted">Addons: {pool.addons.join(', ')}</p>}
       </div>
       {own.length > 0 && <MemberList members={own} />}
       <RecentEvents events={events} />
