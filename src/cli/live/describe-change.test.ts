@@ -59,6 +59,14 @@ describe('the log of an operation', () => {
     expect(push('1 pod', 60_000)).toEqual([])
   })
 
+  test('names what holds up a drain only once it takes long', () => {
+    const log = createChangeLog()
+    const waitingFor = '1 of 2 pods still to go after 1 s: BudgetExhausted: default/web-1'
+    const push = (at: number) => log.push(operation(0, [node('a', 'Draining', waitingFor)]), at)
+    expect(push(0)).toContain('a: Draining, waits for: 1 of 2 pods still to go')
+    expect(push(15_000)).toEqual([`a: Draining, waits for: ${waitingFor}`])
+  })
+
   test('reports the start of a pause with its reason, and a request to cancel', () => {
     const log = createChangeLog()
     log.push(operation(0, []), 0)

@@ -64,9 +64,10 @@ function phaseLines(before: OperationView | undefined, after: OperationView, now
 
 function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: number): string[] {
   const { name, step, estimateMs } = node
-  const waitingFor = waitText(node)
   const before = told.get(name)
   const isNews = before?.step !== step
+  // Most drains end before their next line is due, and only a slow one needs its pods and causes.
+  const waitingFor = isNews ? waitText(node).replace(/(?<=still to go) after .*/s, '') : waitText(node)
   const isDue = before !== undefined && waitingFor !== before.waitingFor && now - before.at >= REPEAT_MS
   if (!(isNews || isDue)) return []
   told.set(name, { step, waitingFor, at: now })
