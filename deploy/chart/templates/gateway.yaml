@@ -13,7 +13,8 @@ spec:
       {{- end }}
   hostnames: [{{ include "kobe.publicHost" $ | quote }}]
   rules:
-    - backendRefs: [{name: kobe, port: {{ $.Values.service.port }}}]
+    - matches: [{path: {type: PathPrefix, value: /}}]
+      backendRefs: [{name: kobe, port: {{ $.Values.service.port }}}]
       # Watches and exec sessions of leased clusters pass through.
       timeouts: {request: 0s}
 ---
