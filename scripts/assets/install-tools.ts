@@ -17,6 +17,8 @@ export const helm3Path = (): string => join(dirOf('helm'), 'bin', 'helm')
 
 export const ctPath = (): string => join(dirOf('ct'), 'bin', 'ct')
 
+export const traefikPath = (): string => join(dirOf('traefik'), 'bin', 'traefik')
+
 /** The path of the program, or why it cannot be installed on this machine. */
 export function ensureTool(name: keyof typeof TOOLS): string | { readonly skipped: string } {
   const tool = TOOLS[name]

@@ -12,7 +12,7 @@ import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
 import { ensureEnvtestSuites, envtestSuitesDir } from './controller-runtime.ts'
-import { ctPath, ensureTool, helm3Path } from './install-tools.ts'
+import { ctPath, ensureTool, helm3Path, traefikPath } from './install-tools.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
 import { buildKobectl, kobectlPath } from './kobectl.ts'
@@ -91,6 +91,10 @@ export const TOOLS = {
   ct: {
     whyMissing: () => unless(existsSync(ctPath()), '`npm run e2e -- charts/strict` fetches it'),
     fetch: () => ensureTool('ct'),
+  },
+  traefik: {
+    whyMissing: () => unless(existsSync(traefikPath()), '`npm run e2e -- vkobe/gateway` fetches it'),
+    fetch: () => ensureTool('traefik'),
   },
   /** A real kube-apiserver and etcd. */
   kubernetes: { whyMissing: () => unless(assetsDir(), '`npm run assets` fetches it'), fetch: ensureKubernetes },

@@ -20,6 +20,8 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',
   'cluster-api-machines.md': 'test/release/capi/machines.test.ts',
   'vkobe.md': 'test/release/backends/vkobe/guide.ts',
+  'vkobe-urls.md': 'test/release/backends/vkobe/url-guide.ts',
+  'vkobe-gateway.md': 'test/release/backends/vkobe/gateway.test.ts',
   'install.md': 'test/release/install/archive.test.ts',
   'aws.md': 'test/e2e/providers/aws/rotation.test.ts',
   'docs/reference/admission-policies.md': 'test/e2e/admission/policies.test.ts',
@@ -41,7 +43,6 @@ const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'docs/reference/certificates.md': ['test/e2e/access/certificates.test.ts'],
   'upgrade-a-cluster.md': ['test/release/nodes/kubeadm.test.ts'],
   'runbook-rollout-stopped.md': ['test/release/nodes/kubeadm.test.ts'],
-  'vkobe-urls.md': ['test/release/backends/vkobe/urls.test.ts'],
 }
 /** The image step needs Docker and a registry. The release tests build the same Dockerfile with buildah. */
 const NOT_RUN = ['docs/guides/helm.md: 1. Build the image']

@@ -37,16 +37,18 @@ export function callApi(options: RequestOptions & { token: string; name?: string
   })
 }
 
+const pluralOf = (kind: string): string => `${kind.toLowerCase().replace(/s$/, 'se').replace(/cy$/, 'cie')}s`
+
 /** Stands in for the CRD of another project, and accepts any spec. */
 export const openCrd = (group: string, kind: string, version = 'v1') => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   // Groups under k8s.io need the annotation.
-  metadata: { name: `${kind.toLowerCase()}s.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
+  metadata: { name: `${pluralOf(kind)}.${group}`, annotations: { 'api-approved.kubernetes.io': 'unapproved' } },
   spec: {
     group,
     scope: 'Namespaced',
-    names: { kind, plural: `${kind.toLowerCase()}s` },
+    names: { kind, plural: pluralOf(kind) },
     versions: [
       {
         name: version,

@@ -1,44 +1,25 @@
 /** The guide to URLs and metrics, with Traefik and metrics-server on the host, and one lease of each control plane. In order. */
-import { once } from 'node:events'
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { get } from 'node:https'
-import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
-import { parseEnv } from 'node:util'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { parse } from 'yaml'
 import { startJob } from '../../../e2e/action/github-runner.ts'
 import { startMetricsServer, startTraefik } from '../../../e2e/install/neighbors.ts'
-import { type AdminTarget, commandsUnder } from '../../../e2e/install/support.ts'
-import { readFromRoot } from '../../../support/harness/manual.ts'
-import { machineAddress } from '../../../support/harness/real-cluster.ts'
-import { shellOk } from '../../../support/harness/shell.ts'
+import type { AdminTarget } from '../../../e2e/install/support.ts'
 import { ON_DEMAND, startVkobeWorld, TEST_MS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
 import { needs } from '../../../support/needs.ts'
-import { kubectl, ROOT } from '../../../support/run.ts'
+import { kubectl } from '../../../support/run.ts'
 import { say } from '../../../support/say.ts'
-
-const GUIDE = 'vkobe-urls.md'
-const CHART = join(ROOT, 'test', 'assets', 'web-chart')
-const POLL = { timeout: 120_000, interval: 500 }
-
-interface Guest {
-  readonly id: string
-  readonly url: string
-  readonly kubeconfigPath: string
-}
-
-const hostOf = ({ url }: Pick<Guest, 'url'>): string => new URL(url).hostname
-const run = ({ kubeconfigPath }: Guest, line: string) =>
-  kubectl(kubeconfigPath, line.split(' '), { timeoutMs: 120_000 })
-
-/** Traefik listens on loopback, with a certificate that it has made up. */
-async function open(url: string): Promise<string> {
-  const { port, host, pathname: path } = new URL(url)
-  const options = { host: '127.0.0.1', port, path, headers: { host }, rejectUnauthorized: false, agent: false }
-  const [response] = await once(get({ ...options, signal: AbortSignal.timeout(5000) }), 'response')
-  return `${response.statusCode} ${(await text(response)).trim()}`
-}
+import {
+  expectOwnNamesOnly,
+  follow,
+  type Guest,
+  hostOf,
+  open,
+  POLL,
+  publishByChart,
+  publishByGuide,
+  run,
+  savePool,
+  URL_GUIDE,
+} from './url-guide.ts'
 
 describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'metrics-server', 'policy-engine'))(
   'a URL and metrics for each lease',
@@ -49,8 +30,6 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'met
     let stopMetrics: () => Promise<void>
     let vkobe: { ingress: object }
     const guests: Guest[] = []
-    const sh = (heading: string, { kubeconfigPath }: Pick<Guest, 'kubeconfigPath'>) =>
-      shellOk(world.kobe, commandsUnder(GUIDE, heading), { KUBECONFIG: kubeconfigPath })
 
     beforeAll(async () => {
       world = cleanup.adopt(await startVkobeWorld({ nodes: 1, enforcesPolicies: true }), (it) => it.dispose())
@@ -64,17 +43,7 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'met
         metadata: { name: 'traefik' },
         spec,
       })
-      const pool = parse(readFromRoot('examples/pool-preview.yaml'))
-      vkobe = pool.spec.backend.vkobe
-      const allowFrom = [{ cidr: `${await machineAddress(world.cluster)}/32` }]
-      Object.assign(vkobe.ingress, { allowFrom, port: Number(new URL(traefik.url).port) })
-      mkdirSync(join(world.kobe.dir, 'examples'))
-      writeFileSync(
-        join(world.kobe.dir, 'examples', 'pool-preview.yaml'),
-        JSON.stringify({ ...pool, spec: { ...pool.spec, maxClusters: 1 } }),
-      )
-      symlinkSync(join(ROOT, 'deploy'), join(world.kobe.dir, 'deploy'))
-      symlinkSync(CHART, join(world.kobe.dir, 'chart'))
+      vkobe = await savePool(world, URL_GUIDE, Number(new URL(traefik.url).port))
     }, TEST_MS)
     beforeEach(({ onTestFailed }) =>
       onTestFailed(async () => {
@@ -91,15 +60,9 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'met
       await expect.poll(explained, POLL).toContain("Set the chart's value vkobe.ingress to true")
     })
 
-    test('two leases install the same chart, and answer under two names', async () => {
-      await sh('Set up the pool', world.cluster)
-      await world.ready('preview')
-      await sh('Publish an application', world.cluster)
-      const variables = parseEnv(readFileSync(join(world.kobe.dir, 'lease.env'), 'utf8'))
-      const { KOBE_LEASE_ID: id = '', KOBE_LEASE_URL: url = '', KUBECONFIG: kubeconfigPath = '' } = variables
-      const light = await world.lease('light')
-      guests.push({ id, url, kubeconfigPath }, { ...light, url: light.url ?? '' })
-      await light.helm('install', 'shop', CHART, '--wait', `--set=ingress.host=${hostOf(guests[1]!)}`)
+    test('two leases answer under two names', async () => {
+      await follow(world, URL_GUIDE, 'Create the pool')
+      guests.push(await publishByGuide(world), await publishByChart(world, 'light'))
       for (const guest of guests) {
         await expect.poll(() => open(guest.url), POLL).toBe(`200 ${hostOf(guest)}`)
         await expect.poll(() => run(guest, 'get ingress web'), POLL).toContain('127.0.0.1')
@@ -109,14 +72,7 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'met
     })
 
     test("neither can take the other's name, but each can use a prefix of its own", async () => {
-      for (const [guest, other] of [guests, guests.toReversed()] as [Guest, Guest][]) {
-        // Traefik prefers the longer rule.
-        await run(guest, `create ingress theft --rule=${hostOf(other)}/index.html=web:80`)
-        await run(guest, `create ingress api --rule=api-${hostOf(guest)}/*=web:80`)
-        await expect.poll(() => run(guest, 'events --for=ingress/theft'), POLL).toMatch(/Refused .*may not serve/)
-        await expect.poll(() => open(guest.url.replace('//', '//api-')), POLL).toBe(`200 ${hostOf(guest)}`)
-        expect(await open(`${other.url}/index.html`)).toBe(`200 ${hostOf(other)}`)
-      }
+      await expectOwnNamesOnly(guests)
       expect(await world.host('get', 'ingresses', '-A', '-o=name')).not.toContain('theft')
     })
 
@@ -125,7 +81,9 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'met
         const pod = (await run(guest, 'get pods -o=jsonpath={.items[0].metadata.name}')).trim()
         const only = new RegExp(`^default +${pod} +\\d+m +\\d+Mi *\\n$`)
         await expect.poll(() => run(guest, 'top pods -A --no-headers'), POLL).toMatch(only)
-        expect(await sh('Read usage', guest)).toMatch(/^node1 +\d+m/m)
+        expect(await follow(world, URL_GUIDE, 'Read usage', { KUBECONFIG: guest.kubeconfigPath })).toMatch(
+          /^node1 +\d+m/m,
+        )
       }
     })
 
