@@ -1,4 +1,4 @@
-# A kubeadm cluster that Kobe runs in, and upgrades by Jobs: docs/guides/upgrade-a-cluster.md.
+# A kubeadm cluster that Kobe runs in, and upgrades by Jobs: docs/guides/upgrade-kubeadm.md.
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ManagedCluster
 metadata:

@@ -41,11 +41,12 @@ const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
   'docs/reference/certificates.md': ['test/e2e/access/certificates.test.ts'],
-  'upgrade-a-cluster.md': ['test/release/nodes/kubeadm.test.ts'],
+  'upgrade-a-cluster.md': ['docs/guides/upgrade-kubeadm.md'],
+  'upgrade-kubeadm.md': ['test/release/nodes/kubeadm.test.ts'],
   'runbook-rollout-stopped.md': ['test/release/nodes/kubeadm.test.ts'],
 }
-/** The image step needs Docker and a registry. The release tests build the same Dockerfile with buildah. */
-const NOT_RUN = ['docs/guides/helm.md: 1. Build the image']
+/** The image steps need Docker and a registry. The release tests build the same Dockerfiles with buildah. */
+const NOT_RUN = ['docs/guides/helm.md: 1. Build the image', 'docs/guides/upgrade-kubeadm.md: Build the upgrade image']
 
 function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
   const name = page.replace('docs/guides/', '')

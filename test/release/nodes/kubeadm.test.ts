@@ -1,5 +1,5 @@
 /**
- * docs/guides/upgrade-a-cluster.md on a cluster that kubeadm made, with Kobe running inside it. The tests build on each other.
+ * docs/guides/upgrade-kubeadm.md on a cluster that kubeadm made, with Kobe running inside it. The tests build on each other.
  *
  * etcd is not upgraded, because only 3.4 is packaged. The add-ons CoreDNS and kube-proxy are left out for lack of images.
  */
@@ -32,6 +32,7 @@ import {
 } from '../../support/harness/kubeadm/machines.ts'
 import { makeCluster } from '../../support/harness/kubeadm/make-cluster.ts'
 import { startWitnesses } from '../../support/harness/kubeadm/witnesses.ts'
+import { type Block, blocksOf, expectPrinted, readFromRoot } from '../../support/harness/manual.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { shell, shellOk, TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
@@ -45,6 +46,11 @@ const PROD = { name: 'prod', namespace: NAMESPACE }
 const KUBEADM_FLAGS =
   '--etcd-upgrade=false --ignore-preflight-errors=SystemVerification,CoreDNSUnsupportedPlugins,CoreDNSMigration,CreateJob'
 const FOLDERS = ['/etc', '/usr', '/usr/bin', '/lib', '/var', '/root', '/opt', '/home', '/tmp', '/run', '/dev', '']
+
+const blockUnder = (section: string, wanted: string): Block =>
+  blocksOf('docs/guides/upgrade-kubeadm.md').find(
+    ({ heading, language }) => heading === section && language === wanted,
+  )!
 
 describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image'))(
   'a kubeadm cluster',
@@ -60,14 +66,22 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
     let firstOperation: string
     /** By the UID of each upgrade's Job: its node and its argument. */
     const upgrades = new Map<string, string>()
+    const printed = new Map<Block, string>()
     let broken = false
 
     const versions = async () => (await client.list(NODES)).items.map(({ status }) => status?.nodeInfo?.kubeletVersion)
     const cordoned = async () => (await client.list(NODES)).items.filter(({ spec }) => spec?.unschedulable)
     const status = async () => (await client.get(MANAGED_CLUSTERS, PROD)).status
-    const [register, upgrade] = commandsUnder('upgrade-a-cluster.md', 'Upgrade a kubeadm cluster')
-      .trim()
-      .split('\n') as [string, string]
+    const upgrade = commandsUnder('upgrade-kubeadm.md', 'Run the upgrade')
+
+    /** The output is compared at the end, so that a difference does not keep the later steps from running. */
+    async function follow(section: string, expectedCode = 0): Promise<string> {
+      const block = blockUnder(section, 'sh')
+      const { code, stdout } = await shell(kobe, ['exec 2>&1', ...block.lines].join('\n'), { KUBECONFIG: kubeconfig })
+      expect(code, stdout).toBe(expectedCode)
+      printed.set(block, stdout)
+      return stdout
+    }
 
     beforeAll(async () => {
       machines = await bootMachines(cleanup)
@@ -130,12 +144,13 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
         timeoutMs: 200_000,
       })
       await eventually('Kobe answers', 60_000, () => shellOk(kobe, 'kobe cluster list').then(() => true))
-      await shellOk(kobe, register)
+      await follow('Register the cluster')
       const body = {
         spec: { provider: { reboot: { upgrade: { imagePullPolicy: 'IfNotPresent', env: { KUBEADM_FLAGS } } } } },
       }
       await client.patch(MANAGED_CLUSTERS, PROD, { type: 'merge', body })
       await eventually('the cluster is Running', 180_000, async () => (await status())?.state === 'Running')
+      await follow('Preview the upgrade')
 
       const jobs = createInformer(client, JOBS, { labelSelector: 'app.kubernetes.io/component=node-upgrade' })
       jobs.on(() => {
@@ -148,9 +163,8 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
     test('a flag that was added by hand on the last control node stops the upgrade before any cordon', async () => {
       const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml'
       await machines.sh('node3', `sed -i 's/^    - kube-scheduler$/&\\n    - --v=1/' ${manifest}`)
-      const { code, stdout, stderr } = await shell(kobe, upgrade)
       const cause = /node3: the check before the upgrade .*would drop or change --v\./
-      expect({ code, output: stdout + stderr }).toEqual({ code: FAILED, output: expect.stringMatching(cause) })
+      expect(await follow('If the upgrade stops', FAILED)).toMatch(cause)
       expect([upgrades.size, await cordoned()]).toEqual([0, []])
       await machines.sh('node3', `sed -i '/--v=1/d' ${manifest}`)
       await eventually('the cluster is Running', 60_000, async () => (await status())?.state === 'Running')
@@ -187,7 +201,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
     test('the same command finishes without a second `upgrade apply`, although the operator is killed', async () => {
       await machines.sh('node2', 'mv /root/admin.conf /etc/kubernetes')
       const kill = eventually('node2 gets its second Job', 300_000, async () => upgrades.size === 4).then(killOperator)
-      await Promise.all([shellOk(kobe, upgrade), kill])
+      await Promise.all([follow('Run the upgrade'), kill])
       const eachNode = ALL_NODES.map((node) => `${node} node`)
       expect([...upgrades.values()].sort()).toEqual(['node1 apply', 'node2 node', ...eachNode].sort())
       await eventually('the cluster is Running', 60_000, async () => (await status())?.state === 'Running')
@@ -196,6 +210,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
 
     test('every API server and every kubelet reports 1.34', async () => {
       expect(await versions()).toEqual(ALL_NODES.map(() => `v${CURRENT}`))
+      await follow('Check that it worked')
       for (const node of CONTROL_NODES) {
         const server = `--server=https://${machines.addressOf(node)}:6443`
         expect(await machines.sh(node, '"$(command -v kubelet).old" --version')).toContain(PREVIOUS)
@@ -250,6 +265,13 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
       expect(writtenBeforeSnapshot).not.toEqual([])
       expect(restored).toEqual(expect.arrayContaining(writtenBeforeSnapshot))
       expect(restored).not.toContain(witnesses.seen.written.at(-1))
+    })
+
+    test('the guide shows the example, and what its commands printed', () => {
+      const shown = blockUnder('Register the cluster', 'yaml').lines.join('\n')
+      expect(readFromRoot('examples/managed-cluster-kubeadm.yaml')).toContain(shown)
+      expect(printed.size).toBe(5)
+      for (const [block, output] of printed) expectPrinted(block, output)
     })
   },
 )
