@@ -51,6 +51,12 @@ export const runtimeComponent = (platform: Platform): Component => ({
   licenses: [{ expression: 'MIT' }],
 })
 
+/** Returns the folder of the platform's Node.js, fetching it if needed. */
+export function ensureRuntime(platform: Platform): string {
+  const [name, digest] = RUNTIMES[platform]
+  return ensureNpmPackage({ name, version: NODE_VERSION, digest })
+}
+
 /** `tarball` is what `npm pack` has written. */
 export function buildArchive(tarball: string, version: string, platform: Platform, output: string): void {
   using work = mkdtempDisposableSync(join(tmpdir(), 'kobe-archive-'))
@@ -59,8 +65,7 @@ export function buildArchive(tarball: string, version: string, platform: Platfor
   const archive = join(output, archiveName(version, platform))
   mkdirSync(root)
   execFileSync('tar', ['-xzf', tarball, '-C', root, '--strip-components=1'])
-  const [runtimeName, digest] = RUNTIMES[platform]
-  const runtime = ensureNpmPackage({ name: runtimeName, version: NODE_VERSION, digest })
+  const runtime = ensureRuntime(platform)
   // It is not beside the launchers, so that a user's command gets the user's own `node` even if their folder is on the PATH.
   for (const file of ['LICENSE', isWindows(platform) ? 'bin/node.exe' : 'bin/node'])
     cpSync(join(runtime, file), join(root, 'node', file))

@@ -3,7 +3,8 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
-import { GIVEN_CLUSTER, whyNoCluster, whyNoClusterNow, whyNotOnGivenCluster } from '../cluster/clusters.ts'
+import { ensureRuntime } from '../archive/build-archive.ts'
+import { GIVEN_CLUSTER, packsImages, whyNoCluster, whyNoClusterNow, whyNotOnGivenCluster } from '../cluster/clusters.ts'
 import { ensureImage, imageArchive } from '../image/checkout-image.ts'
 import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
 import { actionlintPath, ensureActionlint } from './actionlint.ts'
@@ -179,7 +180,11 @@ export const TOOLS = {
   },
   'arm64-emulator': {
     whyMissing: () => unless(arm64Emulator(), 'it comes from the packages of Debian'),
-    fetch: ensureArm64Emulator,
+    fetch() {
+      ensureArm64Emulator()
+      // The test has no network to fetch it.
+      ensureRuntime('linux-arm64')
+    },
   },
   /** The test commands run such a file in a network namespace that has only loopback. */
   'own-network': { whyMissing: whyNoNetworkNamespace },

@@ -1,13 +1,12 @@
 /** The archives and their install script, as an ordinary user who has no Node.js. Needs the npm registry. */
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { archiveName, buildArchive, INSTALL_SCRIPT } from '../../../scripts/archive/build-archive.ts'
-import { arm64Emulator } from '../../../scripts/assets/arm64-emulator.ts'
 import { KOBE_VERSION as VERSION } from '../../../src/version.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
 import { blocksOf } from '../../support/harness/manual.ts'
@@ -20,7 +19,7 @@ const NEXT = '99.0.0'
 const ARCHIVE = archiveName(VERSION, 'linux-amd64')
 const TOOLS = 'sh uname ldd mkdir mktemp cp mv ln rm rmdir tr grep wc cut head find tar gzip readlink sha256sum curl ls'
 
-describe.runIf(needs('kubectl', 'root', 'arm64-emulator'))('an archive', { timeout: TIMEOUT_MS }, () => {
+describe.runIf(needs('kubectl', 'root'))('an archive', { timeout: TIMEOUT_MS }, () => {
   let dir: string
   let home: string
   const asRoot = (script: string) => ok('sh', ['-ec', script], { cwd: home, timeoutMs: TIMEOUT_MS })
@@ -140,14 +139,5 @@ describe.runIf(needs('kubectl', 'root', 'arm64-emulator'))('an archive', { timeo
     await succeeds('kobe down')
     await followGuide('Remove Kobe')
     expect(await succeeds('find .local/bin .local/lib -mindepth 1; ls -d .kobe')).toBe('.kobe\n')
-  })
-
-  test('for arm64 runs a job under emulation', async () => {
-    buildArchive(join(dir, `${VERSION}.tgz`), VERSION, 'linux-arm64', dir)
-    await asRoot(`cd ..; tar -xzf ${archiveName(VERSION, 'linux-arm64')}; mv kobe-${VERSION}/node/bin/node arm64-node`)
-    const node = `#!/bin/sh\nexec ${arm64Emulator()} ${dir}/arm64-node "$@"\n`
-    writeFileSync(join(dir, `kobe-${VERSION}/node/bin/node`), node, { mode: 0o755 })
-    const job = `HOME=${dir} ../kobe-${VERSION}/kobe with-lease --local -- ../tools/kubectl create configmap on-arm`
-    expect(await asRoot(job)).toBe('configmap/on-arm created\n')
   })
 })
