@@ -137,7 +137,8 @@ function measure(observed: NodesObserved): { readonly p50: number; readonly node
 
 export function wholePasses(): { readonly figures: object; readonly problems: readonly string[] } {
   const passes = Object.entries({ withRoom: '4', full: '3' }).flatMap(([cluster, cpu]) => {
-    const picking = betweenBatches(withWorkloads(clusterOf(NODES, cpu)))
+    // The first pass after a batch only stores that its workloads have recovered.
+    const picking = afterWrite(betweenBatches(withWorkloads(clusterOf(NODES, cpu))))
     return [
       { cluster, pass: 'picking', ...measure(picking) },
       { cluster, pass: 'draining', ...measure(inMidDrain(picking)) },
