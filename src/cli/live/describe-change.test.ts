@@ -42,7 +42,7 @@ describe('the log of an operation', () => {
       [],
       ['a: Starting'],
       ['demo: 1/2 done', 'a: done', 'b: Draining'],
-      ['demo: Rollout demo-x1 is Succeeded, 2/2 done', 'b: done'],
+      ['b: done', 'demo: Rollout demo-x1 is Succeeded, 2/2 done'],
     ])
   })
 

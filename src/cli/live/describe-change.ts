@@ -31,13 +31,14 @@ export function createChangeLog(): ChangeLog {
   let last: OperationView | undefined
   return {
     push(operation, now) {
-      const lines = [
-        ...phaseLines(last, operation, now),
+      const phase = phaseLines(last, operation, now)
+      const nodes = [
         ...doneLines(told, finished, operation),
         ...shownNodes(operation).flatMap((node) => nodeLines(told, node, now)),
       ]
       last = operation
-      return lines
+      // The result is the last line of a job's log.
+      return operation.ended ? [...nodes, ...phase] : [...phase, ...nodes]
     },
   }
 }
