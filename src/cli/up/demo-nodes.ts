@@ -1,5 +1,6 @@
 /** The demo ManagedCluster: 3 control nodes and 5 workers, all simulated, with machines, workloads and disruption budgets. */
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
+import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
 import type { DraftObject, ResourceType } from '../../api/resource.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import type { ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
@@ -142,6 +143,12 @@ export async function seedDemo(client: KubeClient, namespace: string, size: Demo
   await seedMachines(client, namespace, size)
   for (const object of demoWorkloads()) await createIfMissing(client, typeOf(object), object)
   await createIfMissing(client, MANAGED_CLUSTERS, withManagedClusterDefaults(demoCluster(namespace, size)))
+}
+
+/** Each budget of the demo allows an eviction once all its pods are Ready. */
+export async function hasDemoStarted(client: KubeClient): Promise<boolean> {
+  const { items } = await client.list(DISRUPTION_BUDGETS, { namespace: WORKLOAD_NAMESPACE })
+  return items.every(({ status }) => (status?.disruptionsAllowed ?? 0) > 0)
 }
 
 async function seedMachines(client: KubeClient, namespace: string, size: DemoSize): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { delimiter, join, relative, resolve } from 'node:path'
+import { plural } from '../../base/plural.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { Variables } from '../../config.ts'
 import { piece } from '../live/line.ts'
@@ -43,11 +44,11 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
     return short.startsWith('..') ? path : short
   }
   const warm = facts.pools.reduce((sum, pool) => sum + pool.ready, 0)
-  const clusters = warm === 1 ? '1 warm cluster' : `${warm} warm clusters`
+  const clusters = facts.pools.length === 0 ? '' : `: ${plural(warm, 'warm cluster')},`
   const kubeconfig = near(facts.hostKubeconfig)
   const trust = facts.caFile === undefined ? 'system CAs' : `CA ${near(facts.caFile)}`
   const headline = facts.isWarm ? 'Kobe is ready' : 'Kobe is running, but not every pool is warm'
-  output.line([piece(headline, 'strong'), piece(`: ${clusters}, after ${(facts.startedInMs / 1000).toFixed(1)} s`)])
+  output.line([piece(headline, 'strong'), piece(`${clusters} after ${(facts.startedInMs / 1000).toFixed(1)} s`)])
   output.line()
   output.table(
     ['WHAT', 'WHERE', 'DETAILS'],

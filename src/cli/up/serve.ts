@@ -138,17 +138,27 @@ const WARM_TIMEOUT_MS = 60_000
 /** A member that the controllers leave stopped must not use up the whole wait. */
 const RESUME_TIMEOUT_MS = 20_000
 const RESUME_POLL_MS = 25
+const DEMO_POLL_MS = 200
 
-async function warmUp({ operator, backends }: RunningServices, { context, diskFull }: UpContext, seedsPool: boolean) {
+async function warmUp(served: RunningServices, { context, diskFull, options }: UpContext, seedsPool: boolean) {
+  const { operator, backends, client } = served
   let pools: readonly PoolSummary[] = []
   const { caches } = operator
   const timeout = AbortSignal.timeout(WARM_TIMEOUT_MS)
   const signal = AbortSignal.any([context.signal, diskFull, timeout])
   const isResuming = async () => (await Promise.all(caches.instances.list().map(backends.isResuming))).includes(true)
   const deadline = systemClock.monotonic() + RESUME_TIMEOUT_MS
-  while (!signal.aborted && systemClock.monotonic() < deadline && (await isResuming())) {
-    context.output.progress('restarting the members')
-    await systemClock.after(RESUME_POLL_MS)
+  const waitWhile = async (what: string, isUnderWay: () => Promise<boolean>, pollMs: number): Promise<void> => {
+    while (!signal.aborted && systemClock.monotonic() < deadline && (await isUnderWay())) {
+      context.output.progress(what)
+      await systemClock.after(pollMs)
+    }
+  }
+  await waitWhile('restarting the members', isResuming, RESUME_POLL_MS)
+  // Otherwise the first plan would warn of every pod. An earlier demo, or another host, may have workloads that are meant to be broken.
+  if (options.demo === 'nodes' && options.hostKubeconfig === undefined && isNewHost(served)) {
+    const { hasDemoStarted } = await import('./demo-nodes.ts')
+    await waitWhile("starting the demo's workloads", async () => !(await hasDemoStarted(client)), DEMO_POLL_MS)
   }
   await waitWarm(caches.pools, signal, { atLeast: seedsPool ? 1 : 0 }, (latest) => {
     pools = latest
