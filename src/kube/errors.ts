@@ -24,6 +24,8 @@ export interface KubeErrorDetails {
   readonly status?: number
   /** `reason` of the Status object. */
   readonly reason?: string
+  /** `message` of the Status object, without the request that the error's own message begins with. */
+  readonly message?: string
   /** The resource that the error is about, such as `pods`. The API server names it; admission webhooks do not. */
   readonly kind?: string
   readonly causes?: ReadonlyArray<{ reason?: string; message?: string; field?: string }>

@@ -180,7 +180,7 @@ describe('error responses', () => {
     )
     const error: Error & { details?: unknown } = await client.get(CONFIG_MAPS, REF).catch((thrown) => thrown)
     expect(error.message).toBe('GET /api/v1/namespaces/work/configmaps/a: 422: spec.size: must be a number')
-    expect(error.details).toEqual({ status: 422, reason: 'Invalid', causes })
+    expect(error.details).toEqual({ status: 422, reason: 'Invalid', message: 'spec.size: must be a number', causes })
     expect(JSON.stringify([error, error.stack])).not.toContain('secret-token')
   })
 

@@ -72,6 +72,7 @@ function detailsOf(status: Status, httpStatus: number | undefined, retryAfterSec
   return omitUndefined({
     status: httpStatus,
     reason: status.reason || undefined,
+    message: status.message || undefined,
     kind,
     causes,
     retryAfterSeconds: retryAfter || undefined,

@@ -118,8 +118,9 @@ async function pass<T extends KubeObject, Observed>(
     // Otherwise a workload whose pods the server rejects would stand still without a word. A webhook's denial is a 400
     // by default, and one that cannot be called causes a 500.
     if (isKubeError(error, 'Invalid', 'Forbidden', 'BadRequest', 'ServerError')) {
-      recorder.record(subject, { type: 'Warning', reason: failureReason(plan.actions), message: error.message })
-      await executeActions(execution, statusPatch(plan.statusIfRefused?.(error.message)))
+      const { message = error.message } = error.details
+      recorder.record(subject, { type: 'Warning', reason: failureReason(plan.actions), message })
+      await executeActions(execution, statusPatch(plan.statusIfRefused?.(message)))
     }
     throw error
   })

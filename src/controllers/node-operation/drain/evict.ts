@@ -73,10 +73,10 @@ async function confirmWithPod(
 }
 
 function answerOf(error: KubeError): EvictionAnswer {
-  const { retryAfterSeconds } = error.details
+  const { retryAfterSeconds, message = error.message } = error.details
   return omitUndefined({
     answer: kindOf(error),
-    message: error.message,
+    message,
     retryAfterMs: retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000,
   })
 }
