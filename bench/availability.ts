@@ -20,7 +20,7 @@ import { compare } from './support/beside-baseline.ts'
 
 const MOST_TIME = { ratio: 1.15 }
 const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds: 0 }))
-/** None of these pods has to wait for another. */
+/** The default rolling update of six replicas lets one go at a time, so each pod waits for the successor of the one before. */
 const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, startSeconds: 0 }]
 
 const { values } = parseArgs({

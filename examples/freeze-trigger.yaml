@@ -1,4 +1,4 @@
-# While this ConfigMap exists, Kobe starts work on no further node of the demo cluster. See docs/guides/rotate-nodes.md.
+# While this ConfigMap exists, Kobe starts work on no further node of the demo cluster. See docs/reference/triggers.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:

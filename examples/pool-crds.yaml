@@ -1,4 +1,4 @@
-# A pool whose members have a CRD before they are leased. See docs/guides/pools.md.
+# A pool whose members have a CRD before they are leased. See docs/guides/prepare-members.md.
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ClusterPool
 metadata:

@@ -43,7 +43,7 @@ export const apiReference: Generator = {
     new Map([
       ['docs/reference/http-routes.md', routesPage((await describeApi(KOBE_VERSION)) as Api)],
       withParts('docs/reference/errors.md', { reasons: errorTable() }),
-      withParts('docs/guides/ci-jobs.md', { 'inputs and outputs': actionTables() }),
+      withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
       withParts('docs/reference/libraries.md', {
         leaseCluster: optionsTable({ 'client/lease-cluster': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({

@@ -2,9 +2,15 @@
 import { type Generator, readFromRoot } from './generated-files.ts'
 
 const CHART = 'deploy/chart/Chart.yaml'
-const PAGES = ['docs/guides/ci-jobs.md', 'docs/guides/getting-started.md', 'docs/guides/helm.md']
+const PAGES = [
+  'docs/reference/ci.md',
+  'docs/guides/install-with-npm.md',
+  'docs/guides/install.md',
+  'docs/guides/helm.md',
+]
 const VERSION_OF_FILE = /(?<=\b(?:kobe|kobe-client|kobe-image|helm-chart)-)\d[\w.-]*?(?=\.(?:tgz|tar|cdx\.json)\b)/g
-const VERSION_OF_IMAGE = /(?<=(?:\$KOBE_IMAGE|localhost\/kobe):)\d[\w.-]*\w/g
+const VERSION_OF_IMAGE =
+  /(?<=(?:\$KOBE_IMAGE|localhost\/kobe):|Installed Kobe |lib\/kobe\/)\d[\w.-]*?\w(?=-1a2b3c4d|[^\w.-]|\.\W)/g
 
 /** @internal Sets the version in the names of a release's files and images. Other versions, such as earlier releases, stay. */
 export function withVersion(page: string, version: string): string {

@@ -173,7 +173,7 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   },
   selector_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the nodes' },
   scale_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the groups and nodes' },
-  upgrade_refused: { exitCode: EXIT.refused, fix: 'docs/guides/upgrade-a-cluster.md explains each check' },
+  upgrade_refused: { exitCode: EXIT.refused, fix: 'docs/reference/cluster-upgrades.md explains each check' },
   settings_refused: {
     exitCode: EXIT.refused,
     fix: 'choose other settings; `kobe cluster show <cluster>` lists the current ones',

@@ -33,17 +33,18 @@ const REAL_NODES = ['test/release/nodes/workers.test.ts', 'test/support/harness/
 const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.test.ts']
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
-  'getting-started.md': ['test/release/install/package.test.ts'],
+  'README.md': ['test/release/install/archive.test.ts', 'test/e2e/nodes/check.test.ts'],
+  'install-with-npm.md': ['test/release/install/package.test.ts'],
   'libraries.md': ['test/release/envtest/leased-cluster.test.ts'],
   'helm.md': HELM,
   'uninstall.md': HELM,
-  'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts', 'test/e2e/upgrading/previous-release.test.ts'],
+  'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts'],
+  'docs/reference/upgrade-steps.md': ['test/e2e/upgrading/previous-release.test.ts'],
   'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
   'docs/reference/certificates.md': ['test/e2e/access/certificates.test.ts'],
-  'upgrade-a-cluster.md': ['docs/guides/upgrade-kubeadm.md'],
   'upgrade-kubeadm.md': ['test/release/nodes/kubeadm.test.ts'],
-  'runbook-rollout-stopped.md': ['test/release/nodes/kubeadm.test.ts'],
+  'restore-etcd.md': ['test/release/nodes/kubeadm.test.ts'],
 }
 /** The image steps need Docker and a registry. The release tests build the same Dockerfiles with buildah. */
 const NOT_RUN = ['docs/guides/helm.md: 1. Build the image', 'docs/guides/upgrade-kubeadm.md: Build the upgrade image']
@@ -64,11 +65,20 @@ function isRun(page: string, block: Block, isFirstOfSection: boolean): boolean {
 test('a test runs every block of commands in the README, the guides and the reference', () => {
   const notRun = pages('README.md', 'docs/{guides,reference}/*.md').flatMap((page) =>
     blocksOf(page)
-      .filter(({ language }) => ['', 'sh', 'bash', 'shell', 'console'].includes(language))
+      .filter(({ language, file }) => ['', 'sh', 'bash', 'shell', 'console'].includes(language) && !file)
       .filter((block, index, all) => !isRun(page, block, all[index - 1]?.heading !== block.heading))
       .map(({ heading }) => `${page}: ${heading}`),
   )
   expect(notRun.sort()).toEqual(NOT_RUN)
+})
+
+test('a page that shows a file of examples shows what is in it', () => {
+  const shown = pages('docs/{guides,reference}/*.md')
+    .flatMap(blocksOf)
+    .filter(({ file }) => file?.startsWith('examples/'))
+  expect(shown.length).toBeGreaterThan(0)
+  for (const { file, lines } of shown)
+    expect(`${lines.join('\n')}\n`, file).toBe(readFromRoot(file!).replace(/^(# .*\n)+/, ''))
 })
 
 const proseOf = (page: string) => readFromRoot(page).replace(/^```.*?^```/gms, '')

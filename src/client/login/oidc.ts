@@ -17,7 +17,7 @@ export type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelp
 const TIMEOUT_SECONDS = 15
 const RENEW_EARLY_MS = 30_000
 const PUBLIC_CLIENT =
-  'ask for a `clientId` that needs no secret; Google has none, and needs a broker such as Dex (see docs/guides/access.md)'
+  'ask for a `clientId` that needs no secret; Google has none, and needs a broker such as Dex (see docs/reference/access.md)'
 
 /** Discovers the issuer and runs `action`. Throws `KobeError`: `refused` if the issuer says no, otherwise `unreachable`. */
 export async function withIssuer<T>(

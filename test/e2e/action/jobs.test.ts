@@ -56,7 +56,8 @@ describe.runIf(needs('actionlint'))('actionlint', () => {
     writeFileSync(join(dir, '.github/workflows/test.yml'), workflow.replace(/my-org\/kobe\/?(.*)@main/g, './$1'))
     return await run(actionlintPath(), [], { cwd: dir })
   }
-  const workflows = blocksOf('docs/guides/ci-jobs.md')
+  const workflows = ['docs/guides/ci-jobs.md', 'docs/reference/ci.md']
+    .flatMap(blocksOf)
     .map(({ lines }) => lines.join('\n'))
     .filter((text) => text.includes('runs-on:'))
 
@@ -207,7 +208,7 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       const job = await newJob()
       writeFileSync(join(job.dir, 'test.sh'), TEST_SCRIPT, { mode: 0o755 })
       const [, action, script] = pipelineOf('GitHub Actions').jobs['team-server'].steps
-      const first = await job.use({ ...action.with, endpoint: server.httpsEndpoint!, ca: server.ca! })
+      const first = await job.use({ ...action.with, pool: 'ci-small', endpoint: server.httpsEndpoint!, ca: server.ca! })
       expect(first, first.log).toMatchObject({ code: 0 })
       expect((await job.run(script.run)).log).toContain('kube-system')
       const second = await job.use({
@@ -338,7 +339,7 @@ describe.runIf(needs('kubectl'))('with a team server', () => {
       const claims = { repository_owner: undefined, namespace_path: 'my-group', project_path: 'my-group/shop' }
       const env = {
         ...server.kobe.env,
-        ...guide.variables,
+        ...{ ...guide.variables, KOBE_POOL: 'ci-small' },
         ...{ PATH: TOOL_PATH, GITHUB_ACTIONS: '', CI_PROJECT_DIR: project, CI_JOB_ID: '4711' },
         ...{ KOBE_REPOSITORY: `file://${repository}`, KOBE_ENDPOINT: server.endpoint, ...variables },
         KOBE_ID_TOKEN: await server.issuer.sign({ ...claims, aud: template.id_tokens.KOBE_ID_TOKEN.aud }),

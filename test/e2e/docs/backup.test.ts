@@ -4,13 +4,15 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { deployChart, NAMESPACE, startReplica } from '../../support/harness/helm.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
+import { blockUnder, expectPrinted } from '../../support/harness/manual.ts'
 import { type RealPair, startRealPair } from '../../support/harness/real-pair.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, ROOT, until } from '../../support/run.ts'
 import { type AdminTarget, callApi, commandsUnder, guideEnvironment } from '../install/support.ts'
 
-const step = (heading: string) => commandsUnder('back-up-and-restore.md', heading)
+const GUIDE = 'back-up-and-restore.md'
+const step = (heading: string) => commandsUnder(GUIDE, heading)
 
 test.runIf(needs('kubectl'))(
   'a restored state directory serves the kubeconfig of a lease that has expired since',
@@ -25,7 +27,8 @@ test.runIf(needs('kubectl'))(
     const patch = ['--subresource=status', '--type=merge', `--patch=${JSON.stringify({ status: { expiresAt } })}`]
     await kubectl(kobe.hostKubeconfig, ['-n', NAMESPACE, 'patch', 'clusterlease', id, ...patch])
 
-    await shellOk(kobe, `mkdir sub; cd sub; ${step('Back up the state directory')}`)
+    const saved = await shellOk(kobe, `mkdir sub; cd sub; ${step('Back up the state directory')}`)
+    expectPrinted(blockUnder(GUIDE, 'Back up the state directory'), saved)
     const archive = join(kobe.dir, 'kobe-state.tar.gz')
     const { mode, ino } = statSync(archive)
     expect(mode & 0o077).toBe(0)
@@ -37,6 +40,7 @@ test.runIf(needs('kubectl'))(
     await until('the lease has expired', () => Date.now() > Date.parse(expiresAt))
 
     const started = await shellOk(kobe, step('Restore the state directory'))
+    expectPrinted(blockUnder(GUIDE, 'Restore the state directory'), started)
     expect(started).toMatch(new RegExp(`the last start had --metrics-auth.*keeps 1 lease.*${id} of local-admin`, 's'))
     const names = await eventually('the cluster answers', 60_000, () => inLease('get configmaps -o=name'))
     expect(names.trim().split('\n')).toEqual(['configmap/before', 'configmap/kube-root-ca.crt'])

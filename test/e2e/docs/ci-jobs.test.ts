@@ -1,4 +1,4 @@
-/** The jobs of docs/guides/ci-jobs.md, each in an empty folder, with the shell rules of its CI system. */
+/** The jobs of docs/reference/ci.md, each in an empty folder, with the shell rules of its CI system. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
@@ -33,7 +33,7 @@ async function teamServer(): Promise<Record<string, string>> {
   return { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token }
 }
 
-describe.runIf(needs('kubectl'))('the jobs of the CI guide', () => {
+describe.runIf(needs('kubectl'))('the jobs that call the CLI', () => {
   test.each(Object.keys(github))('GitHub Actions: %s', async (job) => {
     const runner = newRunner()
     const [install, ...steps] = github[job]!.steps.flatMap(({ run }) => run ?? [])

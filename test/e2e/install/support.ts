@@ -1,16 +1,10 @@
-import { readFileSync } from 'node:fs'
 import { type RequestOptions, request } from 'node:https'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { ROOT } from '../../support/run.ts'
+import { blockUnder } from '../../support/harness/manual.ts'
 
 /** The commands under a heading of a guide. */
-export function commandsUnder(guide: string, heading: string): string {
-  const sections = readFileSync(join(ROOT, 'docs', 'guides', guide), 'utf8').split(/^## /m)
-  const block = sections.find((section) => section.startsWith(heading))?.match(/^```sh\n(.*?)^```/ms)?.[1]
-  if (block === undefined) throw new Error(`${guide} has no commands under "${heading}"`)
-  return block
-}
+export const commandsUnder = (guide: string, heading: string): string =>
+  `${blockUnder(guide, heading).lines.join('\n')}\n`
 
 export const guideEnvironment = (kubeconfig: string): Record<string, string> => ({
   KUBECONFIG: kubeconfig,

@@ -18,7 +18,7 @@ import {
   VERSION,
 } from '../../support/harness/capi/stand-in-kinds.ts'
 import type { TestKobe } from '../../support/harness/kobe.ts'
-import { blocksOf } from '../../support/harness/manual.ts'
+import { blocksOf, blockUnder, expectPrinted, isCommands } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, kubectl, NODE, ROOT, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -34,7 +34,7 @@ let allMachines: Informer<CapiMachine>
 /** The commands of the guide that begin with `prefix`, without the name of their program. */
 const inGuide = (prefix: string): string[] =>
   blocksOf('docs/guides/cluster-api-machines.md')
-    .filter(({ heading }) => heading === 'Rotate Machines')
+    .filter(isCommands)
     .flatMap(({ lines }) => lines.filter((line) => line.startsWith(prefix)).map((line) => line.replace(/^\w+ /, '')))
 
 async function cli(line: string) {
@@ -174,7 +174,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))(
 
         await world.killAndRestartOperator()
         await succeed('node unfreeze prod')
-        await succeed('node status prod --follow')
+        expectPrinted(blockUnder('cluster-api-machines.md', 'Rotate'), await succeed('node status prod --follow'))
         await prod.expectSettled('v2', 4)
         expect([seen.names.size, [...seen.drainedByClusterApi]]).toEqual([8, []])
       })

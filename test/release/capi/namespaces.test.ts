@@ -8,10 +8,9 @@ import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { CAPI } from '../../support/harness/capi/management-cluster.ts'
 import { namespace, type PoolWorld, startPoolWorld, TEST_MS } from '../../support/harness/capi/pool-world.ts'
 import { FROM_REFERENCES, standInClass } from '../../support/harness/capi/stand-in-kinds.ts'
-import { blocksOf, readFromRoot } from '../../support/harness/manual.ts'
+import { blocksOf, expectPrinted, isCommands, readFromRoot } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { KUBECTL, ok, ROOT } from '../../support/run.ts'
-import { say } from '../../support/say.ts'
 
 const PLUGIN = '{apiVersion: v1, kind: ConfigMap, metadata: {name: network, namespace: kube-system}}'
 
@@ -44,9 +43,9 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi name
     await host.kubectl('apply', '-f', join(kobe.dir, 'examples/pool-capi.yaml'))
     await world.shows('ci-capi', 'HostRefused', 'deploy/rbac/cluster-api-namespaces.yaml')
 
-    const { lines } = blocksOf('docs/guides/cluster-api.md').find(({ heading }) => heading === 'Create a pool')!
+    const block = blocksOf('docs/guides/cluster-api.md').find(isCommands)!
     const env = { ...kobe.env, KUBECONFIG: host.kubeconfigPath, PATH: `${dirname(KUBECTL)}:${process.env['PATH']}` }
-    say(lines.join('\n'), await ok('bash', ['-ec', lines.join('\n')], { cwd: kobe.dir, env, timeoutMs: TEST_MS }))
+    expectPrinted(block, await ok('bash', ['-ec', block.lines.join('\n')], { cwd: kobe.dir, env, timeoutMs: TEST_MS }))
     const places = await Promise.all((await world.ready('ci-capi', 2)).map(placeOf))
     expect([...new Set(places)]).toEqual([expect.stringMatching(/^kobe-capi-/), expect.stringMatching(/^kobe-capi-/)])
     expect((await world.objects('pool-ci-capi-')).filter((name) => /-\d+-capi/.test(name))).toEqual([])

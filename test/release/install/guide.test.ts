@@ -29,6 +29,7 @@ import {
   NAMESPACE,
   startK3sCluster,
 } from '../../support/harness/k3s-world.ts'
+import { blockUnder, expectPrinted } from '../../support/harness/manual.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, ROOT, start } from '../../support/run.ts'
@@ -56,8 +57,13 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image'))(
 
     const sh = (script: string, env = {}) =>
       shellOk(world.kobe, onThisCluster(script), { ...guideEnvironment(world.cluster.kubeconfigPath), ...env })
-    const step = (heading: string) => sh(commandsUnder('helm.md', heading))
-    const upgradeStep = (heading: string, env = {}) => sh(commandsUnder('upgrading.md', heading), env)
+    async function follow(guide: string, heading: string, env = {}): Promise<string> {
+      const printed = await sh(commandsUnder(guide, heading), env)
+      if (!GIVEN_CLUSTER) expectPrinted(blockUnder(guide, heading), printed)
+      return printed
+    }
+    const step = (heading: string) => follow('helm.md', heading)
+    const upgradeStep = (heading: string, env = {}) => follow('upgrading.md', heading, env)
     const ownHelm = (...args: string[]) => helm(world.cluster.kubeconfigPath, ...args, `--namespace=${NAMESPACE}`)
 
     beforeAll(async () => {
@@ -364,7 +370,7 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image'))(
 
     test('helm uninstall says what stays, and a new install resumes from it', async () => {
       const before = await inventory()
-      const said = await sh(commandsUnder('uninstall.md', 'Uninstall'))
+      const said = await follow('uninstall.md', 'Uninstall')
       const crds = GIVEN_CLUSTER ? [] : ['[CustomResourceDefinition] clusterpools']
       for (const kept of [...crds, `[Namespace] ${MEMBERS}`, '[Secret] kobe-ca']) {
         expect(said).toContain(kept)

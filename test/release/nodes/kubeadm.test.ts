@@ -244,7 +244,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
         MEMBERS: `node1=${peer}`,
         PATH: [etcdutlDir(), TOOL_PATH].join(delimiter),
       }
-      await shellOk(kobe, commandsUnder('runbook-rollout-stopped.md', 'Restore etcd'), env)
+      await shellOk(kobe, commandsUnder('restore-etcd.md', 'Restore the snapshot'), env)
 
       const program = (name: string) => join(kubernetesDir()!, 'bin', name)
       const urls = [

@@ -43,10 +43,10 @@ describe.runIf(needs('kubectl', 'own-network', 'act', 'gitlab-ci-local'))('a pip
   }
 
   test.for([0, 3])('of GitHub ends as its test does, with %i, and releases its lease', async (exitCode) => {
-    const { 'team-server': job } = pipelineOf('GitHub Actions').jobs
+    const { needs: _, ...job } = pipelineOf('GitHub Actions').jobs['team-server']
     // The upload needs GitHub, and so does an ID token.
     job.steps = job.steps.filter(({ uses }: { uses?: string }) => !uses?.includes('upload-artifact'))
-    Object.assign(job.steps[1].with, { endpoint: client.endpoint, token: `\${{ secrets.KOBE }}` })
+    Object.assign(job.steps[1].with, { pool: 'ci-small', endpoint: client.endpoint, token: `\${{ secrets.KOBE }}` })
     const flags = `-P ubuntu-latest=-self-hosted --no-cache-server --container-daemon-socket - -s KOBE=${client.token}`
     const act = `ACT_DISABLE_VERSION_CHECK=1 DOCKER_HOST=unix://$HOME/none '${actPath()}' -W ci.yaml ${flags} --local-repository 'my-org/kobe@main=${copy}'`
     const result = await inRepository(exitCode, { 'ci.yaml': stringify({ on: 'push', jobs: { job } }) }, act)
@@ -56,7 +56,7 @@ describe.runIf(needs('kubectl', 'own-network', 'act', 'gitlab-ci-local'))('a pip
   test.for([0, 3])('of GitLab ends as its test does, with %i, and releases its lease', async (exitCode) => {
     const { image: _, ...job } = pipelineOf('GitLab CI')['team-server']
     const server = { KOBE_REPOSITORY: `file://${copy}`, KOBE_ENDPOINT: client.endpoint, KOBE_TOKEN: client.token }
-    Object.assign(job.variables, server)
+    Object.assign(job.variables, server, { KOBE_POOL: 'ci-small' })
     const files = {
       'kobe.yml': readFileSync(join(ROOT, 'action', 'gitlab-ci.yml'), 'utf8'),
       '.gitlab-ci.yml': stringify({ include: [{ local: 'kobe.yml' }], job }),

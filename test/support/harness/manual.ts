@@ -1,7 +1,8 @@
 /** Reads the README and the guides, for the tests that run their commands. */
-import { readFileSync } from 'node:fs'
+import assert from 'node:assert/strict'
+import { readFileSync, realpathSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect } from 'vitest'
 import { parse } from 'yaml'
 import { ROOT } from '../run.ts'
 
@@ -11,16 +12,23 @@ export const RUN_IN_ORDER = [
   ...[
     'getting-started',
     'pools',
+    'prepare-members',
+    'copy-a-cluster',
     'embedded-clusters',
     'ci-jobs',
+    'debug-a-failed-job',
     'access',
+    'ssh-keys',
     'verified-destroy',
+    'change-node-settings',
     'rotate-nodes',
+    'freeze-a-cluster',
+    'upgrade-a-cluster',
+    'scale-a-cluster',
+    'replace-a-dead-node',
+    'hooks',
     'automatic-mode',
     'keep-services-up',
-    'pods-and-data',
-    'upgrade-a-cluster',
-    'change-node-settings',
     'runbook-rollout-stopped',
   ].map((name) => `docs/guides/${name}.md`),
   'docs/reference/simulated-nodes.md',
@@ -61,12 +69,18 @@ export function blocksOf(page: string): Block[] {
 
 export const isCommands = ({ language, file }: Block): boolean => ['', 'sh'].includes(language) && file === undefined
 
+/** The first block of commands under the heading of a guide that begins with `heading`. */
+export function blockUnder(guide: string, heading: string): Block {
+  const block = blocksOf(`docs/guides/${guide}`).find((one) => isCommands(one) && one.heading.startsWith(heading))
+  return block ?? assert.fail(`${guide} has no commands under "${heading}"`)
+}
+
 /** The names and times that differ from run to run. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.]*Z?|\b\d\d:\d\d:\d\d\b/g, 'TIME'],
-  [/\b(\d+(\.\d+)? ?(ms|[smhd]))+\b/g, 'DURATION'],
-  [/(\/tmp\/[\w.-]+|\/home\/ada)\b/g, 'HOME'],
-  [/(?<=(127\.0\.0\.1|localhost):|\bpid )\d+/g, 'NUMBER'],
+  [/\b\d+(\.\d+)? ?(ms|[smhd])( ?\d+[smh])*\b/g, 'DURATION'],
+  [new RegExp(`${realpathSync(tmpdir())}/[\\w.-]+|/home/ada`, 'g'), 'HOME'],
+  [/(?<=(127\.0\.0\.1|localhost):|\bprocess +)\d+/g, 'NUMBER'],
   [/\b[\da-f]{8,}(-[\da-f]{4,})*\b/g, 'ID'],
   // Kubernetes generates names without vowels.
   [/(?<=-)[b-df-hj-np-tv-xz\d]{5,10}\b/g, 'ID'],
@@ -87,17 +101,18 @@ export function expectPrinted({ output }: Pick<Block, 'output'>, printed: string
   const pattern = expected.map((line) =>
     line === '...' ? '(?:.*\n)*?' : `${line.replace(/[^\w ]/g, '\\$&').replaceAll('\\.\\.\\.', '.*')}\n`,
   )
-  if (!new RegExp(`^${pattern.join('')}$`).test(actual)) expect(actual).toBe(asText(expected))
+  if (!new RegExp(`^${pattern.join('')}$`).test(actual)) assert.equal(actual, asText(expected))
 }
 
 /** The lines of a block without their comments. */
 export const commandsIn = ({ lines }: Block): string[] =>
   lines.map((line) => line.replace(/\s+#.*$/, '').trim()).filter((line) => line !== '')
 
-/** The YAML under a heading of the CI guide. */
+/** The YAML under a heading of the CI guide, or of its reference. */
 export const pipelineOf = (heading: string) =>
   parse(
-    blocksOf('docs/guides/ci-jobs.md')
+    ['docs/guides/ci-jobs.md', 'docs/reference/ci.md']
+      .flatMap(blocksOf)
       .find((block) => block.heading === heading && block.language === 'yaml')!
       .lines.join('\n'),
   )

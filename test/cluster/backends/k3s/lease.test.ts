@@ -14,9 +14,9 @@ import {
   NAMESPACE,
   startK3sWorld,
 } from '../../../support/harness/k3s-world.ts'
+import { blocksOf, expectPrinted, isCommands } from '../../../support/harness/manual.ts'
 import { needs } from '../../../support/needs.ts'
-import { KUBECTL, NODE, ok, ROOT } from '../../../support/run.ts'
-import { say } from '../../../support/say.ts'
+import { KUBECTL, ok, ROOT } from '../../../support/run.ts'
 
 describe.runIf(needs('kubectl', 'k3s'))('a leased k3s member', { timeout: K3S_TEST_MS }, () => {
   let world: K3sWorld
@@ -175,9 +175,8 @@ async function followGuide({ kobe, cluster }: K3sWorld): Promise<void> {
     mkdirSync(dirname(join(kobe.dir, file)), { recursive: true })
     writeFileSync(join(kobe.dir, file), text)
   }
-  const guide = read('docs/guides/k3s-pools.md')
-  const commands = [...guide.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block).join('')
+  const block = blocksOf('docs/guides/k3s-pools.md').find(isCommands)!
   const env = { ...kobe.env, KUBECONFIG: cluster.kubeconfigPath, PATH: `${dirname(KUBECTL)}:${process.env['PATH']}` }
-  const script = `kobe() { "${NODE}" "${ROOT}/bin/kobe.js" "$@"; }\n${commands}`
-  say(commands, await ok('bash', ['-ec', script], { cwd: kobe.dir, env, timeoutMs: 2 * K3S_STEP_MS }))
+  const script = withOwnNames(block.lines.join('\n'))
+  expectPrinted(block, await ok('bash', ['-ec', script], { cwd: kobe.dir, env, timeoutMs: 2 * K3S_STEP_MS }))
 }

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { actionOf, type Moto, REGION, startMoto } from '../../../support/fakes/moto.ts'
+import { blockUnder, expectPrinted } from '../../../support/harness/manual.ts'
 import { repeat } from '../../../support/harness/real-nodes/machines.ts'
 import { type SimulatedGuest, startSimulatedGuest } from '../../../support/harness/simulated-guest.ts'
 import { needs } from '../../../support/needs.ts'
@@ -125,7 +126,11 @@ describe.runIf(needs('kubectl', 'moto'))('an Auto Scaling group', { timeout: 300
   })
 
   test('the guide: every instance is replaced, surging first', async () => {
-    for (const line of commands('kobe node ').filter((one) => one.includes('workers'))) await succeed(line)
+    const [dryRun, rotate] = commands('kobe node ')
+    await succeed(dryRun!)
+    const { code, output } = await guest.cli(rotate!)
+    expect(code, output).toBe(0)
+    expectPrinted(blockUnder('aws.md', 'Rotate the workers'), output)
     await expectFleet('ami-2')
     expect(terminations()).toEqual([true, true, true])
     expect(joined.size).toBe(6)

@@ -15,6 +15,7 @@ import { refOf } from '../../../../src/kube/client/request-path.ts'
 import { eventually, NODE, ok, ROOT, run, start } from '../../run.ts'
 import { say } from '../../say.ts'
 import { createTestKobe } from '../kobe.ts'
+import { blockUnder, expectPrinted } from '../manual.ts'
 import { type RealCluster, startRealCluster } from '../real-cluster.ts'
 import { requireRestartGuard, SAFE_REBOOT, superviseMachines } from './machines.ts'
 
@@ -27,15 +28,6 @@ export const PATIENCE_MS = 600_000
 const GUIDES = { webhook: 'webhook-provider.md', reboot: 'restart-nodes.md' }
 const FAST = { drain: { retryInterval: '1s' }, pace: { canary: 'Off' } }
 const namespace = 'kobe-system'
-
-function commandsOf(provider: ProviderName, heading: string): string[] {
-  const sections = readFileSync(join(ROOT, 'docs/guides', GUIDES[provider]), 'utf8').split('\n## ')
-  return sections
-    .find((section) => section.startsWith(`${heading}\n`))!
-    .split('```')[1]!
-    .trim()
-    .split('\n')
-}
 
 async function restrictedKubeconfig(cluster: RealCluster): Promise<string> {
   await cluster.kubectl(['create', 'namespace', namespace])
@@ -80,7 +72,7 @@ export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, ro
     KOBE_CONTAINERS: containersDir()!,
   }
   const shell = { cwd: kobe.dir, env, timeoutMs: PATIENCE_MS }
-  const [makeSecret, serve] = commandsOf('webhook', 'Start the server')
+  const [makeSecret, serve] = blockUnder(GUIDES.webhook, 'Start the server').lines
   await ok('bash', ['-c', makeSecret!], shell)
   const server = start('bash', ['-c', `exec ${serve} --port 0`], shell)
   cleanup.defer(async () => {
@@ -135,7 +127,9 @@ export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, ro
     },
     /** Runs the commands of one section of the provider's guide. */
     async followGuide(provider: ProviderName, heading: string): Promise<void> {
-      for (const command of commandsOf(provider, heading)) {
+      const block = blockUnder(GUIDES[provider], heading)
+      let printed = ''
+      for (const command of block.lines) {
         const line = command
           .replace(/^kobe /, '')
           .replace('http://127.0.0.1:8470', url)
@@ -146,7 +140,9 @@ export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, ro
         const { code, output } = await cli(line)
         if (code !== 0) throw new Error(`${command}: exit code ${code}\n${output}`)
         if (line.startsWith('cluster create')) await patchSpec(line.split(' ')[2]!, FAST).then(untilRunning)
+        printed += output
       }
+      expectPrinted(block, printed)
     },
     /** Applies the provider's example manifest under the name `lab`. */
     async register(provider: ProviderName, spec: Partial<ManagedClusterInput['spec']> = {}): Promise<void> {
