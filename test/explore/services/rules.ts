@@ -7,7 +7,7 @@ import type { NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../../src/core/nodes/state/action.ts'
 import { drainOf, REFUSAL, uidOf } from './observe.ts'
 import type { Service, Worker } from './service.ts'
-import { changePods, isLive, isReady, minAvailableOf, readyCount, updated } from './service.ts'
+import { changePods, isBelow, isLive, isReady, isShort, minAvailableOf, readyCount, updated } from './service.ts'
 
 /** The world just before the action. */
 interface Scene {
@@ -61,9 +61,11 @@ export function asRetry(service: Service, operation: NodeOperation): { service: 
 
 const isAutomatic = ({ operation }: Scene): boolean => operation.metadata.labels?.[Label.automatic] !== undefined
 const isOverridden = ({ operation }: Scene): boolean => operation.spec.overrides?.allowPendingPods === true
-const touched = (service: Service): Service => ({ ...service, before: service.before ?? readyCount(service) })
-const isBelow = (service: Service, number = 0): boolean => readyCount(service) < Math.min(number, service.wanted)
-const isShort = (service: Service): boolean => isBelow(service, service.before)
+const touched = (service: Service): Service => ({
+  ...service,
+  before: service.before ?? readyCount(service),
+  isRevised: false,
+})
 const ruleOf = ({ kind }: Service): string => (kind === 'DaemonSet' ? 'N16' : 'N14')
 
 function drain(scene: Scene, node: string): Effect {
@@ -176,11 +178,11 @@ function failureBreaches(scene: Scene, message: string | undefined): Breach[] {
 
 function release(scene: Scene): Effect {
   const { service, lock, operation } = scene
-  const owed = Math.max(service.before ?? 0, service.damage ?? 0)
+  const owed = Math.max(service.isRevised ? 0 : (service.before ?? 0), service.damage ?? 0)
   const isCleared = lock.outcome?.phase === 'Succeeded' && isOverridden(scene)
   const damage = !isCleared && isBelow(service, owed) ? owed : undefined
   const isReported = operation.status?.message?.includes(`Without a Ready pod: ${service.kind} default/web`)
-  return effect({ ...service, damage, before: undefined, hadGap: false, drains: [], restarted: false }, [
+  return effect({ ...service, damage, before: undefined, isRevised: false, hadGap: false, drains: [], restarted: false }, [
     [service.hadGap && service.kind !== 'DaemonSet' && !isReported, 'N15: the result does not report the gap'],
   ])
 }

@@ -51,6 +51,8 @@ export interface Service extends ServiceConfig {
   readonly restarted: boolean
   /** How many pods were Ready when the running operation first took one. The planners never see this field or those below. */
   readonly before: number | undefined
+  /** Its owner has made a revision since the last eviction, while it was short. */
+  readonly isRevised: boolean
   /** The same number for an earlier operation that left the workload short. */
   readonly damage: number | undefined
   /** A tick has passed without a Ready pod. */
@@ -83,6 +85,7 @@ export const newService = (config: ServiceConfig, prefix: string): Service => ({
   drains: [],
   restarted: false,
   before: undefined,
+  isRevised: false,
   damage: undefined,
   hadGap: false,
   deferred: false,
@@ -205,10 +208,17 @@ export const updated = (service: Service): Service => ({
   damage: undefined,
 })
 
+export const isBelow = (service: Service, number = 0): boolean => readyCount(service) < Math.min(number, service.wanted)
+export const isShort = (service: Service): boolean => isBelow(service, service.before)
+
+/** After a recovery, the owner's revision holds nothing (N22). Before it, the operation still waits, but leaves no damage behind (N21). */
+const revisedByOwner = (service: Service): Service =>
+  isShort(service) ? { ...updated(service), isRevised: true } : { ...updated(service), before: undefined }
+
 const CHANGES: Record<Change, (service: Service) => Move[]> = {
   scaleUp: (service) => [['web is scaled up', { ...service, wanted: service.wanted + 1 }]],
   scaleDown: (service) => [['web is scaled down', { ...service, wanted: service.wanted - 1 }]],
-  update: (service) => [['web gets a new revision', updated(service)]],
+  update: (service) => [['web gets a new revision', revisedByOwner(service)]],
   delete: (service) => [['web is deleted', { ...service, wanted: 0, pods: [] }]],
   relapse: (service) => service.pods.filter(isReady).map((pod) => become(service, pod, { state: 'Starting' })),
   mend: (service) => [['somebody mends web', mended(service)]],
