@@ -10,6 +10,7 @@ const RESTARTS = ['single', 'refused', 'pinned', 'pair-full', 'shrunk', 'updated
 test.for([
   ...EVERYWHERE.flatMap((name) => [`nodes-web-${name}`, `rotation-web-${name}`, `rotation-web-${name}-asg-0`]),
   ...RESTARTS.map((name) => `nodes-web-${name}`),
+  'nodes-web-damage-updated',
 ])('%s: nothing is violated, and the world settles from every state', async (world) => {
   expect(await exploreNamed(world, { maxStates: 20_000 })).toMatchObject({ violations: [], converges: true })
 })

@@ -105,7 +105,8 @@ function baselineOf(facts: RunFacts, workload: Workload): WorkloadRecord | undef
   const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
   const ready = Math.max(stored, Math.min(readyPods(facts, workload).length, wanted - flapping))
   if (ready + flapping === 0 && known === undefined) return undefined
-  const revision = record?.revision ?? workload.revision
+  // Only a revision that is made after the last eviction clears the damage of a failed operation.
+  const revision = workload.revision ?? record?.revision
   return omitUndefined({ uid, ready, revision, flapping: flapping || undefined, ...identityOf(facts, workload) })
 }
 
