@@ -119,8 +119,8 @@ export const TOOLS = {
   'control-plane-images': {
     whyMissing: () =>
       whyNoHostCluster() ??
-      unless(whyNoCluster() ?? controlPlaneImages().every(existsSync), '`npm run e2e -- vkobe` packs them'),
-    fetch: () => whyNoCluster() ?? ensureControlPlaneImages(),
+      unless(!packsImages() || controlPlaneImages().every(existsSync), '`npm run e2e -- vkobe` packs them'),
+    fetch: () => packsImages() && ensureControlPlaneImages(),
   },
   /** The image that the Dockerfile makes of this checkout. */
   image: {

@@ -20,6 +20,8 @@ export const GIVEN_CLUSTER = process.env['KOBE_TEST_CLUSTER'] ? resolve(process.
 /** The given cluster is the one that a test command started for several files. It has their images, and its Services are in reach. */
 export const IS_SHARED_CLUSTER = process.env['KOBE_TEST_CLUSTER_SHARED'] === 'true'
 
+export const IS_CGROUP_V2 = existsSync('/sys/fs/cgroup/cgroup.controllers')
+
 export const clusterDir = (name: string): string => resolve(CLUSTERS, name)
 export const kubeconfigOf = (name: string): string => join(clusterDir(name), 'kubeconfig')
 
@@ -27,9 +29,13 @@ export const kubeconfigOf = (name: string): string => join(clusterDir(name), 'ku
 export function whyNoCluster(): string | undefined {
   if (process.platform !== 'linux') return `test clusters run on Linux only; this is ${process.platform}`
   if (process.getuid?.() !== 0) return 'test clusters need root, for namespaces and mounts'
-  if (existsSync('/sys/fs/cgroup/cgroup.controllers')) return 'test clusters run on cgroup v1 only; this machine has v2'
+  if (IS_CGROUP_V2) return 'test clusters run on cgroup v1 only; this machine has v2'
   return undefined
 }
+
+/** The suites add images that they have packed, except to a given cluster on a machine that the stand-in for k3s does not run on. */
+export const packsImages = (): boolean =>
+  whyNoCluster() === undefined && (!IS_CGROUP_V2 || GIVEN_CLUSTER === undefined || IS_SHARED_CLUSTER)
 
 /** The reason to leave out a test that needs more than the API of a cluster, if a cluster is given. */
 export const whyNotOnGivenCluster = (): string | undefined =>
