@@ -58,7 +58,7 @@ export const apiReference: Generator = {
         nodes: annotationsTable('src/simulation/annotations.ts', 'NODE_ANNOTATIONS'),
         machines: annotationsTable('src/providers/simulated/script.ts', 'CLOUD_ANNOTATIONS'),
       }),
-      withParts('docs/guides/embedded-clusters.md', {
+      withParts('docs/reference/embedded-clusters.md', {
         pods: annotationsTable('src/simulation/annotations.ts', 'POD_ANNOTATIONS'),
       }),
       withParts('docs/guides/libraries.md', examplePrograms()),

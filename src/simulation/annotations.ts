@@ -1,5 +1,5 @@
 /**
- * Annotations that script the simulated world; see docs/reference/simulated-nodes.md and docs/guides/embedded-clusters.md.
+ * Annotations that script the simulated world; see docs/reference/simulated-nodes.md and docs/reference/embedded-clusters.md.
  * A value that cannot be parsed counts as absent.
  */
 import type { KubeObject } from '../api/resource.ts'

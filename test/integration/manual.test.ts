@@ -13,6 +13,7 @@ const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
 const RUN_WHOLE: Readonly<Record<string, string>> = {
   'back-up-and-restore.md': 'test/e2e/docs/backup.test.ts',
   'test-a-chart.md': 'test/e2e/charts/strict.test.ts',
+  'charts.md': 'test/e2e/charts/strict.test.ts',
   'check-a-cluster.md': 'test/e2e/nodes/check.test.ts',
   'envtest.md': 'test/e2e/envtest/command.test.ts',
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',

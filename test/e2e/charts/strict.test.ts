@@ -1,19 +1,19 @@
-/** Follows docs/guides/test-a-chart.md with the built package and the real `ct`. */
+/** Follows docs/guides/test-a-chart.md and charts.md with the built package and the real `ct`. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ctPath, helm3Path } from '../../../scripts/assets/install-tools.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
-import { blocksOf } from '../../support/harness/manual.ts'
+import { type Block, blocksOf, expectPrinted, isCommands } from '../../support/harness/manual.ts'
 import { shell, TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE } from '../../support/run.ts'
 
-const blockOf = (heading: string, language: string): string =>
-  blocksOf('docs/guides/test-a-chart.md')
-    .find((block) => block.heading === heading && block.language === language)!
-    .lines.join('\n')
+const GUIDE = 'docs/guides/test-a-chart.md'
+const POOL = blocksOf(GUIDE)
+  .find(({ file }) => file === 'pool.yaml')!
+  .lines.join('\n')
 
 describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 240_000 }, () => {
   const project = createTestKobe()
@@ -24,39 +24,45 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
   }
   async function job(script: string) {
     const PATH = [bin, dirname(ctPath()), dirname(helm3Path()), TOOL_PATH].join(delimiter)
-    const { code, stdout, stderr } = await shell(project, script, { PATH })
-    // ct gives each namespace a random name.
-    return { code, output: anonymous(`${stdout}${stderr}`) }
+    const { code, stdout } = await shell(project, `exec 2>&1\n${script}`, { PATH })
+    return { code, output: stdout }
   }
-  const anonymous = (text: string): string => text.replace(/shop-\w{10}\//g, 'shop/')
-  async function follow(heading: string, code: number) {
-    const result = await job(blockOf(heading, ''))
-    for (const line of anonymous(blockOf(heading, 'text')).split('\n')) expect(result.output).toContain(line)
-    expect(result.code).toBe(code)
-    return result.output
+  async function follow(blocks: readonly Block[]) {
+    for (const block of blocks) {
+      if (block.file !== undefined) save(block.file, block.lines.join('\n'))
+      if (!isCommands(block)) continue
+      const { code, output } = await job(block.lines.join('\n'))
+      expectPrinted(block, output)
+      expect(code, output).toBe(block.heading === 'See a mistake fail' ? 1 : 0)
+    }
   }
 
   beforeAll(async () => {
     await installPackage(project.dir)
-    save('bin/kobe', `#!/bin/sh\nexec "${NODE}" "${project.dir}/node_modules/kobe/bin/kobe.js" "$@"\n`)
-    save('pool.yaml', blockOf('Describe the cluster', 'yaml'))
+    const freePorts = '[ "$1" = up ] && set -- "$@" --http-port 0 --https-port 0'
+    save('bin/kobe', `#!/bin/sh\n${freePorts}\nexec "${NODE}" "${project.dir}/node_modules/kobe/bin/kobe.js" "$@"\n`)
   }, 600_000)
   afterAll(() => project.dispose())
 
   test('ct passes a good chart, fails a broken one, and without --strict passes it with a warning', async () => {
-    expect(await follow('Install the chart', 0)).not.toContain('kobe: warning')
-    save('shop/ci/tls-values.yaml', blockOf('See a mistake fail', 'yaml'))
-    await follow('See a mistake fail', 1)
+    const blocks = blocksOf(GUIDE)
+    const cleanUp = blocks.findIndex(({ heading }) => heading === 'Clean up')
+    await follow(blocks.slice(0, cleanUp))
     expect(await job('kobe with-lease --local -- ct install --charts shop')).toEqual({
       code: 0,
-      output: expect.stringMatching(/kobe: warning: Deployment shop\/shop: WouldNotStart: .*"shop-tls" not found/),
+      output: expect.stringMatching(/kobe: warning: Deployment shop-\w+\/shop: WouldNotStart: .*"shop-tls" not found/),
     })
+    await follow(blocks.slice(cleanUp))
   })
+
+  test('a local chart is in every member of a pool', () => follow(blocksOf('docs/guides/charts.md')))
 
   test('a command that succeeds fails if its last write makes a pod that cannot start', async () => {
     expect(await job('kobe with-lease --local --strict -- kubectl create deployment web --image=nginx:')).toEqual({
       code: 1,
-      output: expect.stringMatching(/kobe: error: still waiting: Deployment default\/web: .*the command succeeded, but/s),
+      output: expect.stringMatching(
+        /kobe: error: still waiting: Deployment default\/web: .*the command succeeded, but/s,
+      ),
     })
   })
 
@@ -74,11 +80,11 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
   })
 
   test('the cluster has the nodes and addons of the pool file, and says which version it serves', async () => {
-    save('old.yaml', `${blockOf('Describe the cluster', 'yaml')}\n  cluster: { version: v1.29.0 }\n`)
+    save('old.yaml', `${POOL}\n  cluster: { version: v1.29.0 }\n`)
     const read = "kubectl get nodes,sc -o 'jsonpath={range .items[*]}{.metadata.name}={.status.allocatable.cpu} {end}'"
     expect(await job(`kobe with-lease --local --pool-file old.yaml -- ${read}`)).toEqual({
       code: 0,
-      output: expect.stringMatching(/^simulated-1=4 simulated-2=4 gp3= standard= .*v1\.29\.0 only sets what/s),
+      output: expect.stringMatching(/^simulated-1=4 simulated-2=4 gp3= standard= .*v1\.29\.0 only sets what/ms),
     })
   })
 
@@ -87,7 +93,7 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     ['type: embedded', 'type: k3s', /must be embedded/],
     ['cpu: 4', 'cpu: four', /"four", which is not a positive quantity/],
   ])('a pool file with a mistake in `%s` runs nothing', async (right, wrong, message) => {
-    save('bad.yaml', blockOf('Describe the cluster', 'yaml').replace(right, wrong))
+    save('bad.yaml', POOL.replace(right, wrong))
     const result = await job('kobe with-lease --local --pool-file bad.yaml -- true')
     expect(result).toEqual({ code: 125, output: expect.stringMatching(message) })
   })

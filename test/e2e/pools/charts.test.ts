@@ -67,7 +67,8 @@ describe.runIf(needs('kubectl'))('addons', { timeout: 240_000 }, () => {
   afterAll(() => cleanup.disposeAsync())
 
   test('a chart of a repository is a release, and new values roll the pool but spare the leased member', async () => {
-    const [ofGuide] = parse(blocksOf('docs/guides/charts.md')[0]!.lines.join('\n')).spec.addons
+    const { lines } = blocksOf('docs/guides/charts.md').find(({ heading }) => heading.includes('repository'))!
+    const [ofGuide] = parse(lines.join('\n')).spec.addons
     await setPool('shop', [shop({ ...ofGuide.chart, repository: `https://${address}` })], ON_DEMAND)
     const first = await lease('shop')
     expect(await helm(first, 'list', '-n=shop')).toMatch(/deployed\s+shop-1.2.3/)
