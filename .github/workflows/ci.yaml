@@ -23,7 +23,7 @@ jobs:
           cache: test
       - run: npm test -- --oldest-node --no-skips
 
-  # The runners have cgroup v2, so these jobs skip the cluster tier and say so in their last line.
+  # The runners have cgroup v2, so these jobs skip the files that need the stand-in for k3s, and say so in their last line.
   shard:
     needs: test
     runs-on: ubuntu-24.04

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { GIVEN_CLUSTER, whyNoCluster } from '../cluster/clusters.ts'
+import { GIVEN_CLUSTER, IS_CGROUP_V2, packsImages } from '../cluster/clusters.ts'
 import { digestOfFiles, sharedCache } from './cache.ts'
 import { baseImages } from './containers.ts'
 import { packImage } from './image-archive.ts'
@@ -15,12 +15,13 @@ mkdir -p /var/lib/rancher/k3s/agent/images && cp /preload/images/* /var/lib/ranc
 
 const RELEASES = ['v1.34.2+k3s1', 'v1.34.3+k3s1'] as const
 
+export const NEEDS_CGROUP_V1 = 'the stand-in for k3s runs on cgroup v1 only; this machine has v2'
+
 export function ensureK3sImage(env = process.env): K3sImage | { readonly skipped: string } {
   const { KOBE_K3S_IMAGE: image, KOBE_K3S_AIRGAP_IMAGES: airgap } = env
-  // The stand-in runs only where a test cluster could.
-  const repository = image || (whyNoCluster() && 'rancher/k3s')
+  const repository = image || (!packsImages() && 'rancher/k3s')
   if (GIVEN_CLUSTER && repository && !repository.endsWith('.tar')) return { repository, versions: RELEASES }
-  if (!image) return ensureK3sStandIn()
+  if (!image) return IS_CGROUP_V2 ? { skipped: NEEDS_CGROUP_V1 } : ensureK3sStandIn()
   if (!existsSync(image) || !airgap || !existsSync(airgap)) {
     throw new Error(
       'The test cluster has no registry: KOBE_K3S_IMAGE must be an archive from `docker save rancher/k3s:<tag>`, and KOBE_K3S_AIRGAP_IMAGES the k3s-airgap-images archive of that release',

@@ -12,6 +12,7 @@
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 . "$here/await.sh"
+. "$here/cgroups.sh"
 PATH=$KOBE_KUBERNETES/bin:$PATH
 
 ### Machines
@@ -19,7 +20,7 @@ PATH=$KOBE_KUBERNETES/bin:$PATH
 # Groups are in the order in which the machine joined them: who is in any is in the first.
 processes() {
   local group
-  read -r group 2>/dev/null <"$dir/$1/cgroups" && cat "$group/cgroup.procs" 2>/dev/null
+  read -r group 2>/dev/null <"$dir/$1/cgroups" && cat "$group"/{,init/}cgroup.procs 2>/dev/null
 }
 runs() { [ -n "$(processes "$1")" ]; }
 first() { cat "$dir/$1/pid"; } # the first process of a machine, as seen from outside
@@ -27,25 +28,15 @@ is_booted() { [ -s "$dir/$1/pid" ] && runs "$1"; }
 in_control() { nsenter --target "$(first control)" --net "$@"; }
 
 launch() {
-  local name=$1 controllers path group file
+  local name=$1
   mkdir -p "$dir/$name/var"/{lib,log,tmp}
   ln -sfn /run "$dir/$name/var/run"
   rm -f "$dir/$name"/{pid,var/lib/restarting}
   (
-    # A group for it below that of this shell, in each hierarchy. Each is noted before it is made.
-    while IFS=: read -r _ controllers path; do
-      [ -n "$controllers" ] || continue
-      group=/sys/fs/cgroup/${controllers#name=}
-      [ ! -d "$group$path" ] || group+=$path # in a container that group is itself mounted there
-      group=${group%/}/$id-$name
-      echo "$group"
-      mkdir -p "$group"
-      for file in cpuset.{cpus,mems}; do [ ! -e "$group/$file" ] || cat "$group/../$file" >"$group/$file"; done
-      [ "$controllers" != memory ] || [ ! -e "$dir/$name/memory" ] || cat "$dir/$name/memory" >"$group/memory.limit_in_bytes"
-      echo "$BASHPID" >"$group/cgroup.procs"
-    done <<<"$(cat /proc/self/cgroup)" >"$dir/$name/cgroups" # read at once: it changes on the way
+    join_groups "$id-$name" "$dir/$name/memory" >"$dir/$name/cgroups"
     exec 9</proc/self/ns/net # for what is to use the network of this machine
-    exec setsid unshare --fork --pid --mount --net --uts --ipc --cgroup "$BASH" "$here/${first_process:-machine.sh}" "$dir" "$name" "$net" \
+    exec setsid unshare --cgroup "$BASH" -ec '. "$0"; leave_root "$1"; exec "${@:2}"' "$here/cgroups.sh" "$(head -1 "$dir/$name/cgroups")" \
+      unshare --fork --pid --mount --net --uts --ipc "$BASH" "$here/${first_process:-machine.sh}" "$dir" "$name" "$net" \
       </dev/null >>"$dir/$name/log" 2>&1 8>&-
   ) &
   await 30 is_booted "$name"

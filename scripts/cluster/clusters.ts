@@ -29,7 +29,6 @@ export const kubeconfigOf = (name: string): string => join(clusterDir(name), 'ku
 export function whyNoCluster(): string | undefined {
   if (process.platform !== 'linux') return `test clusters run on Linux only; this is ${process.platform}`
   if (process.getuid?.() !== 0) return 'test clusters need root, for namespaces and mounts'
-  if (IS_CGROUP_V2) return 'test clusters run on cgroup v1 only; this machine has v2'
   return undefined
 }
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { clusterDir, endCluster, kubeconfigOf, startCluster, startNode, statusOf, stopNode } from './clusters.ts'
 
-const HELP = `A real Kubernetes cluster whose nodes run containers, on this Linux machine. Needs root and cgroup v1.
+const HELP = `A real Kubernetes cluster whose nodes run containers, on this Linux machine. Needs root.
 
   npm run cluster -- up [NODES]    start it with so many nodes (1 to 9, default 1)
   npm run cluster -- stop NODE     end all that runs on a node at once, like a power cut: node1, node2, ...

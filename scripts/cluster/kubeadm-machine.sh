@@ -9,6 +9,7 @@ set -euo pipefail
 dir=$1 name=$2 net=$3
 here=$(dirname "$(realpath "$0")")
 . "$here/await.sh"
+. "$here/cgroups.sh"
 read -r pid _ </proc/self/stat # still the outer /proc: the number that others know it by
 
 announce() {
@@ -47,7 +48,7 @@ mount_files() {
 }
 
 mount_kernel() {
-  local device controllers setting file
+  local device setting file
   mount -t tmpfs -o mode=755 tmpfs "$root/dev"
   for device in full kmsg null random tty urandom zero; do cp -a "/dev/$device" "$root/dev"; done
   mkdir "$root"/dev/{mqueue,pts,shm}
@@ -58,12 +59,7 @@ mount_kernel() {
   ln -s /proc/self/fd "$root/dev/fd"
   mount -t sysfs sysfs "$root/sys"
   mount -o remount,bind,ro "$root/sys"
-  mount -t tmpfs tmpfs "$root/sys/fs/cgroup"
-  while IFS=: read -r _ controllers _; do
-    [ -n "$controllers" ] || continue
-    mkdir "$root/sys/fs/cgroup/${controllers#name=}"
-    mount -t cgroup -o "${controllers/#name=/none,name=}" cgroup "$root/sys/fs/cgroup/${controllers#name=}"
-  done </proc/self/cgroup
+  mount_groups "$root/sys/fs/cgroup"
   mount -t proc proc "$root/proc"
   # The settings of the network are the node's own.
   mount --bind "$root/proc/sys/net" "$root/proc/sys/net"

@@ -5,21 +5,17 @@ set -euo pipefail
 dir=$1 name=$2 net=$3
 here=$(dirname "$(realpath "$0")")
 . "$here/await.sh"
+. "$here/cgroups.sh"
 
 boot() {
-  local pid controllers setting file
+  local pid setting file
   read -r pid _ </proc/self/stat # still the outer /proc: the number that others know it by
   echo "$pid" >"$dir/$name/pid.new"
   hostname "$name"
   mount --make-rshared /
   mount -t proc proc /proc
   mount -t sysfs sysfs /sys
-  mount -t tmpfs tmpfs /sys/fs/cgroup
-  while IFS=: read -r _ controllers _; do
-    [ -n "$controllers" ] || continue
-    mkdir "/sys/fs/cgroup/${controllers#name=}"
-    mount -t cgroup -o "${controllers/#name=/none,name=}" cgroup "/sys/fs/cgroup/${controllers#name=}"
-  done </proc/self/cgroup
+  mount_groups /sys/fs/cgroup
   mount -t tmpfs tmpfs /run
   mount --bind "$dir/$name/var" /var
   mount -t overlay -o "lowerdir=$KOBE_CONTAINERS/usr:/usr" overlay /usr

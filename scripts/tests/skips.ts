@@ -1,8 +1,9 @@
 /** Which tools a test file needs, and which skips CI accepts. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { NEEDS_CGROUP_V1 } from '../assets/k3s-image.ts'
 import { TOOLS, type ToolName } from '../assets/tools.ts'
-import { whyNoCluster, whyNotOnGivenCluster } from '../cluster/clusters.ts'
+import { IS_CGROUP_V2, whyNoCluster, whyNotOnGivenCluster } from '../cluster/clusters.ts'
 import { ROOT } from './tiers.ts'
 
 export type ToolReasons = Partial<Record<ToolName, string | undefined>>
@@ -14,7 +15,7 @@ export type ToolReasons = Partial<Record<ToolName, string | undefined>>
 export const acceptedSkips = (): ToolReasons => ({
   cluster: whyNotOnGivenCluster() ?? whyNoCluster(),
   'any-cluster': whyNoCluster(),
-  k3s: whyNoCluster(),
+  k3s: whyNoCluster() ?? (IS_CGROUP_V2 ? NEEDS_CGROUP_V1 : undefined),
   'control-plane-images': whyNoCluster(),
   image: whyNoCluster(),
   'policy-engine': whyNoCluster(),

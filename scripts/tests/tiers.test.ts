@@ -41,11 +41,11 @@ describe('tiers', () => {
 })
 
 describe('a skip', () => {
-  const accepted = { cluster: 'this machine has cgroup v2' }
+  const accepted = { cluster: 'test clusters need root' }
 
   test('is accepted if the machine cannot have the tool', () => {
     expect(explainSkip(['kubectl', 'cluster'], { cluster: 'missing' }, accepted)).toEqual({
-      why: 'needs cluster: this machine has cgroup v2',
+      why: 'needs cluster: test clusters need root',
       isAccepted: true,
     })
   })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { checkServerIdentity } from 'node:tls'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { controlPlaneImages } from '../../../scripts/assets/control-plane-images.ts'
-import { GIVEN_CLUSTER, whyNoCluster } from '../../../scripts/cluster/clusters.ts'
+import { GIVEN_CLUSTER, packsImages } from '../../../scripts/cluster/clusters.ts'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { PODS, type Pod } from '../../../src/api/builtin/pod.ts'
@@ -69,7 +69,7 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image'))(
     beforeAll(async () => {
       images = ensureImages()
       // On a machine that cannot run a test cluster, the given one pulls the control plane's images.
-      const controlPlane = whyNoCluster() ? [] : controlPlaneImages()
+      const controlPlane = packsImages() ? controlPlaneImages() : []
       world = new K3sWorld(
         await startK3sCluster({ nodes: 2, images: [...controlPlane, ...(GIVEN_CLUSTER ? images : [])] }),
       )

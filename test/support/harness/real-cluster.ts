@@ -1,6 +1,6 @@
 /**
  * A real Kubernetes cluster for a suite: each node has a kubelet and containerd of its own, and its pods run. Needs the programs of
- * `npm run assets`, Linux, root and cgroup v1; see `whyNoRealCluster`.
+ * `npm run assets`, Linux and root; see `whyNoRealCluster`.
  */
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'

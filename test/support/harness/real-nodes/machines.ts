@@ -1,6 +1,7 @@
 /** The machines under the nodes of a real test cluster, seen from outside. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { IS_CGROUP_V2 } from '../../../../scripts/cluster/clusters.ts'
 import { NODES } from '../../../../src/api/builtin/node.ts'
 import { PODS } from '../../../../src/api/builtin/pod.ts'
 import type { KubeClient } from '../../../../src/kube/client/client.ts'
@@ -45,13 +46,16 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
   const dir = dirname(cluster.kubeconfigPath)
   const read = (node: string, file: string) => readFileSync(join(dir, node, file), 'utf8').trim()
   const has = (node: string, file: string) => existsSync(join(dir, node, file))
-  const cgroupFile = (node: string, file: string) =>
-    readFileSync(join(/^.*\/memory\/.*$/m.exec(read(node, 'cgroups'))![0], file), 'utf8')
+  const cgroupFile = (node: string, v1: string, v2: string) =>
+    readFileSync(
+      IS_CGROUP_V2 ? join(read(node, 'cgroups'), v2) : join(/^.*\/memory\/.*$/m.exec(read(node, 'cgroups'))![0], v1),
+      'utf8',
+    )
+  const hasEnded = (node: string) => cgroupFile(node, 'cgroup.procs', 'init/cgroup.procs') === ''
   const runs = (node: string) => has(node, 'pid') && existsSync(`/proc/${read(node, 'pid')}`)
   const stop = repeat(200, async () => {
     for (const node of names)
-      if (has(node, 'var/lib/restarting') && !has(node, 'dead') && cgroupFile(node, 'cgroup.procs') === '')
-        await cluster.startNode(node)
+      if (has(node, 'var/lib/restarting') && !has(node, 'dead') && hasEnded(node)) await cluster.startNode(node)
   })
   /** The path of a file in the node's own tmpfs. */
   const runFile = (node: string, name: string) => `/proc/${read(node, 'pid')}/root/run/${name}`
@@ -67,7 +71,7 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
     boots: (node: string) => read(node, 'var/log/boots').split('\n'),
     /** The image of a machine that the webhook created. */
     image: (node: string) => read(node, 'created').split(' ')[1],
-    memoryLimit: (node: string) => Number(cgroupFile(node, 'memory.limit_in_bytes')),
+    memoryLimit: (node: string) => Number(cgroupFile(node, 'memory.limit_in_bytes', 'memory.max')),
     flag: (node: string, flag: 'dead' | 'deleted') => writeFileSync(join(dir, node, flag), ''),
   }
 }
