@@ -1,13 +1,16 @@
 /** A guest's workloads on real kubelets. */
 
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { SECRETS } from '../../../../src/api/builtin/core.ts'
 import { PODS } from '../../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../../src/api/builtin/policy.ts'
 import { VOLUME_CLAIMS } from '../../../../src/api/builtin/storage.ts'
-import { type GuestNamespace, POLL, pod } from '../../../support/harness/vkobe/guest-namespace.ts'
+import { secretText } from '../../../../src/kube/secret-data.ts'
+import { blocksOf } from '../../../support/harness/manual.ts'
+import { createGuestNamespace, type GuestNamespace, POLL, pod } from '../../../support/harness/vkobe/guest-namespace.ts'
 import { installShop, removeShop, servingNodes, shell, webPods } from '../../../support/harness/vkobe/shop.ts'
 import { type ControlPlane, STEP_MS, TEST_MS, type VkobeWorld } from '../../../support/harness/vkobe/world.ts'
-import { eventually } from '../../../support/run.ts'
+import { eventually, KUBECTL, ok } from '../../../support/run.ts'
 
 export function podTests(world: () => VkobeWorld, controlPlane: ControlPlane): void {
   describe('the workloads of a guest', { timeout: TEST_MS }, () => {
@@ -70,6 +73,20 @@ export function podTests(world: () => VkobeWorld, controlPlane: ControlPlane): v
       await space.kubectl(['patch', 'pod/modest', '-p={"spec":{"activeDeadlineSeconds":3600}}'])
       await expect.poll(async () => (await read()).status?.observedGeneration, POLL).toBe(2)
       await space.kubectl(['delete', 'pod/modest', '--wait=false'])
+    })
+
+    it("the script of the CI guide runs an image, and the host's pod gets the login for its registry", async () => {
+      const own = await createGuestNamespace(world(), space.lease)
+      onTestFinished(async () => void (await own.remove()))
+      const script = blocksOf('docs/guides/ci-jobs.md').find(({ file }) => file === 'test.sh')!.lines
+      const inNamespace = `kubectl() { '${KUBECTL}' --kubeconfig '${own.lease.kubeconfigPath}' -n ${own.name} "$@"; }`
+      const env = { IMAGE: 'registry.k8s.io/pause:3.10', REGISTRY_USER: 'ci', REGISTRY_PASSWORD: 'a password' }
+      await ok('sh', ['-c', [inNamespace, ...script].join('\n')], { env, timeoutMs: STEP_MS })
+      const { spec } = await own.untilTwin(PODS, await own.kubectl(['get', 'pods', '-o=jsonpath={.items[0].metadata.name}']))
+      const secret = await own.untilTwin(SECRETS, 'registry')
+      expect(spec).toMatchObject({ imagePullSecrets: [{ name: secret.metadata.name }] })
+      expect(secret.type).toBe('kubernetes.io/dockerconfigjson')
+      expect(secretText(secret, '.dockerconfigjson')).toContain(btoa('ci:a password'))
     })
 
     it('the budget holds on the host, and the Deployment replaces a pod that the host evicts', async () => {
