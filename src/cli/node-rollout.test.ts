@@ -39,7 +39,7 @@ describe('node rollout', () => {
 
   test('says the plan in short, then what happens line by line, and ends with code 0', async () => {
     const { code, stdout, stderr } = await bench.kobe('node', 'rollout', 'demo')
-    expect(stderr).toContain('kobe node plan demo')
+    expect(stderr).toContain('the same command with `--dry-run`')
     expect(code).toBe(0)
     expect(withoutTimes(stdout)).toBe(`demo: 2 nodes in 1 batch, about 1m 30s
   workers: worker-1, worker-2, up to 2 at a time

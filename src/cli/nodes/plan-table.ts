@@ -119,7 +119,10 @@ export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, 
   for (const { node, message } of leftOut.slice(0, SHOWN)) output.line(`  left out: ${node}: ${message}`)
   if (leftOut.length > SHOWN) output.line(`  left out: ${leftOut.length - SHOWN} more`)
   for (const { message } of plan.notes.filter(isToldInShort)) output.line(`  warning: ${message}`)
-  printBlocked(output, batches, type === 'Rollout' ? `kobe node plan ${cluster}` : '--dry-run')
+  const findings = batches.flatMap(({ nodes }) => nodes).flatMap((node) => node.findings)
+  const emptied = findings.flatMap(({ kind, blocks, pods }) => (kind === 'EmptyDir' && !blocks ? pods : []))
+  if (emptied.length > 0) output.line(`  warning: these pods will lose their emptyDir data: ${few(emptied)}`)
+  printBlocked(output, batches)
 }
 
 const TOLD_IN_SHORT: ReadonlySet<string> = new Set([
@@ -135,10 +138,10 @@ const TOLD_IN_SHORT: ReadonlySet<string> = new Set([
 const isToldInShort = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
   level === 'Warning' && TOLD_IN_SHORT.has(reason)
 
-function printBlocked(output: CommandContext['output'], batches: readonly Batch[], preview: string): void {
+function printBlocked(output: CommandContext['output'], batches: readonly Batch[]): void {
   const blocked = batches.flatMap(({ nodes }) => nodes).filter(({ findings }) => findings.some(({ blocks }) => blocks))
   for (const { name, findings } of blocked.slice(0, SHOWN)) output.line(`  blocked: ${name}: ${blockedBy(findings)}`)
-  if (blocked.length > 0) output.note(`\`${preview}\` says more about what blocks`)
+  if (blocked.length > 0) output.note('the same command with `--dry-run` says more about what blocks')
 }
 
 interface GroupInShort {

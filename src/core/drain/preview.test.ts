@@ -94,6 +94,11 @@ test('a budget that allows it is no finding, nor one that was not looked at yet'
   expect(preview({ pods, budgets: [budget('b', { observedGeneration: 0 })] })[0]?.findings).toEqual([])
 })
 
+test('emptyDir data is also reported for a pod that is replaced by a rolling update', () => {
+  const [node] = preview({ pods: [podOf('emptyDir', 'a', 'a')], startsFirst: () => true })
+  expect(node).toMatchObject({ evicts: [], findings: [{ kind: 'EmptyDir', blocks: false }] })
+})
+
 test('emptyDir data is reported, and blocks only when it must be kept; with Force nothing blocks', () => {
   const pods = [podOf('emptyDir', 'a', 'a'), podOf('unmanaged', 'b', 'b')]
   const of = (policy: object) =>

@@ -127,9 +127,8 @@ interface PreviewContext extends PreviewInput {
 function previewNode(input: PreviewContext, node: string, pods: readonly TrimmedPod[]): NodePreview {
   const context = { ...input, node: { name: node, reachable: true, machineOff: false } }
   const judged = pods.map((pod) => ({ pod, verdict: verdictOf(pod, context) }))
-  const evicted = judged
-    .filter(({ pod, verdict }) => verdict.kind === 'evict' && !input.startsFirst?.(pod))
-    .map(({ pod }) => pod)
+  const leaving = judged.filter(({ verdict }) => verdict.kind === 'evict').map(({ pod }) => pod)
+  const evicted = leaving.filter((pod) => !input.startsFirst?.(pod))
   const found: PodsByFinding = new Map()
   for (const { pod, verdict } of judged) {
     if (verdict.kind === 'block') append(found, verdict.cause, pod)
@@ -137,6 +136,8 @@ function previewNode(input: PreviewContext, node: string, pods: readonly Trimmed
   }
   const running = evicted.filter((pod) => !isFinished(pod))
   for (const pod of running) noteEviction(found, pod, input)
+  // A pod that is replaced by a rolling update loses its data too.
+  for (const pod of leaving.filter((one) => !isFinished(one) && hasEmptyDir(one))) append(found, 'EmptyDir', pod)
   const findings = [...found].flatMap(([kind, pods]) =>
     [...Map.groupBy(pods, (pod) => whyOf(kind, pod, input))].map(([why, group]) =>
       finding(input, { kind, node, group, why }),
@@ -150,7 +151,6 @@ type PodsByFinding = Map<DrainFindingKind, TrimmedPod[]>
 function noteEviction(found: PodsByFinding, pod: TrimmedPod, input: PreviewContext): void {
   const blocker = budgetFinding(pod, budgetsOf(pod, input.budgets))
   if (blocker !== undefined) append(found, blocker, pod)
-  if (hasEmptyDir(pod)) append(found, 'EmptyDir', pod)
   if (mayOutlastDrain(pod, input.policy)) append(found, 'LongGracePeriod', pod)
   if (toleratesCordon(pod)) append(found, 'ToleratesCordon', pod)
 }
@@ -184,7 +184,7 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
   ZeroBudget: 'never allows an eviction: raise the replicas or relax it, or let a Deployment start its new pod first',
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
-  Unmanaged: 'no controller would recreate it: allow it with drain.force',
+  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster',
   EmptyDir: 'its emptyDir data will be lost',
   DaemonSetUnknown: 'its DaemonSet could not be read',
   LongJob: 'the drain waits for it to finish',
