@@ -76,10 +76,17 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
 
 /** `BudgetExhausted: default/web-1 (PodDisruptionBudget default/web; 12 attempts)` */
 export function describeBlockers(blockers: readonly Blocker[]): string {
-  return blockers.map(describe).join('; ')
+  // One such pod ends a drain before any eviction, so the other pods are not at fault.
+  const refused = blockers.filter(({ cause }) => REMEDIES[cause] !== undefined)
+  return (refused.length > 0 ? refused : blockers).map(describe).join('; ')
 }
 
-function describe({ cause, pods, budgets, lastAnswer, attempts, advice }: Blocker): string {
+const REMEDIES: Partial<Record<BlockCause, string>> = {
+  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster',
+  EmptyDir: 'it would lose its data: move it, or set spec.drain.deleteEmptyDirData in the ManagedCluster',
+}
+
+function describe({ cause, pods, budgets, lastAnswer, attempts, advice = REMEDIES[cause] }: Blocker): string {
   // The server's answer would only repeat that the budget is exhausted.
   const isExplained = cause === 'BudgetExhausted' && budgets.length > 0
   const details = [
