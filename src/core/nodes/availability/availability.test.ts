@@ -16,7 +16,7 @@ import { planDrain } from '../../drain/plan-drain.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import { workloadOf } from '../limits/workload.ts'
-import { workloadNotes } from '../preview/planned-workloads.ts'
+import { foresee, workloadNotes } from '../preview/planned-workloads.ts'
 import { successorWait } from '../run/drain-overrides.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
@@ -217,6 +217,15 @@ test.each([
   expect(notes.find(({ reason }) => reason === 'StartFirst')?.message).toContain('only in the metadata of a Deployment')
 })
 
+test('a plan says that a pod without a controller does not come back', () => {
+  const owned = pod('a', 'w1')
+  const facts = factsOf([{ ...owned, metadata: { ...owned.metadata, ownerReferences: [] } }], {}, {})
+  const notes = workloadNotes(facts, [{ members: facts.observed.members, placements: [] }])
+  expect(notes.filter(({ reason }) => reason === 'Interruption')).toMatchObject([
+    { message: expect.stringMatching(/gone for good.*default\/a$/) },
+  ])
+})
+
 describe('starting the new pod first', () => {
   const single = (spec = {}, generation = 1) => ({
     deployments: [web({ replicas: 1, ...spec }, { generation, annotations: { [Annotation.startFirst]: 'true' } })],
@@ -238,6 +247,13 @@ describe('starting the new pod first', () => {
     const facts = factsOf([pod('a', 'w1', input)], { ...single(), ...objects })
     expect(whyNotFirst(facts, optedInWorkloads(facts)[0]!, ['w1']) ?? 'works').toContain(answer)
     expect(keptPods(facts).size).toBe(answer === 'works' ? 1 : 0)
+  })
+
+  test('the fix for a gap is not the annotation that is there already', () => {
+    const facts = factsOf([pod('a', 'w1', pinned())], single(), {})
+    const placements = [{ pod: 'default/a', controllerUid: 'web-1', from: 'w1', verdict: 'Waits' }] as never
+    const { gaps } = foresee(facts, [{ members: facts.observed.members.slice(0, 1), placements }])
+    expect(gaps).toMatchObject([{ fix: expect.stringMatching(/^remove what .*: no other node has room/) }])
   })
 
   test.each([

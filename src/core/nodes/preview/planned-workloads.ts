@@ -83,6 +83,7 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
   const without = (what: ForeseenGap['loses']): string[] =>
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
+  const bare = pods.filter((pod) => !controllerOf(pod) && jobs.includes(ownerName(pod))).map(ownerName)
   const { Interruption, DrainPreview } = NodeReason
   return [
     ...listing(Interruption, 'these workloads will be without a Ready pod for a while', without('EveryPod'), 'Warning'),
@@ -90,7 +91,13 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
     ...listing(
       Interruption,
       `these will be ended while running, and fail if they have no retry left, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
-      jobs,
+      jobs.filter((job) => !bare.includes(job)),
+      'Warning',
+    ),
+    ...listing(
+      Interruption,
+      'these have no controller, so they are gone for good once they are evicted',
+      bare,
       'Warning',
     ),
     ...listing(
@@ -131,9 +138,14 @@ function forecast(
       const gap = why && gapOf(workload.name, why)
       if (!optsIn(facts, workload)) return { gap, start: misplacedOptIn(workload) }
       const obstacle = whyNotFirst(facts, workload, nodes)
-      return { gap: obstacle ? gap : undefined, start: startFirstNote(workload, obstacle) }
+      return { gap: despiteOptIn(gap, obstacle), start: startFirstNote(workload, obstacle) }
     },
   )
+}
+
+function despiteOptIn(gap: ForeseenGap | undefined, obstacle: string | undefined): ForeseenGap | undefined {
+  if (gap === undefined || obstacle === undefined) return undefined
+  return { ...gap, fix: `remove what keeps its new pod from starting first: ${obstacle}` }
 }
 
 const hasNoOtherNode = ({ verdict }: PodPlacement): boolean => verdict === 'Waits' || verdict === 'DoesNotFit'
