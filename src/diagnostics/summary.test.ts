@@ -64,3 +64,13 @@ test('each object appears once, with its own cause', () => {
     'warning: ReplicaSet shop/web: Why: pod c is forbidden',
   ])
 })
+
+test('a pod that has been placed since is not blamed for its wait', () => {
+  const events = ['placed', 'gone'].map((uid) => ({
+    type: 'Warning',
+    reason: 'FailedScheduling',
+    involvedObject: { kind: 'Pod', name: uid, uid },
+  }))
+  const pods = [{ metadata: { name: 'placed', uid: 'placed' }, spec: { nodeName: 'n1' }, status: { phase: 'Running' } }]
+  expect(summarize({ resources: { events, pods } })).toEqual(['warning: Pod gone: FailedScheduling'])
+})

@@ -45,8 +45,13 @@ export function summarize({
     return texts(': ', 'not ready', `${kind} ${nameOf(metadata)}`, why, ...(lastWords(why, metadata, logs) ?? cause))
   })
   const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : []
+  // A correct pod often waits a moment for its claim.
+  const isPlacedSince = (event: Fields): boolean =>
+    event['reason'] === 'FailedScheduling' &&
+    each(resources['pods']).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)['nodeName'])
   const others = events.filter(
-    (event) => event['type'] === 'Warning' && !shown.some(({ metadata }) => isAbout(event, metadata)),
+    (event) =>
+      event['type'] === 'Warning' && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)),
   )
   return [...lines, ...more, ...others.slice(-MOST_WARNINGS).map(describeWarning)].map((line) =>
     line.replace(/\s+/g, ' ').slice(0, LONGEST_LINE),
