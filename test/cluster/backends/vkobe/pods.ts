@@ -77,12 +77,17 @@ export function podTests(world: () => VkobeWorld, controlPlane: ControlPlane): v
 
     it("the script of the CI guide runs an image, and the host's pod gets the login for its registry", async () => {
       const own = await createGuestNamespace(world(), space.lease)
-      onTestFinished(async () => void (await own.remove()))
+      onTestFinished(async () => {
+        await own.remove()
+      })
       const script = blocksOf('docs/guides/ci-jobs.md').find(({ file }) => file === 'test.sh')!.lines
       const inNamespace = `kubectl() { '${KUBECTL}' --kubeconfig '${own.lease.kubeconfigPath}' -n ${own.name} "$@"; }`
       const env = { IMAGE: 'registry.k8s.io/pause:3.10', REGISTRY_USER: 'ci', REGISTRY_PASSWORD: 'a password' }
       await ok('sh', ['-c', [inNamespace, ...script].join('\n')], { env, timeoutMs: STEP_MS })
-      const { spec } = await own.untilTwin(PODS, await own.kubectl(['get', 'pods', '-o=jsonpath={.items[0].metadata.name}']))
+      const { spec } = await own.untilTwin(
+        PODS,
+        await own.kubectl(['get', 'pods', '-o=jsonpath={.items[0].metadata.name}']),
+      )
       const secret = await own.untilTwin(SECRETS, 'registry')
       expect(spec).toMatchObject({ imagePullSecrets: [{ name: secret.metadata.name }] })
       expect(secret.type).toBe('kubernetes.io/dockerconfigjson')
