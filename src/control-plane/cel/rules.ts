@@ -9,6 +9,7 @@ import { childPath, indexPath, keyPath } from '../schema/field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { hasRulesBelow } from '../schema/schema-search.ts'
+import { NO_FIELD } from '../schema/validate-scalar.ts'
 import type { Steps } from '../turns.ts'
 import type { CelValue } from './cel-value.ts'
 import { CALL_COST_LIMIT, CostMeter, REQUEST_COST_LIMIT, REQUEST_TIME_LIMIT_MS } from './cost.ts'
@@ -34,7 +35,7 @@ export function* evaluateRules({ schema, value, old }: RuleRequest): Steps<Field
   }
   const correlated = old === undefined ? undefined : { value: old, schema }
   yield* visit(walk, { schema, value, old: correlated, path: '', isRoot: true, depth: 0, isKept: () => false })
-  return walk.errors
+  return walk.errors.map((error) => (error.field === '' ? { ...error, field: NO_FIELD } : error))
 }
 
 interface Walk {

@@ -24,10 +24,15 @@ const GROUP = 'cel.example.com'
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
 export async function askAll(call: Call): Promise<Outcomes> {
-  return { ...(await askDefinitions(call)), ...(await askExpressions(call)), ...(await askRules(call)) }
+  return {
+    ...(await askDefinitions(call)),
+    ...(await askExpressions(call)),
+    ...(await askRules(call)),
+    ...(await askRoot(call)),
+  }
 }
 
-function definition(plural: string, spec: Schema): Record<string, unknown> {
+function definition(plural: string, spec: Schema, root: Schema = {}): Record<string, unknown> {
   const kind = `K${plural}`
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -42,7 +47,7 @@ function definition(plural: string, spec: Schema): Record<string, unknown> {
           name: 'v1',
           served: true,
           storage: true,
-          schema: { openAPIV3Schema: { type: 'object', properties: { spec } } },
+          schema: { openAPIV3Schema: { ...root, type: 'object', properties: { spec } } },
         },
       ],
     },
@@ -110,6 +115,24 @@ async function askRules(call: Call): Promise<Outcomes> {
   return outcomes
 }
 
+/** A rule at the root has no field of its own to name. */
+async function askRoot(call: Call): Promise<Outcomes> {
+  const rules = {
+    singleton: { rule: "self.metadata.name != 'singleton'", message: 'wrong name' },
+    forbidden: { rule: "self.metadata.name != 'forbidden'", reason: 'FieldValueForbidden' },
+    elsewhere: { rule: "self.metadata.name != 'elsewhere'", fieldPath: '.spec.size' },
+    faulty: { rule: "self.metadata.name != 'faulty' || self.spec.size > 0" },
+  } as const
+  const spec: Schema = { type: 'object', properties: { size: { type: 'integer' } } }
+  await serve(call, 'roots', spec, { 'x-kubernetes-validations': Object.values(rules) })
+  const outcomes: Record<string, Outcome> = {}
+  for (const name of Object.keys(rules))
+    outcomes[`root: ${name}`] = outcomeOf(
+      await call('POST', `${resources('roots')}?dryRun=All`, resource('roots', name, {})),
+    )
+  return outcomes
+}
+
 async function replace(call: Call, path: string, body: Record<string, unknown>): Promise<Reply> {
   const current = await must(call, 'GET', path)
   const metadata = { ...(body['metadata'] as object), resourceVersion: current.json.metadata.resourceVersion }
@@ -123,10 +146,10 @@ function resource(plural: string, name: string, spec: unknown): Record<string, u
 }
 
 /** A canary tells when the schema is in force: real servers take a moment. */
-async function serve(call: Call, plural: string, spec: Schema): Promise<void> {
+async function serve(call: Call, plural: string, spec: Schema, root?: Schema): Promise<void> {
   const mark = `m${Math.random().toString(36).slice(2)}`
   const canary: Schema = { type: 'string', enum: [mark] }
-  const body = definition(plural, { ...spec, properties: { ...spec.properties, canary } })
+  const body = definition(plural, { ...spec, properties: { ...spec.properties, canary } }, root)
   const known = await call('GET', `${CRDS}/${plural}.${GROUP}`)
   if (known.status === 404) await must(call, 'POST', CRDS, body)
   else {
