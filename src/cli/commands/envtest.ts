@@ -115,8 +115,8 @@ async function runSuite(
 
 const NOT_STARTED = {
   message: 'no test started an API server of Kobe',
-  why: 'no test reached envtest, or the suite sets Path, DownloadBinaryAssets or UseExistingCluster',
-  fix: 'check that the command runs the suite, and leave those fields unset',
+  why: 'no test reached envtest, or the suite used other binaries (Path, DownloadBinaryAssets) or your current cluster (UseExistingCluster, KUBECONFIG)',
+  fix: 'check that the command runs the suite, and leave those settings unset',
 }
 
 /** Prints what the stand-ins have reported, and returns the exit code. */

@@ -57,7 +57,7 @@ test("returns the command's exit code, and says that it started no server", asyn
   expect(result).toEqual({
     code: 7,
     stdout: 'false\n',
-    stderr: expect.stringContaining('no test started an API server'),
+    stderr: expect.stringMatching(/no test started an API server.*\n.*your current cluster/),
   })
   expect((await shell('kobe envtest')).code).toBe(2)
 })
