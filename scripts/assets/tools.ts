@@ -174,6 +174,7 @@ export const TOOLS = {
   chromium: { whyMissing: () => unless(findChromium(), 'install the Debian package chromium') },
   'controller-runtime': judge('controller-runtime'),
   /** controller-runtime's own tests. */
+  go: { whyMissing: () => unless(spawnSync('go', ['version']).status === 0, 'put Go on the PATH') },
   'envtest-suites': {
     whyMissing: () => unless(envtestSuitesDir(), '`npm run conformance -- envtest` builds them'),
     fetch: ensureEnvtestSuites,

@@ -1,10 +1,9 @@
 /** The references of what programs call: the routes and errors of the HTTP API, the libraries, the action and the simulation's annotations. */
-import { globSync } from 'node:fs'
 import { parse } from 'yaml'
 import { describeApi } from '../../src/http/describe-api.ts'
 import { API_ERRORS } from '../../src/http/errors.ts'
 import { KOBE_VERSION } from '../../src/version.ts'
-import { type Generator, ROOT, readFromRoot, withParts } from './generated-files.ts'
+import { type Generator, readFromRoot, withParts } from './generated-files.ts'
 
 interface Schema {
   readonly description?: string
@@ -45,6 +44,7 @@ export const apiReference: Generator = {
       withParts('docs/reference/errors.md', { reasons: errorTable() }),
       withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
       withParts('docs/reference/libraries.md', {
+        ...examplePrograms('follow-rollout.mjs'),
         leaseCluster: optionsTable({ 'client/lease-cluster': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({
           'control-plane/options': 'ControlPlaneOptions',
@@ -61,7 +61,7 @@ export const apiReference: Generator = {
       withParts('docs/reference/embedded-clusters.md', {
         pods: annotationsTable('src/simulation/annotations.ts', 'POD_ANNOTATIONS'),
       }),
-      withParts('docs/guides/libraries.md', examplePrograms()),
+      withParts('docs/guides/libraries.md', examplePrograms('lease-cluster.mjs', 'control-plane.mjs')),
     ]),
 }
 
@@ -136,9 +136,9 @@ function actionTables(): string {
   return `${table(['input', 'meaning'], rowsOf(inputs))}\n\n${table(['output', 'meaning'], rowsOf(outputs))}`
 }
 
-const examplePrograms = (): Record<string, string> =>
+const examplePrograms = (...names: string[]): Record<string, string> =>
   Object.fromEntries(
-    globSync('examples/*.mjs', { cwd: ROOT }).map((path) => [path, `\`\`\`js\n${readFromRoot(path)}\`\`\``]),
+    names.map((name) => [`examples/${name}`, `\`\`\`js title="${name}"\n${readFromRoot(`examples/${name}`)}\`\`\``]),
   )
 
 function annotationsTable(file: string, constant: string): string {

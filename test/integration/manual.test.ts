@@ -16,6 +16,8 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'charts.md': 'test/e2e/charts/strict.test.ts',
   'check-a-cluster.md': 'test/e2e/nodes/check.test.ts',
   'envtest.md': 'test/e2e/envtest/command.test.ts',
+  'libraries.md': 'test/e2e/docs/libraries.test.ts',
+  'docs/reference/envtest.md': 'test/release/envtest/leased-cluster.test.ts',
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',
   'k3s-pools.md': 'test/cluster/backends/k3s/lease.test.ts',
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',
@@ -36,7 +38,6 @@ const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.t
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'README.md': ['test/release/install/archive.test.ts', 'test/e2e/nodes/check.test.ts'],
   'install-with-npm.md': ['test/release/install/package.test.ts'],
-  'libraries.md': ['test/release/envtest/leased-cluster.test.ts'],
   'helm.md': HELM,
   'uninstall.md': HELM,
   'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts'],

@@ -1,5 +1,14 @@
-/** `kobe envtest` of the built package, with the commands of its guide. */
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+/** `kobe envtest` of the built package, with the commands of its guide. test/release/envtest/guide.test.ts runs those that need Go. */
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { connect } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -7,6 +16,7 @@ import { parseEnv } from 'node:util'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { configuration, rule, startWebhookServer, VALIDATING, webhookAt } from '../../support/fakes/admission-server.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
+import { followGuide } from '../../support/harness/follow-guide.ts'
 import { blocksOf, commandsIn } from '../../support/harness/manual.ts'
 import { eventually, NODE, ok, run, start } from '../../support/run.ts'
 import { startEnvironment } from './environment.ts'
@@ -20,13 +30,14 @@ const project = mkdtempSync(join(tmpdir(), 'kobe-operator-'))
 const temporary = join(project, "user's tmp")
 const options = {
   cwd: project,
-  env: { TMPDIR: temporary, PATH: `${project}${delimiter}${process.env['PATH']}` },
+  env: { HOME: project, TMPDIR: temporary, PATH: `${project}${delimiter}${process.env['PATH']}` },
   timeoutMs: 150_000,
 }
 const shell = (script: string) => run('sh', ['-c', script], options)
-const guide = (heading: string) =>
-  commandsIn(blocksOf('docs/guides/envtest.md').find((block) => block.heading === heading)!).join('\n')
-const install = async (flags = '') => parseEnv(await ok('sh', ['-c', `${guide('In an IDE')} ${flags}`], options))
+const blockWith = (text: string) =>
+  blocksOf('docs/guides/envtest.md').find(({ lines }) => lines.some((line) => line.includes(text)))!
+const guide = (text: string) => commandsIn(blockWith(text)).join('\n')
+const install = async (flags = '') => parseEnv(await ok('sh', ['-c', `${guide('--install bin')} ${flags}`], options))
 
 beforeAll(async () => {
   mkdirSync(temporary)
@@ -43,13 +54,21 @@ afterEach(async () => {
 afterAll(() => rmSync(project, { recursive: true, force: true }))
 
 test('four packages get a server each, although the Makefile names other binaries', async () => {
-  const { code, stdout, stderr } = await shell(guide(''))
+  const { code, stdout, stderr } = await shell(guide('make test'))
   expect([code, stdout.match(/^ok/gm)?.length, stderr]).toEqual([
     0,
     4,
     'kobe: the tests used 4 API servers with the API of Kubernetes v1.36.3\n',
   ])
   expect(readdirSync(temporary)).toEqual([])
+})
+
+test('installs the stand-ins for an IDE and for Java, and removes them again', async () => {
+  const assets = 'for assets in "$KUBE_API_TEST_DIR"/k8s/*; do :; done'
+  const script = `${assets}\nTEST_ASSET_ETCD="$assets/etcd" TEST_ASSET_KUBE_APISERVER="$assets/kube-apiserver" ${PACKAGE}`
+  writeFileSync(join(project, 'mvn'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  await followGuide(['--install bin', 'mvn test', 'rm -rf'].map(blockWith), options)
+  expect(['bin/kobe-envtest', '.kobe-kube-api-test'].filter((name) => existsSync(join(project, name)))).toEqual([])
 })
 
 test("returns the command's exit code, and says that it started no server", async () => {

@@ -1,10 +1,10 @@
-/** A test suite written for envtest, with webhooks, passes unchanged in a leased cluster, with the command that the guide prints. */
+/** A test suite written for envtest, with webhooks, passes unchanged in a leased cluster, with the command that the reference prints. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { judgeCommand } from '../../../scripts/assets/judges.ts'
-import { commandsUnder } from '../../e2e/install/support.ts'
+import { blocksOf, commandsIn } from '../../support/harness/manual.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE, ok, ROOT } from '../../support/run.ts'
 
@@ -16,7 +16,8 @@ test.runIf(needs('controller-runtime'))('an envtest suite with USE_EXISTING_CLUS
   program('kobe', `exec "${NODE}" "${join(ROOT, 'bin', 'kobe.js')}" "$@"`)
   // Compiling the suite takes minutes, so `go test` stands for the binary that `go test -c` left beside the judge.
   program('go', `[ "$*" = "test ./..." ] && exec "${judgeCommand('controller-runtime')![0]}.test" -test.v`)
-  const printed = await ok('sh', ['-ec', commandsUnder('libraries.md', 'Test your operator')], {
+  const commands = blocksOf('docs/reference/envtest.md').flatMap(commandsIn).join('\n')
+  const printed = await ok('sh', ['-ec', commands], {
     cwd: join(ROOT, 'test', 'judges', 'controller-runtime'),
     env: { HOME: home, XDG_CONFIG_HOME: join(home, '.config'), PATH: `${home}${delimiter}${process.env['PATH']}` },
     timeoutMs: 170_000,
