@@ -55,7 +55,7 @@ async function runFiles(
 ): Promise<Result[]> {
   const args = [hasNames ? '--reporter=verbose' : '--reporter=default']
   if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
-  if (update) args.push('--update')
+  if (update) args.push('--update=all')
   const equipped = files.filter((file) => toolsOf(file).every((tool) => missingTools[tool] === undefined))
   const sharing = equipped.filter(sharesCluster)
   const apart = equipped.filter((file) => toolsOf(file).some((tool) => ['cluster-api', 'own-network'].includes(tool)))
