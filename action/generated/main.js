@@ -1684,7 +1684,8 @@ function summarize({ resources, logs = [], withStatus = [] }) {
 		return texts(": ", "not ready", `${kind} ${nameOf(metadata)}`, why, ...lastWords(why, metadata, logs) ?? cause);
 	});
 	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
-	const others = events.filter((event) => event["type"] === "Warning" && !shown.some(({ metadata }) => isAbout(event, metadata)));
+	const isPlacedSince = (event) => event["reason"] === "FailedScheduling" && each(resources["pods"]).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)["nodeName"]);
+	const others = events.filter((event) => event["type"] === "Warning" && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)));
 	return [
 		...lines,
 		...more,
@@ -2344,7 +2345,8 @@ function fixFor(status, body, target) {
 }
 function tokenFix({ token, credentials, source }) {
 	if (token === void 0 && credentials !== void 0) return credentials.fix;
-	return token === void 0 ? `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file` : "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
+	if (token === void 0) return `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`;
+	return token.startsWith("eyJ") ? "get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one" : "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
 }
 var CREATE_OPTIONS, SHORTEST_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
 var init_api = __esmMin((() => {

@@ -1,4 +1,6 @@
 /** Names and durations as people type them. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type CliBench, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 
@@ -69,4 +71,12 @@ test('releasing nothing succeeds, but other commands still need a lease', async 
 test('a release fails if the leases cannot be listed', async () => {
   bench.answers['GET /v1/leases'] = json(401, { error: 'Unauthorized' })
   expect((await bench.kobe('release', 'job-1')).code).toBe(3)
+})
+
+test('a refused JWT is not called wrong, because one of its claims may be the cause', async () => {
+  bench.answers['GET /v1/leases'] = json(401, { error: 'Unauthorized', detail: 'the claim `groups` is missing' })
+  const file = join(bench.dir, 'jwt')
+  writeFileSync(file, 'eyJhbGciOiJub25lIn0.e30.c2ln', { mode: 0o600 })
+  const { stderr } = await bench.kobe('list', '--token-file', file)
+  expect(stderr).toMatch(/`groups` is missing.*fix: get another token from its issuer/s)
 })

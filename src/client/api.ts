@@ -210,7 +210,10 @@ function fixFor(status: number, body: ErrorBody, target: ApiTarget): string | un
 
 function tokenFix({ token, credentials, source }: ApiTarget): string {
   if (token === undefined && credentials !== undefined) return credentials.fix
-  return token === undefined
-    ? `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`
+  if (token === undefined)
+    return `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`
+  // A JWT is usually refused for one of its claims, which the server has named.
+  return token.startsWith('eyJ')
+    ? 'get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one'
     : 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
 }
