@@ -82,7 +82,7 @@ export function describeBlockers(blockers: readonly Blocker[]): string {
 }
 
 const REMEDIES: Partial<Record<BlockCause, string>> = {
-  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster',
+  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster to delete it',
   EmptyDir: 'it would lose its data: move it, or set spec.drain.deleteEmptyDirData in the ManagedCluster',
 }
 

@@ -184,7 +184,7 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
   ZeroBudget: 'never allows an eviction: raise the replicas or relax it, or let a Deployment start its new pod first',
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
-  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster',
+  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster to delete it',
   EmptyDir: 'its emptyDir data will be lost',
   DaemonSetUnknown: 'its DaemonSet could not be read',
   LongJob: 'the drain waits for it to finish',
