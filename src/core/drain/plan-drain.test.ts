@@ -127,7 +127,9 @@ describe('what ends a drain early, and what does not', () => {
       outcome: 'Failed',
       actions: [],
       blockers: [{ cause: 'NotTried' }, { cause: 'Unmanaged' }],
-      message: expect.stringMatching(/ s: Unmanaged: default\/b \(.*set spec.drain.force in the ManagedCluster to delete it\)$/),
+      message: expect.stringMatching(
+        / s: Unmanaged: default\/b \(.*set spec.drain.force in the ManagedCluster to delete it\)$/,
+      ),
     })
   })
 
