@@ -173,8 +173,8 @@ export const TOOLS = {
   postgres: { whyMissing: () => unless(findInitdb(), 'install the Debian package postgresql') },
   chromium: { whyMissing: () => unless(findChromium(), 'install the Debian package chromium') },
   'controller-runtime': judge('controller-runtime'),
-  /** controller-runtime's own tests. */
   go: { whyMissing: () => unless(spawnSync('go', ['version']).status === 0, 'put Go on the PATH') },
+  /** controller-runtime's own tests. */
   'envtest-suites': {
     whyMissing: () => unless(envtestSuitesDir(), '`npm run conformance -- envtest` builds them'),
     fetch: ensureEnvtestSuites,
