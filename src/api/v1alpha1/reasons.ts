@@ -77,13 +77,13 @@ export const Reason = {
   SnapshotSaving: 'SnapshotSaving',
   /** The snapshot of a golden member is complete. */
   SnapshotSaved: 'SnapshotSaved',
-  /** A snapshot could not be saved or restored; members are made fresh instead. */
+  /** A snapshot could not be saved or restored; members are made from scratch instead. */
   SnapshotFailed: 'SnapshotFailed',
   /** There is no room for a golden member under the pool's limit or on the host. */
   SnapshotNoRoom: 'SnapshotNoRoom',
   /** With `refreshOn: Manual`, no snapshot of the current template exists and none was requested. */
   SnapshotNotRequested: 'SnapshotNotRequested',
-  /** A restored member takes longer than a fresh one. */
+  /** A restored member takes longer than one that is made from scratch. */
   SnapshotSlower: 'SnapshotSlower',
   /** A snapshot is removed because it is outdated, expired, replaced or switched off. */
   SnapshotObsolete: 'SnapshotObsolete',

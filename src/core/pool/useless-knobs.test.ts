@@ -67,7 +67,7 @@ describe('settings under which no member can be replaced are accepted, and repor
 test('a snapshot that no backend restores is reported, and its pool is still filled', () => {
   const snapshot = { ...aPool().spec.snapshot, enabled: true } as NonNullable<PoolSpec['snapshot']>
   expect(warnings({ snapshot })).toEqual([
-    'SpecIgnored: spec.snapshot has no effect: backend embedded has no snapshots, so every member is made fresh',
+    'SpecIgnored: spec.snapshot has no effect: backend embedded has no snapshots, so every member is made from scratch',
   ])
   const plan = planPool(observedPool({ pool: aPool({ snapshot }) }), T0)
   expect(plan.actions.length).toBeGreaterThan(0)

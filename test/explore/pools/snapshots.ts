@@ -104,7 +104,7 @@ export function snapshotsWrong(
   const [golden, second] = goldens
   if (golden === undefined) {
     const isFull = instances.length >= (pool.spec.scaling?.maxClusters ?? Number.POSITIVE_INFINITY)
-    return isFull && pool.status?.snapshot?.message.includes('members are made fresh')
+    return isFull && pool.status?.snapshot?.message.includes('members are made from scratch')
       ? undefined
       : 'there is no snapshot'
   }

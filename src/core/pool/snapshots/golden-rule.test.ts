@@ -70,7 +70,7 @@ describe('a member whose first status was not written', () => {
     expect(plan([bare(1), bare(2)], given).actions).toEqual(['golden', 'fresh'])
   })
 
-  test('is made fresh if a lease waits for it, or if there is no room for another', () => {
+  test('is made from scratch if a lease waits for it, or if there is no room for another', () => {
     expect(plan([bare(1)], { ...given, leases: 1 }).actions).toEqual(['fresh', 'golden'])
     expect(plan([bare(1)], { ...given, spec: { size: 1, maxClusters: 1 } }).actions).toEqual(['fresh'])
   })
@@ -101,7 +101,7 @@ describe('the golden member', () => {
     const { actions, notice } = plan([], { spec: { maxClusters: 2 } })
     expect(actions).toEqual(['fresh', 'fresh'])
     expect(notice?.message).toBe(
-      'there is no room for a golden member, so members are made fresh; raise spec.maxClusters above 2',
+      'there is no room for a golden member, so members are made from scratch; raise spec.maxClusters above 2',
     )
   })
 
@@ -112,7 +112,7 @@ describe('the golden member', () => {
     expect(plan([saved(), aLeased({ n: 2 })], given).actions).toEqual(['uid-1'])
   })
 
-  test('that hangs is counted once and tried again later, while members are made fresh', () => {
+  test('that hangs is counted once and tried again later, while members are made from scratch', () => {
     const now = T0 + 11 * MINUTE
     const first = plan([coming()], { now })
     expect(first.actions).toEqual(['recycle uid-1 SnapshotFailed', 'fresh', 'fresh'])
@@ -163,7 +163,7 @@ describe('a snapshot', () => {
     const failed = anInstance({ n: 2, phase: 'Failed', message: 'damaged', restore })
     const { actions, status, notice } = plan([saved(), failed], { spec })
     expect(actions).toEqual(['recycle uid-2 UnhealthyMember', 'recycle uid-1 SnapshotFailed', 'fresh'])
-    expect(notice?.message).toBe('members are made fresh after 1 snapshot failure in a row: pool-ci-small-2: damaged')
+    expect(notice?.message).toBe('members are made from scratch after 1 snapshot failure in a row: pool-ci-small-2: damaged')
     expect(plan([saved()], { spec, status }).actions).toEqual(['recycle uid-1 SnapshotFailed', 'fresh'])
     const later = T0 + MINUTE
     const next = saved({ n: 4 }, later)
@@ -202,7 +202,7 @@ describe('a snapshot', () => {
     const timed = (readyAfterMillis: number) => plan([golden, aReady({ n: 2, restore, readyAfterMillis })], { spec })
     for (const millis of [700, 8_300, 13_000]) expect(timed(millis).notice).toBeUndefined()
     const { notice, status } = timed(33_000)
-    expect(notice?.message).toContain('a restored member took 33 s, and a fresh one 8 s')
+    expect(notice?.message).toContain('a restored member took 33 s, and one from scratch 8 s')
     expect(status.currentSpecHash).toBe(HASH_A)
     expect(plan([], { status }).status.snapshot).toMatchObject({ freshMillis: 8_000, restoredMillis: 33_000 })
     expect(plan([], { status: { ...status, currentSpecHash: HASH_B } }).status.snapshot).not.toHaveProperty(

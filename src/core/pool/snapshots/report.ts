@@ -18,7 +18,7 @@ export function snapshotsIgnored({ pool: { spec }, capabilities }: PoolObserved)
   if (!spec.snapshot?.enabled || capabilities.hasSnapshots) return []
   const why = capabilities.whyNoSnapshots === undefined ? '' : ` ${capabilities.whyNoSnapshots}`
   return [
-    `spec.snapshot has no effect: backend ${spec.backend.type} has no snapshots${why}, so every member is made fresh`,
+    `spec.snapshot has no effect: backend ${spec.backend.type} has no snapshots${why}, so every member is made from scratch`,
   ]
 }
 
@@ -64,7 +64,7 @@ export function snapshotNotice(facts: PoolFacts, draft: Draft): Note | undefined
 
 function obstacle(facts: PoolFacts, draft: Draft): Note | undefined {
   const { usable, failures } = facts.snapshots
-  const meanwhile = usable ? `members are restored from the snapshot of ${usable.name}` : 'members are made fresh'
+  const meanwhile = usable ? `members are restored from the snapshot of ${usable.name}` : 'members are made from scratch'
   const isDue = needsGolden(facts)
   if (failures.consecutive > 0 && (usable === undefined || isDue)) {
     const message = `${meanwhile} after ${plural(failures.consecutive, 'snapshot failure')} in a row: ${lastFailure(facts)}${howToRequest(facts)}`
@@ -93,7 +93,7 @@ function howToRequest(facts: PoolFacts): string {
 
 function notRequested(facts: PoolFacts): Note | undefined {
   if (needsGolden(facts)) return undefined
-  const message = `members are made fresh, because this template has no snapshot and refreshOn is Manual${howToRequest(facts)}`
+  const message = `members are made from scratch, because this template has no snapshot and refreshOn is Manual${howToRequest(facts)}`
   return { reason: Reason.SnapshotNotRequested, message, level: 'Info' }
 }
 
@@ -105,6 +105,6 @@ function slower(facts: PoolFacts): Note | undefined {
   const { freshMillis, restoredMillis } = figures(facts)
   if (freshMillis === undefined || restoredMillis === undefined) return undefined
   if (!isClearlySlower(restoredMillis, freshMillis)) return undefined
-  const message = `the snapshot is the slower way: a restored member took ${restoredMillis / 1000} s, and a fresh one ${freshMillis / 1000} s; consider setting spec.snapshot.enabled to false`
+  const message = `the snapshot is the slower way: a restored member took ${restoredMillis / 1000} s, and one from scratch ${freshMillis / 1000} s; consider setting spec.snapshot.enabled to false`
   return { reason: Reason.SnapshotSlower, message, level: 'Info' }
 }

@@ -222,7 +222,7 @@ describe.runIf(needs('kubectl', 'k3s', 'control-plane-images', 'image', 'velero'
         for (const Key of await world.files(pool)) await world.s3.deleteObject({ Bucket: pool, Key })
         await world.s3.deleteBucket({ Bucket: pool })
         expect(await replaceMember(pool, 2)).toMatch(/cannot restore .*Velero reports Unavailable: .*NoSuchBucket/)
-        expect((await snapshotOf(pool))?.message).toMatch(/^members are made fresh .*bucket does not exist/)
+        expect((await snapshotOf(pool))?.message).toMatch(/^members are made from scratch .*bucket does not exist/)
         await world.until('only the fresh member is left', () => world.members(pool).length === 1)
         expect(await world.helpersOf(pool)).toEqual([])
       })
