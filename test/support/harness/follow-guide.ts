@@ -11,7 +11,7 @@ export async function followGuide(blocks: readonly Block[], options: RunOptions 
     const text = `${block.lines.join('\n')}\n`
     if (block.file !== undefined) {
       mkdirSync(dirname(join(options.cwd, block.file)), { recursive: true })
-      writeFileSync(join(options.cwd, block.file), text)
+      writeFileSync(join(options.cwd, block.file), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 })
     } else if (isCommands(block)) {
       const { code, stdout } = await run('sh', ['-ec', `exec 2>&1\n${text}`], options)
       expect(code, text + stdout).toBe(Number(/# exits with (\d+)\n$/.exec(text)?.[1] ?? 0))
