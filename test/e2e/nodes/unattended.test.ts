@@ -34,9 +34,9 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
       .map(({ event_action, dedup_key }) => `${event_action} ${dedup_key.endsWith('/state') ? 'state' : 'operation'}`)
 
   const PAGES = [
-    'guides/automatic-mode',
-    'guides/keep-services-up',
-    'guides/pods-and-data',
+    'guides/move-from-kured',
+    'reference/availability',
+    'reference/pods-and-data',
     'reference/node-operations',
   ]
   test.each(PAGES)('the manifest in %s is accepted as it stands', async (page) => {
