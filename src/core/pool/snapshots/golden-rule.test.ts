@@ -163,7 +163,9 @@ describe('a snapshot', () => {
     const failed = anInstance({ n: 2, phase: 'Failed', message: 'damaged', restore })
     const { actions, status, notice } = plan([saved(), failed], { spec })
     expect(actions).toEqual(['recycle uid-2 UnhealthyMember', 'recycle uid-1 SnapshotFailed', 'fresh'])
-    expect(notice?.message).toBe('members are made from scratch after 1 snapshot failure in a row: pool-ci-small-2: damaged')
+    expect(notice?.message).toBe(
+      'members are made from scratch after 1 snapshot failure in a row: pool-ci-small-2: damaged',
+    )
     expect(plan([saved()], { spec, status }).actions).toEqual(['recycle uid-1 SnapshotFailed', 'fresh'])
     const later = T0 + MINUTE
     const next = saved({ n: 4 }, later)

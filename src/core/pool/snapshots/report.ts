@@ -64,7 +64,9 @@ export function snapshotNotice(facts: PoolFacts, draft: Draft): Note | undefined
 
 function obstacle(facts: PoolFacts, draft: Draft): Note | undefined {
   const { usable, failures } = facts.snapshots
-  const meanwhile = usable ? `members are restored from the snapshot of ${usable.name}` : 'members are made from scratch'
+  const meanwhile = usable
+    ? `members are restored from the snapshot of ${usable.name}`
+    : 'members are made from scratch'
   const isDue = needsGolden(facts)
   if (failures.consecutive > 0 && (usable === undefined || isDue)) {
     const message = `${meanwhile} after ${plural(failures.consecutive, 'snapshot failure')} in a row: ${lastFailure(facts)}${howToRequest(facts)}`
