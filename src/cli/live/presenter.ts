@@ -97,11 +97,15 @@ function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown
   const pace = createNodePace(expectedMs)
   let isTroubled = false
   const say = (text: string): void => output.line(`${clockTime(Date.now(), Date.now())}  ${text}`)
+  let last: OperationView | undefined
   const change = (operation: OperationView): void => {
+    last = operation
     const now = Date.now()
     pace.see(operation, now)
     for (const line of log.push(pace.estimated(operation, now), now)) say(line)
   }
+  // The log holds back a cause that follows another one closely, and no further update may come while the node waits.
+  const ticking = setInterval(() => last && change(last), SECOND_MS).unref()
   return {
     operation: change,
     note(note) {
@@ -114,6 +118,7 @@ function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown
       isTroubled = error !== undefined
     },
     async done(ended) {
+      clearInterval(ticking)
       if (ended !== undefined) change(ended)
     },
   }
