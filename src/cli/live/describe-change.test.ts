@@ -1,6 +1,7 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createChangeLog } from './describe-change.ts'
 import type { OperationNodeView, OperationView } from './operation-view.ts'
+import { createPresenter } from './presenter.ts'
 
 const node = (name: string, step: OperationNodeView['step'], waitingFor?: string): OperationNodeView => ({
   name,
@@ -103,3 +104,18 @@ test.each(['frozen: no capacity', 'waiting: check web fails', 'waiting for long 
     expect([1, 2].map((now) => log.push(operation(0, [], { message }), now))).toEqual([[`demo: ${message}`], []])
   },
 )
+
+test('a cause that follows another one closely is printed later, also without a further update', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => {
+    vi.useRealTimers()
+  })
+  const lines: string[] = []
+  const context = { format: 'text', output: { line: (text: string) => lines.push(text) } }
+  const presenter = createPresenter(context as never, { footer: '' })
+  for (const cause of ['checking for locks', 'apt-get holds a lock'])
+    presenter.operation(operation(0, [node('a', 'Claimed', cause)]) as never)
+  vi.advanceTimersByTime(60_000)
+  await presenter.done(undefined)
+  expect(lines.slice(1)).toEqual([expect.stringContaining('checking'), expect.stringContaining('apt-get holds a lock')])
+})
