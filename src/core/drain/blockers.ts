@@ -81,8 +81,11 @@ export function describeBlockers(blockers: readonly Blocker[]): string {
   return (refused.length > 0 ? refused : blockers).map(describe).join('; ')
 }
 
+export const UNMANAGED_ADVICE =
+  'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster to delete it'
+
 const REMEDIES: Partial<Record<BlockCause, string>> = {
-  Unmanaged: 'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster to delete it',
+  Unmanaged: UNMANAGED_ADVICE,
   EmptyDir: 'it would lose its data: move it, or set spec.drain.deleteEmptyDirData in the ManagedCluster',
 }
 

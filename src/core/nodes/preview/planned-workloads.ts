@@ -83,7 +83,7 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
   const without = (what: ForeseenGap['loses']): string[] =>
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
-  const bare = pods.filter((pod) => !controllerOf(pod) && jobs.includes(ownerName(pod))).map(ownerName)
+  const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
   const { Interruption, DrainPreview } = NodeReason
   return [
     ...listing(Interruption, 'these workloads will be without a Ready pod for a while', without('EveryPod'), 'Warning'),
@@ -91,13 +91,13 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
     ...listing(
       Interruption,
       `these will be ended while running, and fail if they have no retry left, unless their pods have the label ${DRAIN_LABELS[0]}=wait-completed`,
-      jobs.filter((job) => !bare.includes(job)),
+      jobs.filter((job) => !bare.has(job)),
       'Warning',
     ),
     ...listing(
       Interruption,
       'these have no controller, so they are gone for good once they are evicted',
-      bare,
+      jobs.filter((job) => bare.has(job)),
       'Warning',
     ),
     ...listing(
