@@ -49,7 +49,7 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   if (lock.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
   const { actions = [], notes = [], wakeAt = [] } = step
   const evicts = actions.some(({ kind }) => kind === 'DrainNode')
-  const updated = withRecoveries(facts, currentRecords(facts, evicts))
+  const { lock: updated, dueAt } = withRecoveries(facts, currentRecords(facts, evicts))
   if (!sameStatus(lock, updated)) {
     // The notes of a write that has to wait would announce it too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
@@ -59,7 +59,7 @@ export function withRecords(facts: RunFacts, step: Step): Step {
     ...step,
     actions: evicts ? [...actions, ...restartActions(facts)] : actions,
     notes: [...notes, ...restartNotes(facts)],
-    wakeAt: [...wakeAt, soakProblem(facts) && momentOf(lock.soakUntil, 0)],
+    wakeAt: [...wakeAt, dueAt, soakProblem(facts) && momentOf(lock.soakUntil, 0)],
   }
 }
 
@@ -137,16 +137,22 @@ function baselines(facts: RunFacts) {
   }
 }
 
-/** Until the last one is back, recoveries are stored together every few seconds, so that a full node costs few writes. */
-function withRecoveries(facts: RunFacts, lock: OperationLock): OperationLock {
+const PAUSE_PER_WORKLOAD_MS = 20
+
+/**
+ * Recoveries are stored together, so that a full node costs few writes. A revision that is made before that write still counts as the
+ * operation's damage, so the pause is short, and shrinks with the number of workloads that are still awaited.
+ */
+function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: OperationLock; dueAt?: number } {
   const open = (lock.workloads ?? []).flatMap((record) =>
     record.recovered ? [] : (findWorkload(facts, record.uid) ?? []),
   )
   const back = open.filter(
     (one) => !hasPodsToEvict(facts, one) && shortfall(facts, one, storedNumber(facts, one)) === 0,
   )
-  const isDue = back.length === open.length || facts.now >= momentOf(lock.recoveriesAt, 0) + POLL_MS
-  if (back.length === 0 || !isDue) return lock
+  if (back.length === 0) return { lock }
+  const dueAt = momentOf(lock.recoveriesAt, 0) + Math.min(POLL_MS, (open.length - back.length) * PAUSE_PER_WORKLOAD_MS)
+  if (back.length < open.length && facts.now < dueAt) return { lock, dueAt }
   const revisions = new Map(
     back.filter((one) => !isRevised(facts, one)).map(({ uid, revision }) => [uid, { revision }]),
   )
@@ -155,7 +161,7 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): OperationLock {
       ? omitUndefined<WorkloadRecord>({ ...record, ...revisions.get(record.uid), recovered: true })
       : record,
   )
-  return omitUndefined({ ...lock, workloads, recoveriesAt: formatTimestamp(facts.now) })
+  return { lock: omitUndefined({ ...lock, workloads, recoveriesAt: new Date(facts.now).toISOString() }) }
 }
 
 function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
