@@ -15,7 +15,7 @@ import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
 import { belongsToNode, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { someOf } from '../some-of.ts'
-import { UNSCHEDULABLE } from './filters.ts'
+import { checkFor, UNSCHEDULABLE } from './filters.ts'
 import { type Found, findPlace, type Search } from './find-place.ts'
 import { cordonedNode, uncordonedNode } from './future-nodes.ts'
 import type { Judgement, PlacementNode, PodPlacement, SchedulingFacts } from './model.ts'
@@ -30,6 +30,8 @@ export interface PlacementRequest {
   readonly leaving: readonly string[]
   /** Nodes that do not exist yet, but will take pods before the first eviction. */
   readonly coming?: readonly PlacementNode[] | undefined
+  /** Pods without a node, which get to the coming nodes first. */
+  readonly queued?: readonly TrimmedPod[] | undefined
   /** Nodes that take pods once the batch is done: the leaving nodes after a restart, or their successors. */
   readonly afterwards?: readonly PlacementNode[] | undefined
   /** Pods may wait beyond what their budgets allow now, because the drain honours those budgets. */
@@ -82,6 +84,11 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   const closed = close(snapshot, notInService, 'node(s) were not in service')
   const before = leaving[0]?.at ?? 0
   const joined = coming.map((node) => addNode(snapshot, node))
+  for (const pod of request.queued ?? []) {
+    const check = checkFor(pod, snapshot)
+    const host = joined.find((one) => check(one) === undefined)
+    if (host !== undefined) snapshot.addPod(pod, host)
+  }
   const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
   const duringDrain = new Map([...closed, ...close(snapshot, request.leaving, UNSCHEDULABLE)])
   const unplaced = placeAll(snapshot, movers, { closed: duringDrain, preferred: joined, before })

@@ -7,7 +7,7 @@ import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { judgeCluster } from '../../../src/core/doctor/clusters.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
-import type { Stored } from '../../explore/clusters/api-server.ts'
+import { isReady, type Stored } from '../../explore/clusters/api-server.ts'
 import { CLUSTER, inWorld, type MessyWorld, MINUTE_MS } from '../../explore/clusters/run-scenario.ts'
 import { type App, onePerNode, restartOf, type Scenario } from '../../explore/clusters/scenario.ts'
 import { DATABASES } from '../../explore/clusters/tenants.ts'
@@ -116,6 +116,33 @@ test.for([
     expect(statusOf(world).damage).toMatchObject([{ ready: 2 }])
   }),
 )
+
+test('a typo right after a recovery holds nothing, although another workload is still starting', () => {
+  const apps = [
+    web({ name: 'slow', replicas: 1, script: { 'ready-delay': '1m' } }),
+    web({ name: 'first', replicas: 1, script: { 'ready-delay': '1s' } }),
+    web({ replicas: 1, later: 'typo', script: { 'ready-delay': '2s' }, spec: { strategy: { type: 'Recreate' } } }),
+  ]
+  return inWorld(restartOf({ apps }, { operation: 'rotation' }), async ({ api, clock, tenants, operate }) => {
+    const isBack = (pod: Stored): boolean =>
+      pod.metadata.labels?.app === 'web' && pod.spec.nodeName !== 'worker-1' && isReady(pod)
+    api.listeners.push(({ object }) => {
+      if (object.kind === 'Pod' && isBack(object)) clock.setTimer(500, () => tenants.change(apps[2]!))
+    })
+    expect(await operate()).toMatchObject({ phase: 'Succeeded', undone: [] })
+  })
+})
+
+test('a node goes last if pending pods would take the room on its replacement', () => {
+  const apps = [web({ replicas: 1, later: 'grow', pod: onePerNode('web') })]
+  return impatiently(restartOf({ apps, cordoned: 5 }, { operation: 'rotation' }), async (world) => {
+    world.tenants.change(apps[0]!)
+    await world.clock.advance(MINUTE_MS)
+    const { message, undone } = await world.operate()
+    expect(undone).toEqual(['worker-1', 'worker-2', 'worker-3', 'worker-4'])
+    expect(message).toContain('would have no place')
+  })
+})
 
 test('a cancellation names the workload that it leaves short, and so does the doctor', () =>
   impatiently(restartOf({ apps: [web({ trouble: 'unready' })] }), async ({ api, clock, operate }) => {

@@ -22,7 +22,7 @@ import {
   podsByController,
 } from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
-import { roomProblem } from '../limits/room.ts'
+import { crowdedOut, roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced } from '../state/run-facts.ts'
@@ -36,11 +36,12 @@ interface Findings {
   mending?: ReadonlySet<string>
   /** Nodes that run a pod which would not be recreated. */
   refused?: ReadonlySet<string>
-  readonly withoutRoom: Set<string>
+  /** The turns of the nodes whose pods have no place, or may find it taken. */
+  readonly withoutRoom: Map<string, number>
 }
 
 /** A plan asks again for each of its batches, so the answers are kept with the observation. */
-const findingsOf = memoize((_observation: SchedulingFacts): Findings => ({ withoutRoom: new Set() }))
+const findingsOf = memoize((_observation: SchedulingFacts): Findings => ({ withoutRoom: new Map() }))
 
 const NO_FINDINGS: readonly Finding[] = []
 
@@ -145,21 +146,21 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
   const byPods = (name: string): number => turns.get(name) ?? (mending?.has(name) ? Turn.Mending : Turn.Free)
-  return (member) => {
+  const byState = (member: ClusterNode): number => {
     const { name } = member
-    if (withoutRoom?.has(name)) return Turn.WithoutRoom
     if (cluster.status?.damage && isDamaged(facts, member)) return Turn.Damaged
     if (failed.has(name)) return Turn.Failed
     return refused?.has(name) ? Turn.Undrainable : byPods(name)
   }
+  return (member) => Math.max(byState(member), withoutRoom?.get(member.name) ?? 0)
 }
 
-/** Returns true if it finds that the node's pods have no place, which `blockageOf` reports from then on. */
+/** Returns true if it finds that the node's pods have no place or may find it taken, which `blockageOf` reports from then on. */
 export function discoverNoRoom(facts: RunFacts, member: ClusterNode): boolean {
   const { scheduling } = facts.observed
   const known = scheduling && findingsOf(scheduling).withoutRoom
   if (known === undefined || known.has(member.name) || known.size >= MOST_WITHOUT_ROOM) return false
-  if (roomProblem(facts, [member]) === undefined) return false
-  known.add(member.name)
-  return true
+  if (roomProblem(facts, [member]) !== undefined) known.set(member.name, Turn.WithoutRoom)
+  else if (crowdedOut(facts, [member]).length > 0) known.set(member.name, Turn.Doubtful)
+  return known.has(member.name)
 }

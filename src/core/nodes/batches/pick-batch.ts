@@ -11,7 +11,7 @@ import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.t
 import { copiesAtRisk } from '../limits/local-data.ts'
 import { notRestarted } from '../limits/not-restarted.ts'
 import { isDead } from '../limits/repair.ts'
-import { placementsOf, podsWithoutRoom } from '../limits/room.ts'
+import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { surgeRoom } from '../state/ledger.ts'
@@ -133,6 +133,7 @@ function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonl
   const placements = placementsOf(facts, members)
   const blocked = new Set([
     ...podsWithoutRoom(facts, placements).map(({ from }) => from),
+    ...crowdedOut(facts, members),
     ...nodesSharingWorkloads(facts, placements),
     ...(isReplace(facts.observed) && surges(facts, members) ? [] : nodesSharingDaemons(facts, members)),
     ...copiesAtRisk(facts.observed, members).map(({ node }) => node),

@@ -6,7 +6,8 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
-import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
+import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placement/model.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { ClusterNode } from '../model.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
@@ -93,6 +94,22 @@ export function podsWithoutRoom({ observed }: RunFacts, placements: readonly Pod
   if (overridesOf(observed).allowNoRoom) return []
   const givenUp = podsGivenUp(observed)
   return placements.filter(({ verdict, pod }) => verdict === 'DoesNotFit' && !givenUp.has(pod))
+}
+
+/** More than fit on a node by default. The limit keeps a pass short when thousands of pods are pending. */
+const MOST_QUEUED = 250
+
+const queuedPods = memoize(({ pods }: SchedulingFacts) => pods.filter(schedulingFailureOf).slice(0, MOST_QUEUED))
+
+/**
+ * The nodes whose pods would have no place once pending pods have taken the replacements. Those pods may be gone by then, so this only
+ * changes the order of the nodes.
+ */
+export function crowdedOut(facts: RunFacts, going: readonly ClusterNode[]): string[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined || !isReplace(facts.observed) || queuedPods(scheduling).length === 0) return []
+  const request = { ...placementRequest(facts, going), queued: queuedPods(scheduling) }
+  return request.coming ? podsWithoutRoom(facts, placePods(scheduling, request)).map(({ from }) => from) : []
 }
 
 export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
