@@ -65,10 +65,11 @@ export function buildArchive(tarball: string, version: string, platform: Platfor
   const archive = join(output, archiveName(version, platform))
   mkdirSync(root)
   execFileSync('tar', ['-xzf', tarball, '-C', root, '--strip-components=1'])
-  const runtime = ensureRuntime(platform)
+  const program = isWindows(platform) ? 'bin/node.exe' : 'bin/node'
   // It is not beside the launchers, so that a user's command gets the user's own `node` even if their folder is on the PATH.
-  for (const file of ['LICENSE', isWindows(platform) ? 'bin/node.exe' : 'bin/node'])
-    cpSync(join(runtime, file), join(root, 'node', file))
+  cpSync(join(ensureRuntime(platform), program), join(root, 'node', program))
+  // The package for Windows lacks the license, which is the same for every platform.
+  cpSync(join(ensureRuntime(isWindows(platform) ? 'linux-amd64' : platform), 'LICENSE'), join(root, 'node', 'LICENSE'))
   for (const command of Object.keys(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).bin)) {
     if (!isWindows(platform)) cpSync(join(import.meta.dirname, 'launcher.sh'), join(root, command))
     else writeFileSync(join(root, `${command}.cmd`), `@"%~dp0node\\bin\\node.exe" "%~dp0bin\\${command}.js" %*\r\n`)
