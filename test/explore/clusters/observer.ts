@@ -38,6 +38,13 @@ export class Observer {
   readonly #failedHooks = new Set<string>()
   /** A tenant has changed an app while pods were owed to it. Nobody can tell whose fault a shortage is then. */
   #isEntangled = false
+  /** Nobody mends a typo, so it holds the repeats too. */
+  #isDaemonBroken = false
+  readonly #changed = new Set<App>()
+  /** What tenants had changed when the running operation took its first node. */
+  #changedBefore: ReadonlySet<App> | undefined
+  /** What tenants have changed since a node was last removed, which is when a rotation orders the next machine. */
+  readonly #changedInBatch = new Set<App>()
 
   constructor(api: FakeApiServer, clock: Clock, scenario: Scenario) {
     this.#api = api
@@ -71,6 +78,8 @@ export class Observer {
     this.#isEntangled ||= this.#owed(app) > 0
     this.#levels.delete(app)
     this.#downSince.delete(app)
+    this.#changed.add(app)
+    this.#changedInBatch.add(app)
   }
 
   #evicted(pod: Stored): void {
@@ -115,16 +124,19 @@ export class Observer {
     const goesDown = isDeleted || (annotations?.[power] === 'off' && old.metadata.annotations?.[power] !== 'off')
     const running = pods.find((pod) => isReady(pod) && (this.#appOf(pod)?.kind ?? 'DaemonSet') !== 'DaemonSet')
     if (goesDown && running) this.#report('Harm', `${name} goes down with ${running.metadata.name} on it`)
+    if (isDeleted) this.#changedInBatch.clear()
     if (isCordonedByKobe(node) && !isCordonedByKobe(old) && isReady(node)) this.#beginsWith(name, pods)
   }
 
-  /** A node that runs a broken pod of the short app may be the cause, so it may go. */
+  /** A node that runs a broken pod of the short app may be the cause, so it may go. So may one whose own hook has failed. */
   #beginsWith(node: string, pods: readonly Stored[]): void {
+    this.#changedBefore ??= new Set(this.#changed)
     const isBusy = this.#api.all(NODES).some((one) => one.metadata.name !== node && isCordonedByKobe(one))
     if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
     for (const { name } of this.#short()) this.#report('Harm', `${name}: ${node} is cordoned while it is short`)
+    if (this.#failedHooks.has(node)) return
     for (const other of this.#failedHooks)
-      if (other !== node) this.#report('Harm', `hook: ${node} is cordoned while the hook of ${other} is owed`)
+      this.#report('Harm', `hook: ${node} is cordoned while the hook of ${other} is owed`)
   }
 
   #jobChanged({ metadata, status }: Stored): void {
@@ -154,12 +166,15 @@ export class Observer {
       if (!new RegExp(`default/${name}(?![\\w-])`).test(message))
         this.#report('Untruth', `${name}: its interruption is not named in: ${message}`)
     this.#interrupted.clear()
+    this.#isDaemonBroken ||= this.#isHeldByDaemon(frozen || message)
+    const isHeldByTenant = this.#isDaemonBroken || this.#hasLostReplacement(frozen)
+    this.#changedBefore = undefined
     const owed = [...this.#short().map(({ name }) => name), ...[...this.#failedHooks].map((node) => `hook of ${node}`)]
     if (phase === 'Succeeded') for (const name of owed) this.#report('Untruth', `${name}: Succeeded while it is short`)
     const free = undone.filter((node) => !this.#isBlocked(node))
     const isAllOrNothing = this.#scenario.operation === 'scale-down' && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
-    if (this.#isHeldByDaemon(frozen)) return
+    if (isHeldByTenant) return
     // A dead node may boot and still not return.
     const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isReady)
     if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
@@ -173,12 +188,19 @@ export class Observer {
     return operation !== 'restart' || maxUnavailable === 1
   }
 
-  /** A new node cannot run the old revision of a DaemonSet, and may not take pods without it. The freeze must name the DaemonSet. */
+  /**
+   * A new node cannot run the old revision of a DaemonSet, and may not take pods without it. If the DaemonSet's rollout was stuck before
+   * the operation, every restart would break one more of its pods. The result must name the DaemonSet.
+   */
   #isHeldByDaemon(message: string): boolean {
-    const broken = this.#apps.filter(({ kind, later }) => kind === 'DaemonSet' && later === 'typo')
-    return (
-      this.#scenario.operation === 'rotation' &&
-      broken.some(({ name }) => message.includes(`DaemonSet default/${name}`))
+    const broken = this.#scenario.operation === 'rotation' ? this.#changed : (this.#changedBefore ?? [])
+    return [...broken].some(({ name }) => message.includes(`DaemonSet default/${name}`))
+  }
+
+  /** Pods that a tenant adds while a replacement boots may take it. The group may have no further extra machine for other nodes. */
+  #hasLostReplacement(frozen: string): boolean {
+    return [...this.#changedInBatch].some(
+      ({ name, later }) => later === 'grow' && new RegExp(`default/${name}-.* would have no place`).test(frozen),
     )
   }
 

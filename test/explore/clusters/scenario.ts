@@ -30,7 +30,7 @@ export interface App {
   readonly flaps?: true
   /** Which of its pods may block their node. */
   readonly blocks?: 'all' | 'ready'
-  /** What its tenant does a while after its pods have moved and recovered. A typo in a DaemonSet may stop a rotation. */
+  /** What its tenant does a while after its pods have moved and recovered. A typo in a DaemonSet may stop a rotation or a repeat. */
   readonly later?: 'typo' | 'deploy' | 'grow' | 'shrink' | 'delete'
 }
 
