@@ -117,6 +117,17 @@ test.for([
   }),
 )
 
+test('a repeat does a repaired node before one that stays blocked, which it names once', () => {
+  const apps = [web({ on: 2, trouble: 'unready' }), web({ name: 'gate', replicas: 1, isWebhook: true, blocks: 'all' })]
+  return impatiently(restartOf({ apps }), async ({ operate, tenants, verdicts }) => {
+    expect((await operate()).undone).toContain('worker-2')
+    tenants.mend()
+    const { undone, message } = await operate()
+    expect([undone, verdicts]).toEqual([['worker-1'], []])
+    expect(message.match(/is the last pod of the webhook/g)).toHaveLength(1)
+  })
+})
+
 test('a typo right after a recovery holds nothing, although another workload is still starting', () => {
   const apps = [
     web({ name: 'slow', replicas: 1, script: { 'ready-delay': '1m' } }),

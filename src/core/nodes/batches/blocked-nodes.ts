@@ -126,8 +126,23 @@ function refusedNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   return findings.refused
 }
 
-/** Nodes go in this order. */
-const Turn = { Damaged: 0, Mending: 1, Free: 2, Doubtful: 3, Undrainable: 4, Failed: 5, WithoutRoom: 6 } as const
+/** Nodes go in this order. The cause of a failure may have been repaired, so such a node goes before those that are sure to stop the run. */
+const Turn = {
+  Damaged: 0,
+  Mending: 1,
+  Free: 2,
+  Doubtful: 3,
+  Failed: 4,
+  FailedAndDoubtful: 5,
+  Undrainable: 6,
+  FailedAndUndrainable: 7,
+  WithoutRoom: 8,
+} as const
+
+function turnAfterFailure(turn: number): number {
+  if (turn === Turn.Undrainable) return Turn.FailedAndUndrainable
+  return turn === Turn.Doubtful ? Turn.FailedAndDoubtful : Turn.Failed
+}
 
 const turnsByFindings = memoize(
   (findings: readonly Finding[]) =>
@@ -149,8 +164,8 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const byState = (member: ClusterNode): number => {
     const { name } = member
     if (cluster.status?.damage && isDamaged(facts, member)) return Turn.Damaged
-    if (failed.has(name)) return Turn.Failed
-    return refused?.has(name) ? Turn.Undrainable : byPods(name)
+    const turn = refused?.has(name) ? Turn.Undrainable : byPods(name)
+    return failed.has(name) ? turnAfterFailure(turn) : turn
   }
   return (member) => Math.max(byState(member), withoutRoom?.get(member.name) ?? 0)
 }

@@ -243,7 +243,7 @@ function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
     ...list('left out', leftOut(facts, outcome)),
-    ...list('blocked too', outcome.phase === 'Failed' ? alsoBlocked(facts) : []),
+    ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
       isDeleted(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
@@ -282,12 +282,14 @@ const excludedNodes = (facts: RunFacts): string[] =>
     ),
   )
 
-function alsoBlocked(facts: RunFacts): string[] {
+function alsoBlocked(facts: RunFacts, { phase, message }: Outcome): string[] {
+  if (phase !== 'Failed') return []
   const undrainable = undrainableNodes(facts)
   return workOf(facts)
     .queue.flatMap(({ candidates }) => candidates)
     .filter(({ name }) => undrainable.has(name) && !facts.entries.has(name))
     .map(({ name }) => `${name}: ${undrainable.get(name)}`)
+    .filter((line) => !message.includes(line))
 }
 
 /** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */
