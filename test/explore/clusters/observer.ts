@@ -174,7 +174,7 @@ export class Observer {
     const free = undone.filter((node) => !this.#isBlocked(node))
     const isAllOrNothing = this.#scenario.operation === 'scale-down' && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
-    if (isHeldByTenant) return
+    if (isHeldByTenant || this.#isHeldByWebhook(frozen || message)) return
     // A dead node may boot and still not return.
     const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isReady)
     if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
@@ -196,6 +196,10 @@ export class Observer {
     const broken = this.#scenario.operation === 'rotation' ? this.#changed : (this.#changedBefore ?? [])
     return [...broken].some(({ name }) => message.includes(`DaemonSet default/${name}`))
   }
+
+  /** A webhook whose pods were all on a dead node admits no pod, including those of hooks. */
+  #isHeldByWebhook = (message: string): boolean =>
+    this.#apps.some((app) => this.#ready(app) === 0 && message.includes(`failed calling webhook "${app.name}"`))
 
   /** Pods that a tenant adds while a replacement boots may take it. The group may have no further extra machine for other nodes. */
   #hasLostReplacement(frozen: string): boolean {
