@@ -4,8 +4,9 @@ import { delimiter, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ctPath, helm3Path } from '../../../scripts/assets/install-tools.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
+import { followGuide } from '../../support/harness/follow-guide.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
-import { type Block, blocksOf, expectPrinted, isCommands } from '../../support/harness/manual.ts'
+import { type Block, blocksOf } from '../../support/harness/manual.ts'
 import { shell, TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE } from '../../support/run.ts'
@@ -22,20 +23,13 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     mkdirSync(dirname(join(project.dir, path)), { recursive: true })
     writeFileSync(join(project.dir, path), text, { mode: 0o755 })
   }
+  const PATH = [bin, dirname(ctPath()), dirname(helm3Path()), TOOL_PATH].join(delimiter)
   async function job(script: string) {
-    const PATH = [bin, dirname(ctPath()), dirname(helm3Path()), TOOL_PATH].join(delimiter)
     const { code, stdout } = await shell(project, `exec 2>&1\n${script}`, { PATH })
     return { code, output: stdout }
   }
-  async function follow(blocks: readonly Block[]) {
-    for (const block of blocks) {
-      if (block.file !== undefined) save(block.file, block.lines.join('\n'))
-      if (!isCommands(block)) continue
-      const { code, output } = await job(block.lines.join('\n'))
-      expectPrinted(block, output)
-      expect(code, output).toBe(block.heading === 'See a mistake fail' ? 1 : 0)
-    }
-  }
+  const follow = (blocks: readonly Block[]) =>
+    followGuide(blocks, { cwd: project.dir, env: { ...project.env, PATH }, timeoutMs: 240_000 })
 
   beforeAll(async () => {
     await installPackage(project.dir)
