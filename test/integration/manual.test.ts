@@ -19,6 +19,9 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'libraries.md': 'test/e2e/docs/libraries.test.ts',
   'docs/reference/envtest.md': 'test/release/envtest/leased-cluster.test.ts',
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',
+  'move-from-kured.md': 'test/release/nodes/workers.test.ts',
+  'single-sign-on.md': 'test/release/systems/keycloak.test.ts',
+  'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
   'k3s-pools.md': 'test/cluster/backends/k3s/lease.test.ts',
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',
   'cluster-api-machines.md': 'test/release/capi/machines.test.ts',
@@ -46,7 +49,6 @@ const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'webhook-provider.md': REAL_NODES,
   'docs/reference/certificates.md': ['test/e2e/access/certificates.test.ts'],
   'upgrade-kubeadm.md': ['test/release/nodes/kubeadm.test.ts'],
-  'restore-etcd.md': ['test/release/nodes/kubeadm.test.ts'],
 }
 /** The image steps need Docker and a registry. The release tests build the same Dockerfiles with buildah. */
 const NOT_RUN = ['docs/guides/helm.md: 1. Build the image', 'docs/guides/upgrade-kubeadm.md: Build the upgrade image']

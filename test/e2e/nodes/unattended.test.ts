@@ -1,6 +1,5 @@
 /** What Kobe does, and says, while nobody watches. The tests share one demo, and run in order. */
 
-import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
@@ -12,7 +11,8 @@ import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { type ScriptedServer, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { DEMO, type FastDemo, MACHINES, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
-import { ROOT, until } from '../../support/run.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
+import { until } from '../../support/run.ts'
 
 const { namespace } = DEMO
 
@@ -40,7 +40,11 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
     'reference/node-operations',
   ]
   test.each(PAGES)('the manifest in %s is accepted as it stands', async (page) => {
-    const { spec } = parse(readFileSync(`${ROOT}/docs/${page}.md`, 'utf8').split('```yaml')[1]!.split('```')[0]!)
+    const { spec } = parse(
+      blocksOf(`docs/${page}.md`)
+        .find(({ language }) => language === 'yaml')!
+        .lines.join('\n'),
+    )
     const manifest = { metadata: { name: 'prod', namespace }, spec: { ...(await demo.cluster()).spec, ...spec } }
     expect(await demo.client.create(MANAGED_CLUSTERS, manifest, { dryRun: true })).toMatchObject({ spec })
   })

@@ -21,6 +21,7 @@ import { createInformer } from '../../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { commandsUnder } from '../../e2e/install/support.ts'
+import { followGuide } from '../../support/harness/follow-guide.ts'
 import { deployChart, NAMESPACE } from '../../support/harness/helm.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import {
@@ -244,7 +245,7 @@ describe.runIf(needs('kubectl', 'cluster', 'previous-kubelet', 'kubeadm', 'image
         MEMBERS: `node1=${peer}`,
         PATH: [etcdutlDir(), TOOL_PATH].join(delimiter),
       }
-      await shellOk(kobe, commandsUnder('restore-etcd.md', 'Restore the snapshot'), env)
+      await followGuide(blocksOf('docs/guides/restore-etcd.md'), { cwd: kobe.dir, env })
 
       const program = (name: string) => join(kubernetesDir()!, 'bin', name)
       const urls = [

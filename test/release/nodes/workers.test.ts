@@ -3,14 +3,18 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { renderRebootJob } from '../../../src/providers/reboot/reboot-job.ts'
+import { followGuide } from '../../support/harness/follow-guide.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
 import { SAFE_REBOOT } from '../../support/harness/real-nodes/machines.ts'
 import { deployWorkload, MIN_AVAILABLE } from '../../support/harness/real-nodes/workload.ts'
 import { PATIENCE_MS, PROVIDERS, type RealNodes, startRealNodes } from '../../support/harness/real-nodes/world.ts'
+import { TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { until } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
@@ -89,6 +93,35 @@ describe.runIf(needs('kubectl', 'cluster'))(`real workers`, { timeout: PATIENCE_
       'nothing of Kobe is left in the cluster',
       async () => (await world.client.list(PODS, { namespace: 'kube-system' })).items.length === 0,
     )
+  })
+
+  test('reboot: by the guide for users of kured, a node that asks for it restarts unattended', async () => {
+    const [manifest, ...blocks] = blocksOf('docs/guides/move-from-kured.md')
+    const cluster = parse(manifest!.lines.join('\n'))
+    // There is no Prometheus here, and the test cannot wait for a window.
+    const { healthChecks: _, policy, provider, ...spec } = cluster.spec
+    const reboot = { ...provider.reboot, ...SAFE_REBOOT }
+    cluster.spec = { ...spec, policy: { restarts: policy.restarts }, provider: { ...provider, reboot } }
+    writeFileSync(join(world.kobe.dir, manifest!.file!), JSON.stringify(cluster))
+    const env = { ...world.kobe.env, PATH: TOOL_PATH, KUBECONFIG: world.kobe.hostKubeconfig }
+    const follow = (section: string) =>
+      followGuide(
+        blocks.filter(({ heading }) => heading.startsWith(section)),
+        { cwd: world.kobe.dir, env },
+      )
+    const untilPrints = (command: string, text: string) =>
+      until(text, async () => (await world.kobe.cliOk(...command.split(' '))).includes(text), 180_000)
+
+    writeFileSync(world.machines.runFile('node2', 'reboot-required'), '')
+    await follow('Register')
+    await untilPrints('cluster show prod', 'wait for you')
+    await follow('Compare')
+    expect(boots()).toEqual([0, 0, 0, 0])
+    await follow('Hand over')
+    await untilPrints('node status prod', 'Succeeded')
+    await follow('Check')
+    expect(boots()).toEqual([0, 1, 0, 0])
+    await follow('Go back')
   })
 
   test('reboot: a command that fails, or a pod that is denied, gives the node back and says why', async () => {

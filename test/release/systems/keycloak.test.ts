@@ -1,13 +1,15 @@
-/** The access guide's steps for single sign-on, against a new realm of Keycloak. */
+/** The guide to single sign-on, against a new realm of Keycloak. */
 import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { judgeCommand } from '../../../scripts/assets/judges.ts'
+import { followGuide } from '../../support/harness/follow-guide.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
-import { readFromRoot } from '../../support/harness/manual.ts'
+import { blocksOf, expectPrinted } from '../../support/harness/manual.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
+import { TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { kubectl, NODE, ROOT, run, start, until } from '../../support/run.ts'
+import { NODE, ROOT, run, start, until } from '../../support/run.ts'
 
 const PASSWORD = 'only-for-this-test'
 const MAPPER = { name: 'groups', protocol: 'openid-connect', protocolMapper: 'oidc-group-membership-mapper' }
@@ -18,6 +20,16 @@ describe.runIf(needs('kubectl', 'own-network', 'keycloak'))('Keycloak', { timeou
   const options = { cwd: user.dir, env: { ...user.env, BROWSER: 'true' } as Record<string, string> }
   const kobe = (...args: string[]) => run(NODE, [join(ROOT, 'bin', 'kobe.js'), ...args], options)
   let url: string
+
+  const blocksUnder = (section: string) =>
+    blocksOf('docs/guides/single-sign-on.md')
+      .filter(({ heading }) => heading === section)
+      .map((block) => ({
+        ...block,
+        lines: block.lines.map((line) => line.replace('https://login.example.com', `${url}/realms/team`)),
+      }))
+  const follow = (section: string, env = {}) =>
+    followGuide(blocksUnder(section), { cwd: user.dir, env: { ...options.env, PATH: TOOL_PATH, ...env } })
 
   /** Returns the path of what it has created. */
   async function administer(method: string, path: string, body: object): Promise<string> {
@@ -83,11 +95,7 @@ describe.runIf(needs('kubectl', 'own-network', 'keycloak'))('Keycloak', { timeou
     const person = { username: 'ada', email: 'ada@example.com', firstName: 'Ada', lastName: 'L', enabled: true }
     const credentials = [{ type: 'password', value: PASSWORD }]
     const ada = await administer('POST', '/team/users', { ...person, groups: ['developers'], credentials })
-    const policy = readFromRoot('examples/access-policy-people.yaml').replace(
-      /issuer: \S+/,
-      `issuer: ${url}/realms/team`,
-    )
-    await kubectl(server.hostKubeconfig, ['apply', '-f', '-'], { input: policy })
+    await follow('Apply a policy', { KUBECONFIG: server.hostKubeconfig })
     const status = async () => await (await fetch(`${options.env['KOBE_ENDPOINT']}/.well-known/kunobi-auth`)).text()
     await until('Kobe offers the login', async () => (await status()).includes('kobe-cli'))
     const refusal = (words: RegExp) => ({ code: 3, output: expect.stringMatching(words) })
@@ -100,15 +108,17 @@ describe.runIf(needs('kubectl', 'own-network', 'keycloak'))('Keycloak', { timeou
     await administer('PUT', mapper, { ...MAPPER, id, config: { ...config, 'full.path': 'false' } })
     expect(await logIn()).toEqual(refusal(/`email` is not verified/))
     await administer('PUT', ada, { ...person, emailVerified: true })
-    expect(await logIn()).toEqual({ code: 0, output: expect.stringContaining('as ada@example.com') })
+    const { code, output } = await logIn()
+    expect(code, output).toBe(0)
+    expectPrinted(blocksUnder('Log in')[0]!, output)
 
     const [file = ''] = globSync(join(user.dir, '.config/kobe/logins/*.json'))
     const stored = () => JSON.parse(readFileSync(file, 'utf8'))
     const first = stored()
     writeFileSync(file, JSON.stringify({ ...first, renewAt: 0 }))
-    expect((await kobe('status')).stdout).toContain('ada@example.com')
+    await follow('Check that it worked')
     expect(stored().idToken).not.toBe(first.idToken)
-    expect(await kobe('logout')).toMatchObject({ code: 0 })
+    await follow('Log out')
     expect(await kobe('pools')).toMatchObject({ code: 3 })
   })
 })
