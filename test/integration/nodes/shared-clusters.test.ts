@@ -128,6 +128,21 @@ test('a repeat does a repaired node before one that stays blocked, which it name
   })
 })
 
+test('a typo in a DaemonSet holds nothing, although the restart has not reached its nodes yet', () => {
+  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['worker-4', 'worker-5'] }]
+  const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } }
+  const daemon: App = {
+    name: 'agent',
+    kind: 'DaemonSet',
+    replicas: 0,
+    later: 'typo',
+    pod: { affinity: { nodeAffinity } },
+  }
+  return inWorld(restartOf({ apps: [daemon] }), async ({ operate }) => {
+    expect(await operate()).toMatchObject({ phase: 'Succeeded', undone: [] })
+  })
+})
+
 test('a typo right after a recovery holds nothing, although another workload is still starting', () => {
   const apps = [
     web({ name: 'slow', replicas: 1, script: { 'ready-delay': '1m' } }),

@@ -76,8 +76,9 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
     revised.length === 0
       ? node
       : { ...node, unready: [...new Set([...(node.unready ?? []), ...revised])].slice(-MAX_RECORDED) }
+  // Also of those that run only on later nodes, whose owners may change them meanwhile.
   const generations = awaited
-    .filter(({ metadata }) => sets.has(metadata.uid))
+    .toSorted((a, b) => Number(sets.has(a.metadata.uid)) - Number(sets.has(b.metadata.uid)))
     .map((set) => provenGeneration(facts, set))
   return {
     sets: [...sets].slice(-MAX_RECORDED),
