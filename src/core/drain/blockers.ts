@@ -1,10 +1,11 @@
 /** What blocks a drain, grouped by cause, for the status, Events and `lastError`. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../some-of.ts'
-import { budgetFailure, budgetName, budgetsOf } from './budgets.ts'
+import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { Answer, BlockCause, Blocker, DrainObserved } from './model.ts'
@@ -52,10 +53,17 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
 
 export const UNREADY_ADVICE = 'repair the pods that are not Ready, or set unhealthyPodEvictionPolicy: AlwaysAllow'
 
+export const ZERO_BUDGET_ADVICE = 'never allows an eviction: raise the replicas or relax it'
+
 const isReportedUnready = ({ status }: TrimmedPod): boolean =>
   status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'False') === true
 
 const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'SeveralBudgets'])
+
+function adviceOn(budgets: readonly DisruptionBudget[], pods: readonly TrimmedPod[]): string | undefined {
+  if (pods.some(isReportedUnready)) return UNREADY_ADVICE
+  return budgets.some((budget) => budgetState(budget) === 'never') ? `it ${ZERO_BUDGET_ADVICE}` : undefined
+}
 
 function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly ClassifiedPod[]): Blocker {
   const pods = judged.map(({ pod }) => pod)
@@ -69,8 +77,7 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
     attempts: Math.max(0, ...memories.map(({ attempts }) => attempts)),
     lastAnswer,
     advice:
-      covering.map(budgetFailure).find(Boolean) ??
-      (cause === 'BudgetExhausted' && pods.some(isReportedUnready) ? UNREADY_ADVICE : undefined),
+      covering.map(budgetFailure).find(Boolean) ?? (cause === 'BudgetExhausted' ? adviceOn(covering, pods) : undefined),
   })
 }
 

@@ -8,7 +8,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
-import { UNMANAGED_ADVICE, UNREADY_ADVICE } from './blockers.ts'
+import { UNMANAGED_ADVICE, UNREADY_ADVICE, ZERO_BUDGET_ADVICE } from './blockers.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
@@ -181,7 +181,7 @@ function allowsUnready({ spec, status }: DisruptionBudget): boolean {
 }
 
 const WHY: Readonly<Record<DrainFindingKind, string>> = {
-  ZeroBudget: 'never allows an eviction: raise the replicas or relax it, or let a Deployment start its new pod first',
+  ZeroBudget: `${ZERO_BUDGET_ADVICE}, or let a Deployment start its new pod first`,
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
   Unmanaged: UNMANAGED_ADVICE,
