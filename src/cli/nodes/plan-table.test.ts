@@ -36,6 +36,15 @@ test('a plan whose nodes are all left out is not called nothing to do', () => {
   expect(printed(printPlan, {})).toContain('Nothing to roll.')
 })
 
+test("one node's reason is not shown for its whole group", () => {
+  const message = 'it is annotated do-not-disrupt'
+  const groups = [{ name: 'workers', type: 'worker' as const, nodes: 5, outOfDate: 1, skipped: message }]
+  expect(printed(printPlan, { groups, leftOut: [{ node: 'n1', reason: 'DoNotDisrupt', message }] })).not.toContain(
+    'all of',
+  )
+  expect(printed(printPlan, { groups })).toContain('all of workers')
+})
+
 test('a long list of pods keeps those that do not fit', () => {
   const fitting = Array.from({ length: 60 }, (_unused, at) => ({
     pod: `default/web-${at}`,

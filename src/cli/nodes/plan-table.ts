@@ -97,9 +97,12 @@ function printFindings({ output }: CommandContext, { batches }: RolloutPlan): vo
 }
 
 function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPlan): void {
+  // A group's reason may be that of a single node, whose siblings are done.
+  const isOfGroup = (why: string | undefined): why is string =>
+    why !== undefined && !leftOut.some(({ message }) => why.includes(message))
   const rows = [
     ...leftOut.map(({ node, reason, message }) => [node, reason, message]),
-    ...groups.flatMap(({ name, skipped }) => (skipped === undefined ? [] : [[`all of ${name}`, 'skipped', skipped]])),
+    ...groups.flatMap(({ name, skipped }) => (isOfGroup(skipped) ? [[`all of ${name}`, 'skipped', skipped]] : [])),
   ]
   output.section(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
 }
