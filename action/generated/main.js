@@ -2346,7 +2346,17 @@ function fixFor(status, body, target) {
 function tokenFix({ token, credentials, source }) {
 	if (token === void 0 && credentials !== void 0) return credentials.fix;
 	if (token === void 0) return `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`;
-	return token.startsWith("eyJ") ? "get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one" : "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
+	if (!token.startsWith("eyJ")) return "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
+	const { sub = null, aud = null } = claimsOf(token);
+	return `get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one; ${`its subject is ${JSON.stringify(sub)} and its audience is ${JSON.stringify(aud)}`}, and a policy must cover both`;
+}
+function claimsOf(jwt) {
+	try {
+		const claims = JSON.parse(Buffer.from(jwt.split(".")[1] ?? "", "base64url").toString());
+		return isRecord(claims) ? claims : {};
+	} catch {
+		return {};
+	}
 }
 var CREATE_OPTIONS, SHORTEST_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
 var init_api = __esmMin((() => {

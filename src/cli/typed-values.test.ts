@@ -76,7 +76,9 @@ test('a release fails if the leases cannot be listed', async () => {
 test('a refused JWT is not called wrong, because one of its claims may be the cause', async () => {
   bench.answers['GET /v1/leases'] = json(401, { error: 'Unauthorized', detail: 'the claim `groups` is missing' })
   const file = join(bench.dir, 'jwt')
-  writeFileSync(file, 'eyJhbGciOiJub25lIn0.e30.c2ln', { mode: 0o600 })
+  const claims = Buffer.from(JSON.stringify({ sub: 'ada', aud: ['kobee'] })).toString('base64url')
+  writeFileSync(file, `eyJhbGciOiJub25lIn0.${claims}.c2ln`, { mode: 0o600 })
   const { stderr } = await bench.kobe('list', '--token-file', file)
   expect(stderr).toMatch(/`groups` is missing.*fix: get another token from its issuer/s)
+  expect(stderr).toContain('its subject is "ada" and its audience is ["kobee"]')
 })

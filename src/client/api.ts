@@ -212,8 +212,19 @@ function tokenFix({ token, credentials, source }: ApiTarget): string {
   if (token === undefined && credentials !== undefined) return credentials.fix
   if (token === undefined)
     return `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`
-  // A JWT is usually refused for one of its claims, which the server has named.
-  return token.startsWith('eyJ')
-    ? 'get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one'
-    : 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
+  if (!token.startsWith('eyJ'))
+    return 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
+  // The server does not tell a stranger what its policies expect, but the caller may see what the token claims.
+  const { sub = null, aud = null } = claimsOf(token)
+  const claims = `its subject is ${JSON.stringify(sub)} and its audience is ${JSON.stringify(aud)}`
+  return `get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one; ${claims}, and a policy must cover both`
+}
+
+function claimsOf(jwt: string): Record<string, unknown> {
+  try {
+    const claims: unknown = JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString())
+    return isRecord(claims) ? claims : {}
+  } catch {
+    return {}
+  }
 }
