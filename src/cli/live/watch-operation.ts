@@ -15,12 +15,13 @@ export interface Watched {
   /** The user asked for the cancellation, so `Cancelled` counts as success. */
   readonly isCancelWanted?: boolean
   readonly exitOnFreeze?: boolean
+  readonly failOnLeftOut?: boolean
 }
 
 /** Returns the exit code. Throws `UserError` if the operation did not succeed, and `KobeError` on a timeout or an API error. */
 export async function watchOperation(
   context: CommandContext,
-  { operation, timeoutMs, expectedMs, isCancelWanted = false, exitOnFreeze = false }: Watched,
+  { operation, timeoutMs, expectedMs, isCancelWanted = false, exitOnFreeze = false, failOnLeftOut = false }: Watched,
 ): Promise<ExitCode> {
   const { signal, output } = context
   const footer = `Ctrl-C stops watching, not the ${operation.type}.`
@@ -45,6 +46,7 @@ export async function watchOperation(
     await presenter.done(ended)
   }
   printResult(context, ended)
+  if (failOnLeftOut && ended?.phase === 'Succeeded' && ended.progress?.skipped) throw leftOutError(ended)
   if (ended !== undefined) return isCancelWanted && ended.phase === 'Cancelled' ? EXIT.ok : judged(ended)
   output.note(`stopped watching; ${goesOn(operation)}`)
   return interruptCode(signal)
@@ -55,6 +57,13 @@ const frozenError = ({ type, name, cluster, message }: OperationView): UserError
     why: message,
     fix: `\`kobe node unfreeze ${cluster}\` continues it, \`kobe node cancel ${cluster}\` ends it`,
     exitCode: EXIT.stalled,
+  })
+
+const leftOutError = (operation: OperationView): UserError =>
+  new UserError(`${operation.type} ${operation.name} of ${operation.cluster} has left nodes out`, {
+    why: operation.message,
+    fix: `remove the cause; then ${howToResume(operation)}`,
+    exitCode: EXIT.operationFailed,
   })
 
 /** The counts do not say which nodes were removed or left out, nor what was interrupted. A rollout's first sentence is only its count. */

@@ -16,6 +16,11 @@ export const EXIT_ON_FREEZE: OptionDefinition = {
   description: 'stop watching and exit with 8 when the operation is frozen; it stays frozen',
 }
 
+export const FAIL_ON_LEFT_OUT: OptionDefinition = {
+  flags: '--fail-on-left-out',
+  description: 'exit with 9 if the rollout succeeds but has left nodes out',
+}
+
 export const FOLLOW_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--no-wait', description: 'return immediately; use `kobe node status <cluster> --follow` later' },
   {
@@ -29,6 +34,7 @@ export interface Following {
   readonly wait: boolean
   readonly timeoutMs: number | undefined
   readonly exitOnFreeze?: boolean
+  readonly failOnLeftOut?: boolean
   /** What the plan expects of a batch, by group. */
   readonly expectedMs?: ExpectedMs | undefined
 }
@@ -37,8 +43,12 @@ export function followingOf(input: CommandInput): Following {
   const wait = input.options['wait'] !== false
   const timeoutMs = durationOption(input, 'timeout')
   const exitOnFreeze = input.options['exitOnFreeze'] === true
-  if (wait || (timeoutMs === undefined && !exitOnFreeze)) return { wait, timeoutMs, exitOnFreeze }
-  const option = exitOnFreeze ? '--exit-on-freeze' : '--timeout'
+  const failOnLeftOut = input.options['failOnLeftOut'] === true
+  const option =
+    (exitOnFreeze && EXIT_ON_FREEZE.flags) ||
+    (failOnLeftOut && FAIL_ON_LEFT_OUT.flags) ||
+    (timeoutMs !== undefined && '--timeout')
+  if (wait || !option) return { wait, timeoutMs, exitOnFreeze, failOnLeftOut }
   throw usageError(`${option} cannot be combined with --no-wait`, 'remove one of them')
 }
 

@@ -78,6 +78,11 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
     await untilOperationSays(demo, 'load balancers get 1m')
     await demo.patchNode('worker-1', { metadata: { annotations: { [Annotation.doNotDisrupt]: 'true' } } })
     expect((await rollout).message).toContain('worker-1: it is annotated do-not-disrupt')
+    expect((await rollout).code).toBe(0)
+    expect(await demo.operate('node rollout demo --restart --node worker-1 --fail-on-left-out')).toMatchObject({
+      code: 9,
+      output: expect.stringMatching(/has left nodes out\n +why: .*worker-1: it is annotated do-not-disrupt/),
+    })
     expect(await bootOf('worker-1')).toBe(boot)
     await untilNothingIsLeft()
     await demo.patchNode('worker-1', { metadata: { annotations: { [Annotation.doNotDisrupt]: null } } })

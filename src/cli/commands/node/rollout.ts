@@ -1,4 +1,5 @@
 import { defineCommand } from '../../define-command.ts'
+import { FAIL_ON_LEFT_OUT } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
 import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
@@ -13,6 +14,7 @@ export const rolloutCommand = defineCommand({
     '',
     'Ctrl-C, SIGTERM and --timeout stop watching; the rollout continues. If the connection breaks, kobe reconnects.',
     'Exit codes: 0 done, 9 failed, 10 cancelled, 11 refused, 5 --timeout, 8 --exit-on-freeze, 130 Ctrl-C.',
+    'A rollout that leaves nodes out names them and exits with 0, unless you add --fail-on-left-out.',
   ].join('\n'),
   examples: [
     ['kobe node rollout prod-1', 'apply the stored settings'],
@@ -26,6 +28,6 @@ export const rolloutCommand = defineCommand({
     ['kobe node rollout prod-1 -o json', 'print events as JSON lines'],
   ],
   args: [CLUSTER_ARGUMENT],
-  options: [...ROLLOUT_OPTIONS, ...PREVIEW_OR_RUN_OPTIONS],
+  options: [...ROLLOUT_OPTIONS, ...PREVIEW_OR_RUN_OPTIONS, FAIL_ON_LEFT_OUT],
   run: (context, input) => previewOrRun(context, input, rolloutRequest(input)),
 })
