@@ -114,7 +114,7 @@ describe.runIf(needs('kubectl', 'cluster'))(`real workers`, { timeout: PATIENCE_
 
     writeFileSync(world.machines.runFile('node2', 'reboot-required'), '')
     await follow('Register')
-    await untilPrints('cluster show prod', 'wait for you')
+    await untilPrints('cluster show prod', 'restart required')
     await follow('Compare')
     expect(boots()).toEqual([0, 0, 0, 0])
     await follow('Hand over')
