@@ -2348,7 +2348,9 @@ function tokenFix({ token, credentials, source }) {
 	if (token === void 0) return `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`;
 	if (!token.startsWith("eyJ")) return "the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file";
 	const { sub = null, aud = null } = claimsOf(token);
-	return `get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one; ${`its subject is ${JSON.stringify(sub)} and its audience is ${JSON.stringify(aud)}`}, and a policy must cover both`;
+	const claims = `the token has the subject ${JSON.stringify(sub)} and the audience ${JSON.stringify(aud)}`;
+	if (String(sub).startsWith("system:serviceaccount:") && ![aud].flat().includes("kobe")) return `${claims}; create the token with \`--audience kobe\`, unless your AccessPolicy lists another audience`;
+	return `get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one; ${claims}, and a policy must cover both`;
 }
 function claimsOf(jwt) {
 	try {

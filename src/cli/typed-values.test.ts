@@ -73,12 +73,16 @@ test('a release fails if the leases cannot be listed', async () => {
   expect((await bench.kobe('release', 'job-1')).code).toBe(3)
 })
 
-test('a refused JWT is not called wrong, because one of its claims may be the cause', async () => {
+test.each([
+  ['ada', /fix: get another token from its issuer/],
+  ['system:serviceaccount:ci:runner', /create the token with `--audience kobe`/],
+])('a refused JWT of %s is not called wrong, because one of its claims may be the cause', async (sub, fix) => {
   bench.answers['GET /v1/leases'] = json(401, { error: 'Unauthorized', detail: 'the claim `groups` is missing' })
   const file = join(bench.dir, 'jwt')
-  const claims = Buffer.from(JSON.stringify({ sub: 'ada', aud: ['kobee'] })).toString('base64url')
+  const claims = Buffer.from(JSON.stringify({ sub, aud: ['kobee'] })).toString('base64url')
   writeFileSync(file, `eyJhbGciOiJub25lIn0.${claims}.c2ln`, { mode: 0o600 })
   const { stderr } = await bench.kobe('list', '--token-file', file)
-  expect(stderr).toMatch(/`groups` is missing.*fix: get another token from its issuer/s)
-  expect(stderr).toContain('its subject is "ada" and its audience is ["kobee"]')
+  expect(stderr).toContain('`groups` is missing')
+  expect(stderr).toMatch(fix)
+  expect(stderr).toContain(`the subject "${sub}" and the audience ["kobee"]`)
 })

@@ -216,7 +216,9 @@ function tokenFix({ token, credentials, source }: ApiTarget): string {
     return 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
   // The server does not tell a stranger what its policies expect, but the caller may see what the token claims.
   const { sub = null, aud = null } = claimsOf(token)
-  const claims = `its subject is ${JSON.stringify(sub)} and its audience is ${JSON.stringify(aud)}`
+  const claims = `the token has the subject ${JSON.stringify(sub)} and the audience ${JSON.stringify(aud)}`
+  if (String(sub).startsWith('system:serviceaccount:') && ![aud].flat().includes('kobe'))
+    return `${claims}; create the token with \`--audience kobe\`, unless your AccessPolicy lists another audience`
   return `get another token from its issuer, or ask an administrator for an AccessPolicy that accepts this one; ${claims}, and a policy must cover both`
 }
 
