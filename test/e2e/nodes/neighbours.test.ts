@@ -126,6 +126,9 @@ describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
     await demo.patchNode('worker-4', { metadata: { labels: { disk: 'ssd' } }, spec: { taints } })
     const fast = { name: 'fast', type: 'worker', selector: { matchLabels: { disk: 'ssd' } } }
     await demo.patchSpec({ nodeGroups: [fast, ...(await demo.cluster()).spec.nodeGroups] })
+    await until('the operator knows the group', async () =>
+      /^fast /m.test((await demo.cli('cluster show demo')).output),
+    )
     const rotate = 'node rotate demo --image v2 --group fast --max-surge 0'
     expect((await demo.cli(`${rotate} --dry-run`)).output).toContain('label disk=ssd, taint dedicated:NoSchedule')
     expect((await demo.cli(rotate)).code).toBe(0)
