@@ -18,7 +18,10 @@ const ENTRIES = [
 /** A member starts in two thirds of the time, and needs 10 MiB less, if its sources are one file without the code of other programs. */
 const MEMBER = 'backends/embedded/programs/member-process'
 
-/** The libraries that a member imports at their first use. They stay out of its file, which is read at every start. */
+/**
+ * The libraries that a member imports at their first use. They stay out of its file, which is read at every start.
+ * IMPORTANT: the file of a CommonJS library, such as yaml, has only a default export.
+ */
 const LOADED_LATE = ['jose', 'yaml']
 
 /** The libraries that sources load with `createRequire` at their first use. Each becomes a file in `required/`. */

@@ -37,7 +37,8 @@ export type Direction = 'toJson' | 'fromJson'
 /** @throws Error that says what is wrong, and where */
 export async function convert(direction: Direction, text: string): Promise<string> {
   // Members start from one bundled file, where a static import would load the library at every start.
-  const yaml = await import('yaml')
+  // In the package, the library's file has no named exports.
+  const { default: yaml } = await import('yaml')
   if (direction === 'toJson')
     return JSON.stringify(parse(yaml, text), (_key, value) =>
       typeof value === 'bigint' ? rawJSON(String(value)) : value,

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Agent, request } from 'undici'
-import { createPki, issueClientCertificate } from '../../../src/pki/index.ts'
+import { createPki, issueClientCertificate, renderKubeconfig } from '../../../src/pki/index.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { eventually, ok } from '../../support/run.ts'
 
@@ -72,6 +72,13 @@ export async function startEnvironment(env: Variables, extraFlags: readonly stri
   let server = await startServer()
   return {
     etcdUrl,
+    kubeconfig: renderKubeconfig({
+      name: 'envtest',
+      server: `https://127.0.0.1:${port}`,
+      caCert: serving.caCert,
+      clientCert: clients.adminCert,
+      clientKey: clients.adminKey,
+    }),
     admin: as({ cert: clients.adminCert, key: clients.adminKey }),
     addUser: async (user: string) => as(await issueClientCertificate({ ...clients, user, groups: [] })),
     stopEtcd: () => end(etcd),

@@ -52,6 +52,7 @@ export async function startSyncerFeatures(
   controlPlane: 'upstream' | 'embedded',
   cleanup: AsyncDisposableStack,
   gateway?: Gateway,
+  runServer: typeof runGuestServer = runGuestServer,
 ) {
   const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), 'kobe-features-')), (it) => rmSync(it, { recursive: true }))
   const hostServer = cleanup.adopt(await EMBEDDED_HOST.start(), (it) => it.stop())
@@ -92,9 +93,7 @@ export async function startSyncerFeatures(
   const server = { host: '127.0.0.1', port: api, version: 'v1.36.3', pkiDir: dir }
   const store = { path: join(dir, 'store.db'), limitBytes: 1 << 24, durable: false }
   const serverSettingsPath = write('server.json', JSON.stringify({ ...server, store }))
-  const ended = real
-    ? runSyncCommand(command, stop.signal)
-    : runGuestServer({ ...command, serverSettingsPath }, stop.signal)
+  const ended = real ? runSyncCommand(command, stop.signal) : runServer({ ...command, serverSettingsPath }, stop.signal)
   cleanup.defer(() => {
     stop.abort()
     return ended
