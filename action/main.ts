@@ -5,6 +5,7 @@
  *   post   gives the verdict on the cluster and releases it, however the job has ended
  * On GitHub, a post step comes too late for an upload, so `report` is an action of its own.
  */
+import { guardStandardStreams } from '../src/cli/standard-streams.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { processEnv } from '../src/config.ts'
 import { githubRunner, jobFolders } from './github.ts'
@@ -12,6 +13,7 @@ import { gitlabRunner } from './gitlab.ts'
 import { explain } from './runner.ts'
 import { keep, lease, post, report } from './steps.ts'
 
+guardStandardStreams()
 const [command, folder] = process.argv.slice(2)
 const runner = processEnv()['GITHUB_ACTIONS'] === 'true' ? githubRunner(processEnv()) : gitlabRunner(processEnv())
 const cancelled = new AbortController()

@@ -1,11 +1,13 @@
-/** Process entry, and the only file that ends the process: signals in, exit code out. */
+/** The process entry: signals in, exit code out. */
 import { basename } from 'node:path'
 import { isatty } from 'node:tty'
 import type { CliIo } from './cli/cli-io.ts'
 import { ENDING_SIGNALS, type EndingSignal, Interrupt, interruptCode, SIGNALS_TO_FORCE } from './cli/interrupt.ts'
 import { runCli } from './cli/program.ts'
+import { guardStandardStreams } from './cli/standard-streams.ts'
 import { processEnv } from './config.ts'
 
+const streams = guardStandardStreams()
 const interrupt = new AbortController()
 const listeners = new Set<(signal: EndingSignal) => void>()
 let signals = 0
@@ -22,36 +24,29 @@ for (const signal of ENDING_SIGNALS) {
     process.exit(interruptCode(interrupt.signal))
   })
 }
-// `kobe list | head` closes the pipe early, which is not an error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(0)
-  throw error
-})
-// A closed stderr must not abort the command.
-process.stderr.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error
-})
 
 /** The names under which kubectl finds its plugins. */
 const invokedAs = basename(process.argv[1] ?? '').replace(/\.js$/, '')
 const args = process.argv.slice(2)
 
-process.exit(
-  await runCli({
-    argv: invokedAs === 'kubectl_complete-kobe' ? ['__complete', ...args] : args,
-    program: invokedAs === 'kubectl-kobe' ? 'kubectl kobe' : 'kobe',
-    env: processEnv(),
-    cwd: process.cwd(),
-    stdout: process.stdout,
-    stderr: process.stderr,
-    signal: interrupt.signal,
-    onSignal(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
-    ...terminal(),
-  }),
-)
+const exitCode = await runCli({
+  argv: invokedAs === 'kubectl_complete-kobe' ? ['__complete', ...args] : args,
+  program: invokedAs === 'kubectl-kobe' ? 'kubectl kobe' : 'kobe',
+  env: processEnv(),
+  cwd: process.cwd(),
+  stdout: process.stdout,
+  stderr: process.stderr,
+  stdoutClosed: streams.stdoutClosed,
+  signal: interrupt.signal,
+  onSignal(listener) {
+    listeners.add(listener)
+    return () => listeners.delete(listener)
+  },
+  ...terminal(),
+})
+// Nothing is left to clean up, so one signal ends the wait for a reader that has stalled.
+listeners.add(() => process.exit(interruptCode(interrupt.signal)))
+await streams.exit(exitCode)
 
 /** Prompts need a terminal on both stdin and stderr. */
 function terminal(): Pick<CliIo, 'ask'> {

@@ -1,11 +1,12 @@
 // Generated from action/main.ts by `npm run generate`. Do not edit.
+import { inspect } from "node:util";
 import { BlockList, isIP } from "node:net";
 import { homedir, tmpdir } from "node:os";
 import { X509Certificate, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { appendFileSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { setImmediate, setTimeout as setTimeout$1 } from "node:timers/promises";
+import { setImmediate as setImmediate$1, setTimeout as setTimeout$1 } from "node:timers/promises";
 import tls from "node:tls";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -28,6 +29,79 @@ var __exportAll = (all, no_symbols) => {
 	if (!no_symbols) __defProp(target, Symbol.toStringTag, { value: "Module" });
 	return target;
 };
+// src/cli/user-error.ts
+const EXIT = {
+	ok: 0,
+	failure: 1,
+	usage: 2,
+	auth: 3,
+	notFound: 4,
+	timeout: 5,
+	unavailable: 6,
+	quota: 7,
+	stalled: 8,
+	operationFailed: 9,
+	operationCancelled: 10,
+	refused: 11,
+	unproven: 12,
+	faulty: 13,
+	doubtful: 14,
+	withLease: 125,
+	hangup: 129,
+	interrupted: 130,
+	terminated: 143
+};
+var UserError = class extends Error {
+	name = "UserError";
+	why;
+	fix;
+	exitCode;
+	constructor(message, options = {}) {
+		super(message, options.cause === void 0 ? void 0 : { cause: options.cause });
+		this.why = options.why;
+		this.fix = options.fix;
+		this.exitCode = options.exitCode ?? EXIT.failure;
+	}
+};
+EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
+EXIT.notFound, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
+// src/cli/standard-streams.ts
+const READER_LEFT = [
+	"EPIPE",
+	"ECONNRESET",
+	"EIO"
+];
+function guardStandardStreams() {
+	const { stdout, stderr } = process;
+	let failure;
+	const stdoutClosed = new Promise((resolve) => {
+		stdout.on("error", (error) => {
+			if (!READER_LEFT.includes(error.code ?? "")) failure ??= error;
+			resolve();
+		});
+	});
+	stderr.on("error", () => void 0);
+	async function exit(code) {
+		await delivered(stdout);
+		if (failure !== void 0) stderr.write(`kobe: the output is incomplete: ${failure.message}\n`);
+		await delivered(stderr);
+		process.exit(code || (failure === void 0 ? process.exitCode : EXIT.failure));
+	}
+	process.on("uncaughtException", (error) => {
+		stderr.write(`${inspect(error)}\n`);
+		process.exitCode = EXIT.failure;
+		return exit(EXIT.failure);
+	});
+	return {
+		stdoutClosed,
+		exit
+	};
+}
+async function delivered(stream) {
+	if (stream.writableLength > 0) await new Promise((resolve) => stream.write("", resolve));
+	await new Promise((resolve) => setImmediate(resolve));
+}
 // src/client/errors.ts
 var KobeError, ignoreError, isNotFound;
 var init_errors = __esmMin((() => {
@@ -810,45 +884,8 @@ var init_user_file = __esmMin((() => {
 	init_errors();
 	lineAt = (text, offset) => text.slice(0, offset).split("\n").length;
 }));
-// src/cli/user-error.ts
-init_omit_undefined();
-const EXIT = {
-	ok: 0,
-	failure: 1,
-	usage: 2,
-	auth: 3,
-	notFound: 4,
-	timeout: 5,
-	unavailable: 6,
-	quota: 7,
-	stalled: 8,
-	operationFailed: 9,
-	operationCancelled: 10,
-	refused: 11,
-	unproven: 12,
-	faulty: 13,
-	doubtful: 14,
-	withLease: 125,
-	hangup: 129,
-	interrupted: 130,
-	terminated: 143
-};
-var UserError = class extends Error {
-	name = "UserError";
-	why;
-	fix;
-	exitCode;
-	constructor(message, options = {}) {
-		super(message, options.cause === void 0 ? void 0 : { cause: options.cause });
-		this.why = options.why;
-		this.fix = options.fix;
-		this.exitCode = options.exitCode ?? EXIT.failure;
-	}
-};
-EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
-EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/dotenv.ts
+init_omit_undefined();
 function leaseVariables(lease, kubeconfigPath) {
 	return {
 		KUBECONFIG: kubeconfigPath,
@@ -1437,7 +1474,7 @@ var Bundle = class {
 				if (!(error instanceof RangeError)) throw error;
 				this.omit(what, "an object is nested too deeply");
 			}
-			await setImmediate();
+			await setImmediate$1();
 		}
 		return kept;
 	}
@@ -2865,6 +2902,7 @@ async function findLoss(runner, api, { bound, idleTimeoutMs }) {
 // action/main.ts
 init_errors();
 init_config();
+guardStandardStreams();
 const [command, folder] = process.argv.slice(2);
 const runner = processEnv()["GITHUB_ACTIONS"] === "true" ? githubRunner(processEnv()) : gitlabRunner(processEnv());
 const cancelled = new AbortController();

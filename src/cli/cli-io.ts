@@ -8,6 +8,8 @@ export interface CliIo {
   readonly cwd: string
   readonly stdout: Sink
   readonly stderr: Sink
+  /** Resolves when nobody reads stdout any more. */
+  readonly stdoutClosed?: Promise<void>
   readonly signal: AbortSignal
   /** What the user typed to get here: `kobe`, or `kubectl kobe` for the plugin. */
   readonly program?: string

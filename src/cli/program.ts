@@ -21,7 +21,10 @@ export async function runCli(io: CliIo): Promise<number> {
   const format = formatIn(io.argv)
   try {
     const program = createProgram(io, async (command, definition, input) => {
-      exitCode = (await definition.run?.(createContext(command, io), input)) ?? EXIT.ok
+      const running = definition.run?.(createContext(command, io), input)
+      // Only a command that does nothing but print ends with its reader. Others may hold a lease or a node.
+      const unread = input.options['follow'] === true && io.stdoutClosed !== undefined ? [io.stdoutClosed] : []
+      exitCode = (await Promise.race([running, ...unread])) ?? EXIT.ok
     })
     await program.parseAsync(helpLast(io.argv), { from: 'user' })
     return exitCode

@@ -58,7 +58,7 @@ async function startLocalKobe(context: CommandContext, choice: PoolChoice, onSto
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
   )
   const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
-  // Repeated signals and a closed stdout end the process without running the stops.
+  // Repeated signals end the process without running the stops.
   process.once('exit', removeFiles)
   onStop(removeFiles)
   const log = errorsTo(output)
