@@ -4,6 +4,7 @@ ARG BASE=node:24-alpine
 FROM ${BASE} AS build
 WORKDIR /build
 COPY package.json package-lock.json ./
+COPY scripts/node-runtime scripts/node-runtime
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
 RUN node scripts/build.ts

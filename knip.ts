@@ -31,8 +31,8 @@ export default {
   ],
   project: ['{src,scripts}/**/*.{ts,tsx}!', 'action/*.ts!', '{bench,test}/**/*.ts'],
   // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
-  // The build bundles every library, so src imports devDependencies.
-  ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser', ...(production ? [/./] : [])],
+  // kobe-node-runtime only brings Node.js. The build bundles every library, so src imports devDependencies.
+  ignoreDependencies: ['ws', 'kobe-node-runtime', '@swc/core', 'dependency-cruiser', ...(production ? [/./] : [])],
   exclude: ['binaries'],
   ignoreIssues: {
     '**/generated/**': ['exports', 'types'],

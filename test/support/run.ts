@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '..', '..')
-export const NODE = join(ROOT, 'node_modules', 'node', 'bin', 'node')
+export const NODE = process.execPath
 export const KUBECTL = join(ROOT, '.cache', 'tools', 'kubectl')
 
 export interface Result {
