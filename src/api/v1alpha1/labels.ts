@@ -79,6 +79,10 @@ export const Annotation = {
   cloudstackRolloutBootId: 'cloudstack.apache.org/rollout-boot-id',
   /** Nodes: set in the same write as `spec.unschedulable`, to distinguish Kobe's cordon from any other. */
   cordonedBy: `${GROUP}/cordoned-by`,
+  /** Nodes: the mark of `kobe node maintain`. Operators do not know it, so they never take the node for a leftover of theirs. */
+  maintenanceBootId: `${GROUP}/maintenance-boot-id`,
+  /** Nodes: what `kobe node maintain` sets in place of `cordonedBy`. To operators, its cordon is somebody else's. */
+  maintenanceCordon: `${GROUP}/maintenance-cordon`,
   /** Nodes: which ManagedCluster and operation set the mark, and until when they hold the node. JSON. */
   rolloutOwner: `${GROUP}/rollout-owner`,
   /** Nodes: when Kobe took the node out of the load balancers. Without it, the exclusion is somebody else's. */

@@ -161,6 +161,10 @@ export const NodeReason = {
   StartFailed: 'StartFailed',
   /** The provider refused a request, or reported that a restart failed. */
   ProviderRefused: 'ProviderRefused',
+  /** The command of `kobe node maintain` failed or was ended. Its node stays cordoned. */
+  CommandFailed: 'CommandFailed',
+  /** A node that `kobe node maintain` had finished went down or rebooted afterwards. */
+  LateReboot: 'LateReboot',
   /** The provider has no capacity for a replacement. */
   InsufficientCapacity: 'InsufficientCapacity',
   /** The node restarted or was replaced, but is still outdated. */

@@ -13,7 +13,7 @@ import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
 import { comparisonOf } from '../../core/nodes/state/version.ts'
-import { foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
+import { cordonAnnotation, foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 
@@ -46,7 +46,7 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
       type: type === 'worker' && node !== undefined && !isWorker(node, inventory) ? 'control' : type,
       machine,
       zone: machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL],
-      node: node && nodeFacts(node, cluster, inventory),
+      node: node && nodeFacts(node, cluster, inventory, machine),
       ...comparisonOf(cluster),
     })
   const withMachine = machines.map((machine) => {
@@ -146,7 +146,12 @@ function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedNode): str
 const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
   !isControlNode(node) && !runsEtcd?.(node.metadata.name)
 
-function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Inventory): NodeFacts {
+function nodeFacts(
+  node: Node,
+  cluster: ManagedCluster,
+  { ownNode, now }: Inventory,
+  machine?: MachineFacts,
+): NodeFacts {
   const { metadata, status } = node
   const { nodeInfo = {} } = status ?? {}
   return omitUndefined({
@@ -163,6 +168,7 @@ function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Invent
     kubeletVersion: nodeInfo.kubeletVersion,
     osImage: nodeInfo.osImage,
     ...ownership(node, cluster, now),
+    keepsCordon: machine?.command?.keepsCordon,
     guards: guardsOf(metadata.labels, metadata.annotations),
     doNotDisrupt: saysDoNotDisrupt(metadata.annotations) || undefined,
     holdsOperator: metadata.name === ownNode || undefined,
@@ -175,7 +181,7 @@ function ownership(
   now: number,
 ): Pick<NodeFacts, 'cordon' | 'mark' | 'markFromEarlierRun' | 'markRestartId'> {
   const annotations = foreignOwnerOf(node, cluster, now) === undefined ? node.metadata.annotations : undefined
-  const cordonedBy = annotations?.[Annotation.cordonedBy] === undefined ? 'foreign' : 'ours'
+  const cordonedBy = annotations?.[cordonAnnotation(cluster)] === undefined ? 'foreign' : 'ours'
   // Our annotation on a schedulable node means nothing: someone uncordoned it.
   const cordon = node.spec?.unschedulable ? cordonedBy : 'none'
   const mark = annotations?.[markAnnotation(cluster)]

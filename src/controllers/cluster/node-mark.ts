@@ -4,6 +4,7 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
+import { isMaintenanceOwner, runsCommands } from '../../core/nodes/state/command.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { restartIdOf } from '../../core/nodes/state/restart.ts'
 import { momentOf, nodeTimeoutMs } from '../../core/nodes/state/run-facts.ts'
@@ -22,8 +23,12 @@ interface MarkOwner {
 
 /** CloudStack has its own name for the mark. */
 export function markAnnotation({ spec }: ManagedCluster): string {
+  if (runsCommands({ spec })) return Annotation.maintenanceBootId
   return spec.provider.type === 'cloudstack' ? Annotation.cloudstackRolloutBootId : Annotation.rolloutBootId
 }
+
+export const cordonAnnotation = (cluster: ManagedCluster): string =>
+  runsCommands(cluster) ? Annotation.maintenanceCordon : Annotation.cordonedBy
 
 export function renderMark(observed: NodesObserved, bootId: string): Record<string, string> {
   const { cluster, operation } = observed
@@ -33,7 +38,8 @@ export function renderMark(observed: NodesObserved, bootId: string): Record<stri
     uid: cluster.metadata.uid,
     operation: operation.metadata.name,
     until,
-    restartId: restartIdOf({ observed }),
+    // A reboot does not prove that a command has run.
+    restartId: runsCommands(cluster) ? undefined : restartIdOf({ observed }),
   }
   return { [markAnnotation(cluster)]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
 }
@@ -54,5 +60,7 @@ export function markOwnerOf({ metadata }: Node): MarkOwner | undefined {
 /** The owner, if another ManagedCluster still holds the node. */
 export function foreignOwnerOf(node: Node, cluster: ManagedCluster, now: number): MarkOwner | undefined {
   const owner = markOwnerOf(node)
+  // Such runs exclude each other by a Lease, so the mark is that of the run which this one resumes.
+  if (owner !== undefined && runsCommands(cluster) && isMaintenanceOwner(owner)) return undefined
   return owner?.uid !== cluster.metadata.uid && now < momentOf(owner?.until, 0) ? owner : undefined
 }

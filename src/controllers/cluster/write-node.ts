@@ -5,7 +5,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
 import type { NodeAction, NodeWrite } from '../../core/nodes/state/action.ts'
-import { markAnnotation } from './node-mark.ts'
+import { cordonAnnotation, markAnnotation } from './node-mark.ts'
 import type { ClusterSession } from './sessions.ts'
 import { trimNode } from './trim.ts'
 
@@ -23,7 +23,7 @@ export function changeOf(cluster: ManagedCluster, action: NodeWrite, now: number
     case 'CordonNode': {
       const { labels, annotations } = renderGuards(action, now)
       const spec = { unschedulable: true }
-      return { labels, annotations: { ...annotations, [Annotation.cordonedBy]: OPERATOR_NAME }, spec }
+      return { labels, annotations: { ...annotations, [cordonAnnotation(cluster)]: OPERATOR_NAME }, spec }
     }
     case 'ReleaseNode':
       return released(cluster, action, now)
@@ -41,11 +41,13 @@ function released(
   action: Extract<NodeAction, { kind: 'ReleaseNode' }>,
   now: number,
 ): NodeChange {
-  const { uncordon, restartId } = action
+  const { uncordon, restartId, sameBoot } = action
   const { labels, annotations } = renderGuards(action, now)
-  const ours = { [markAnnotation(cluster)]: null, [Annotation.rolloutOwner]: null, [Annotation.cordonedBy]: null }
+  const ours = { [markAnnotation(cluster)]: null, [Annotation.rolloutOwner]: null, [cordonAnnotation(cluster)]: null }
   const restarted =
-    restartId === undefined ? {} : { [Annotation.restartId]: restartId, [Annotation.restartRequired]: null }
+    restartId === undefined
+      ? {}
+      : { [Annotation.restartId]: restartId, ...(!sameBoot && { [Annotation.restartRequired]: null }) }
   return {
     labels,
     annotations: { ...annotations, ...ours, ...restarted },

@@ -67,6 +67,8 @@ export interface NodeFacts {
   readonly kubeletVersion?: string
   readonly osImage?: string
   readonly cordon: Cordon
+  /** A user's command may have left it half changed, so nothing releases it. */
+  readonly keepsCordon?: boolean
   /** Absent if the guards were not observed. */
   readonly guards?: NodeGuards
   /** The boot ID in a run's mark. Absent if the node has no mark. */

@@ -22,6 +22,20 @@ export const MACHINE_STATES = {
 } as const
 export type MachineState = keyof typeof MACHINE_STATES
 
+/** Where a machine stands in a run of `kobe node maintain`. */
+export interface CommandFacts {
+  /** `Waiting`: the command has succeeded. `Back`: the node has also shown that it is up. `Done`: it was returned to service. */
+  readonly stage: 'NotChosen' | 'Due' | 'Running' | 'Failed' | 'Waiting' | 'Back' | 'Done'
+  /** A command has started on the node, and the node has not come back since. */
+  readonly keepsCordon?: boolean
+  /** Why the command must not run for this node. */
+  readonly leftOut?: string
+  /** The time that does not count against `nodeTimeout`, in epoch milliseconds. It is open while the command runs. */
+  readonly span?: { readonly from: number; readonly to?: number }
+  /** The boot ID with which a finished node has to stay Ready. */
+  readonly finalBootId?: string
+}
+
 export interface ListedMachine {
   /** The provider's ID for the machine. It stays the same across stop, change and start. */
   readonly id: string
@@ -43,6 +57,8 @@ export interface ListedMachine {
   readonly launchedAt?: number
   /** What a machine that is starting, stopping or being upgraded waits for. */
   readonly activity?: string
+  /** Only in `kobe node maintain`. */
+  readonly command?: CommandFacts
   /** The machine's actual settings, not the requested ones. */
   readonly settings: Settings
   /** Groups that dedicate hosts to an account: kept on every change, never compared. */

@@ -136,7 +136,7 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
     name: "a batch ignores another operator's mark",
     breaks: 'N8',
     file: `${RUN}/plan-batch.ts`,
-    find: 'rival !== undefined &&',
+    find: 'fatal !== undefined &&',
     replace: 'false &&',
     worlds: ['nodes-rival'],
   },

@@ -205,7 +205,9 @@ function isQuotaJustFull(refusal: string): boolean {
 export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
   (batch?.nodes ?? []).flatMap(({ name, bootId, failed, skipped, withdrawn }) => {
     const member = byName.get(name)
-    const isLeaving = (failed ?? skipped ?? withdrawn) === undefined && member?.node?.bootId === bootId
+    const stage = member?.machine?.command?.stage
+    const isUnchanged = stage === undefined ? member?.node?.bootId === bootId : stage === 'Due'
+    const isLeaving = (failed ?? skipped ?? withdrawn) === undefined && isUnchanged
     return member !== undefined && isLeaving ? member : []
   })
 

@@ -30,7 +30,7 @@ export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, '
   const { operation } = facts.observed
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
-  const unsupported = providerLimit(facts, member)
+  const unsupported = member.machine?.command?.leftOut ?? providerLimit(facts, member)
   if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
   if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
     return {

@@ -7,6 +7,7 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { NodesObserved } from '../model.ts'
+import { isMaintenanceOwner, runsCommands } from '../state/command.ts'
 import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 
@@ -14,13 +15,17 @@ import type { Problem } from '../state/problem.ts'
 export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesObserved): Problem | undefined {
   const busy = (message: string): Problem => ({
     reason: NodeReason.ClusterBusy,
-    message: `this cluster is registered twice: ${message}`,
+    message: runsCommands(cluster) ? message : `this cluster is registered twice: ${message}`,
   })
   const rival = duplicates.find((other) => claimedBefore(other, cluster))
   if (rival !== undefined)
     return busy(`operation ${lockOf(rival)?.name} of ManagedCluster ${rival.metadata.name} is working on it`)
   if (foreignMark === undefined) return undefined
   const { operation, node, until } = foreignMark
+  if (isMaintenanceOwner(foreignMark)) {
+    const message = `\`kobe node maintain\` is working on this cluster; if it was killed, resume or abort it, or wait until ${until}`
+    return { reason: NodeReason.ClusterBusy, message }
+  }
   return busy(
     `operation ${operation} of ManagedCluster ${foreignMark.cluster} holds node ${node} until ${until} at the latest`,
   )

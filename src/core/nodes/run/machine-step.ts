@@ -77,7 +77,7 @@ export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: NodeWithMac
     return failStep(NodeReason.Unsupported, 'it reports no boot ID, so a restart could not be verified')
   const { ignoreLocks } = overridesOf(facts.observed)
   const action = { kind: 'RebootMachine', ...targetOf(on), bootId, ...(ignoreLocks && { ignoreLocks }) } as const
-  return { ...request('Restarting', on.machine, action), beforeStop: true }
+  return { ...request(on.machine.command ? 'Changing' : 'Restarting', on.machine, action), beforeStop: true }
 }
 
 /** Returns the next step for a stopped machine. */

@@ -7,6 +7,7 @@
  *   stopped              -> change (or restore the previous settings) -> start
  *   running again        -> verify: Ready, new boot ID, up to date, etcd healthy, DaemonSets Ready -> uncordon and unmark
  *
+ * In `kobe node maintain`, the user's command is the restart in place.
  * An external etcd machine has no Node, so no mark, cordon, drain or boot ID: its state, settings and endpoint verify it.
  */
 
@@ -21,7 +22,7 @@ import { isLeftover } from '../limits/left-out.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { excludeForDaemons, guardNode, missingGuards } from '../neighbours/guards.ts'
-import type { MachineFacts } from '../provider-facts.ts'
+import type { CommandFacts, MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from '../state/action.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
@@ -57,12 +58,18 @@ function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undef
   return hasRestarted(entry, member) ? verify(facts, entry, member) : beforeNewBoot(facts, entry, { member, machine })
 }
 
-function inTransition(facts: RunFacts, entry: BatchNode, { state, activity }: MachineFacts): NextStep {
+function inTransition(facts: RunFacts, entry: BatchNode, { state, activity, command }: MachineFacts): NextStep {
+  if (command !== undefined) return commandStep(command, activity)
   const waits = (what: string): string => `its machine is ${what}${activity === undefined ? '' : `: ${activity}`}`
   if (state === 'Stopping') return { step: 'Stopping', waits: waits('stopping') }
   if (state !== 'Starting') return { step: 'Verifying', waits: waits(state) }
   if (restartsInPlace(facts)) return { step: 'Restarting', waits: waits('restarting') }
   return { step: entry.restoring ? 'Restoring' : 'Starting', waits: waits('starting') }
+}
+
+function commandStep({ stage }: CommandFacts, waits = ''): NextStep {
+  if (stage === 'Failed') return failStep(NodeReason.CommandFailed, waits)
+  return { step: stage === 'Running' ? 'Changing' : 'Verifying', waits }
 }
 
 /** A node is gone only if the provider and the cluster both answered and both lack it: a provider's list may be incomplete. */
@@ -157,7 +164,7 @@ function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextSte
       NodeReason.SettingsNotTaken,
       `it restarted but still differs from the desired settings: the provider reports ${reasonsToUpdate(facts, member).join('; ')}`,
     )
-  return awaitDaemons(facts, member) ?? finish(facts, member)
+  return awaitDaemons(facts, member) ?? finish(facts, entry, member)
 }
 
 /** Undefined once the node's DaemonSets are Ready again. */
@@ -171,10 +178,11 @@ export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): Next
   return { ...waiting, action: { ...releaseNode(node), remove: [] } }
 }
 
-function finish(facts: RunFacts, member: ClusterNode): NextStep {
+function finish(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
+  const sameBoot = member.node?.bootId === entry.bootId
   const restartId = restartIdOf(facts)
   if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
-    return { step: 'Uncordoning', action: { ...releaseNode(member.node), restartId } }
+    return { step: 'Uncordoning', action: { ...releaseNode(member.node), restartId, ...(sameBoot && { sameBoot }) } }
   return uncordon(member)
 }
 
@@ -189,6 +197,7 @@ function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefi
   // A failure ends the run, which releases the node later. A skipped node has to be released now.
   if (unreadable !== undefined && (!facts.observed.nodesKnown || (step === 'Skipped' && !isProviderLost(facts))))
     return { step, waits: unreadable.message }
+  if (member?.machine?.command?.stage === 'Running') return { step, waits: 'its command is still running' }
   const action = excludeForDaemons(facts, entry, member?.node)
   return { step, ...(action ? { action } : releaseIfUp(facts, entry, member)) }
 }

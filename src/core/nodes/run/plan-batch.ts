@@ -22,6 +22,7 @@ import { rivalOperation } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import { takesNodeDown } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
+import { lateReboot } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { fitStatus } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
@@ -34,11 +35,11 @@ import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { stepOf } from './node-step.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
-  const rival = rivalOperation(facts.observed)
+  const fatal = rivalOperation(facts.observed) ?? lateReboot(facts.observed)
   const steps = batch.nodes.map((entry) => nextStepOf(facts, entry))
   const views = steps
     .map((view) => withCause(facts, steps, view, withDeadline(facts, view)))
-    .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival) : view))
+    .map((view) => (fatal !== undefined && view.beforeStop ? failed(view, fatal) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
   return remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)

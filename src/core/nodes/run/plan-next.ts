@@ -26,6 +26,7 @@ import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
+import { lateReboot } from '../state/command.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -108,7 +109,8 @@ export function cancelled(facts: RunFacts): Step | undefined {
   return end(facts, cancellation(facts.observed, `after ${plural(done, 'node')}${failure}`))
 }
 
-const fatalProblem = (facts: RunFacts): Problem | undefined => rivalOperation(facts.observed) ?? tooManyDead(facts)
+const fatalProblem = (facts: RunFacts): Problem | undefined =>
+  rivalOperation(facts.observed) ?? lateReboot(facts.observed) ?? tooManyDead(facts)
 
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))

@@ -28,6 +28,7 @@ import { excludingDaemons } from '../neighbours/guards.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
 import { type NodeAction, releaseNode } from '../state/action.ts'
 import { endState } from '../state/cluster-state.ts'
+import { runsCommands } from '../state/command.ts'
 import { setCluster, stateOf } from '../state/held-cluster.ts'
 import { owedHooks } from '../state/hooks.ts'
 import { describeLedger, type Ledger, settledLedger } from '../state/ledger.ts'
@@ -118,7 +119,7 @@ function remainingFailure(facts: RunFacts): string[] {
 }
 
 function finalMessage(facts: RunFacts, outcome: Outcome): string {
-  const restartId = restartIdOf(facts)
+  const restartId = runsCommands(facts) ? undefined : restartIdOf(facts)
   const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
   const isResumable =
     restartId !== undefined &&

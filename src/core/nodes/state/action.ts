@@ -103,8 +103,17 @@ export type NodeAction =
   | ({ readonly kind: 'CreateFreeze' } & Freeze)
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }
-  /** One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. */
-  | ({ readonly kind: 'ReleaseNode'; readonly uncordon: boolean; readonly restartId?: string } & OfNode & GuardChange)
+  /**
+   * One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. That also withdraws
+   * the node's request for a restart, unless it has the `sameBoot`.
+   */
+  | ({
+      readonly kind: 'ReleaseNode'
+      readonly uncordon: boolean
+      readonly restartId?: string
+      readonly sameBoot?: true
+    } & OfNode &
+      GuardChange)
 
 /** The changes to a Node that need no operation. */
 export type NodeWrite = Exclude<Extract<NodeAction, OfNode>, { kind: 'MarkNode' | 'DeleteNode' }>

@@ -3,8 +3,9 @@ import type { ClusterNode, NodeFacts } from '../model.ts'
 import { isRestart } from './restart.ts'
 import { differs, type RunFacts } from './run-facts.ts'
 
-/** Only a new boot ID proves a restart; Ready may be left over from before the stop. */
-export function hasRestarted(entry: BatchNode, { type, node }: ClusterNode): boolean {
+/** Only a new boot ID proves a restart; Ready may be left over from before the stop. A user's command has its own proof. */
+export function hasRestarted(entry: BatchNode, { type, node, machine }: ClusterNode): boolean {
+  if (machine?.command !== undefined) return machine.command.stage === 'Back' || machine.command.stage === 'Done'
   return type !== 'etcd' && node !== undefined && node.bootId !== entry.bootId
 }
 
@@ -18,6 +19,7 @@ export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Cluster
   (isRestart(facts) || facts.lock.type !== 'Rollout' || differs(facts, member))
 
 export const isHeld = (node: NodeFacts): boolean =>
-  node.mark !== undefined ||
-  node.cordon === 'ours' ||
-  (node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor)
+  !node.keepsCordon &&
+  (node.mark !== undefined ||
+    node.cordon === 'ours' ||
+    (node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor))

@@ -25,7 +25,8 @@ export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>):
 
 export const isRestart = (run: Run): boolean => restartIdOf(run) !== undefined
 
-export function completedRestart(run: Run, { name, node }: ClusterNode): boolean {
+export function completedRestart(run: Run, { name, node, machine }: ClusterNode): boolean {
+  if (machine?.command?.stage === 'Done') return true
   if (node === undefined) return run.lock.restarted?.includes(name) ?? false
   return isRestart(run) && node.annotations?.[Annotation.restartId] === restartIdOf(run)
 }
@@ -34,7 +35,10 @@ export function completedRestart(run: Run, { name, node }: ClusterNode): boolean
 export function restartReason(run: Run, member: ClusterNode): string | undefined {
   const { restart } = run.observed.operation.spec
   if (restart === undefined || member.machine === undefined || completedRestart(run, member)) return undefined
+  const { command } = member.machine
+  if (command?.stage === 'NotChosen') return undefined
   if (restart.when === 'Required') return requestedRestart(member, restart)
+  if (command !== undefined) return 'selected'
   // Under an autoscaler, restarting nodes that joined after the start would never end.
   const joinedLater = (parseTimestamp(member.node?.createdAt) ?? 0) > (parseTimestamp(run.lock.startedAt) ?? 0)
   return joinedLater ? undefined : 'restart requested'

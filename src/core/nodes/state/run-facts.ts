@@ -15,6 +15,7 @@ import type {
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
+import { commandTimeMs, runsCommands } from './command.ts'
 import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledger.ts'
 import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
 import type { Problem } from './problem.ts'
@@ -167,7 +168,8 @@ export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: strin
 export function batchDeadline(facts: RunFacts): number {
   const { startedAt, surge, drainStartedAt } = facts.batch ?? {}
   const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
-  return nodeDeadline(facts, startedAt) + (parseDuration(drainTimeout ?? '') ?? 0)
+  const commandMs = runsCommands(facts) ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now) : 0
+  return nodeDeadline(facts, startedAt) + commandMs + (parseDuration(drainTimeout ?? '') ?? 0)
 }
 
 /** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */

@@ -1,0 +1,41 @@
+/** How the planner sees `kobe node maintain`, in which a user's command takes the place of a node's restart. */
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { ClusterFacts, ClusterNode } from '../model.ts'
+import { named, type Problem } from './problem.ts'
+
+/** The CRD does not admit this type, and no operator has such a provider. It exists only in the process of that command. */
+export const COMMAND_PROVIDER: string = 'command'
+
+/** The ManagedCluster of every run. Owner marks name it, so operators show it in their refusals. */
+export const MAINTAINED_CLUSTER = { namespace: 'default', name: 'kobe-node-maintain' } as const
+
+export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean => spec.provider.type === COMMAND_PROVIDER
+
+export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean =>
+  cluster === `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_CLUSTER.name}`
+
+/** The time between `since` and `now` that commands have taken. Where they overlap, it counts once. */
+export function commandTimeMs({ members }: ClusterFacts, since: number, now: number): number {
+  const spans = members.flatMap(({ machine }) => machine?.command?.span ?? []).sort((a, b) => a.from - b.from)
+  let [total, counted] = [0, since]
+  for (const { from, to = now } of spans) {
+    const end = Math.min(to, now)
+    total += Math.max(0, end - Math.max(from, counted))
+    counted = Math.max(counted, end)
+  }
+  return total
+}
+
+function hasRelapsed({ machine, node }: ClusterNode): boolean {
+  const bootId = machine?.command?.finalBootId
+  return bootId !== undefined && node !== undefined && (!node.ready || node.bootId !== bootId)
+}
+
+/** A command that reboots its node after the uncordon would do so on every other node too. */
+export function lateReboot({ members }: ClusterFacts): Problem | undefined {
+  const down = members.filter(hasRelapsed)
+  if (down.length === 0) return undefined
+  const message = `${named(down)} went down after being uncordoned; if the command reboots nodes, add --reboots`
+  return { reason: NodeReason.LateReboot, message }
+}
