@@ -34,6 +34,8 @@ export interface Connection {
   rejected?(credentials: Credentials): void
   /** From the environment. A `proxy-url` of the kubeconfig comes as `Credentials.agent`, and wins. */
   readonly proxy?: URL
+  /** That `proxy-url`, as it is written. */
+  readonly proxyUrl?: string
 }
 
 /** A kubeconfig or a service account that cannot be used. The message says which field and what to do. */

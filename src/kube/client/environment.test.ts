@@ -56,8 +56,7 @@ it.each([
   expect(inClusterServer(env)).toBe(server)
 })
 
-it('sends requests and watches through HTTPS_PROXY, and still verifies the server', async () => {
-  const server = await apiServer()
+async function proxyTo(server: { readonly url: string }) {
   const tunnels: unknown[] = []
   // Whatever is asked for, it leads to the server of this test.
   const proxy = createServer().on('connect', ({ url, headers }, socket) => {
@@ -70,10 +69,15 @@ it('sends requests and watches through HTTPS_PROXY, and still verifies the serve
   onTestFinished(() => {
     proxy.close()
   })
+  return { address: `127.0.0.1:${(proxy.address() as AddressInfo).port}`, tunnels }
+}
+
+it('sends requests and watches through HTTPS_PROXY, and still verifies the server', async () => {
+  const { address, tunnels } = await proxyTo(await apiServer())
   const through = (user: string, name = 'localhost') =>
     client({
       kubeconfig: kubeconfigText('https://api.invalid:6443', {}, { ...trust, 'tls-server-name': name }),
-      env: { HTTPS_PROXY: `http://${user}@127.0.0.1:${(proxy.address() as AddressInfo).port}` },
+      env: { HTTPS_PROXY: `http://${user}@${address}` },
     })
   const proxied = through('me:pw')
   await proxied.list(PODS)
@@ -82,6 +86,21 @@ it('sends requests and watches through HTTPS_PROXY, and still verifies the serve
   expect((await proxied.watch(PODS, {})[Symbol.asyncIterator]().next()).value).toMatchObject({ type: 'ADDED' })
   await expect(through('me:wrong').list(PODS)).rejects.toThrow('407')
   await expect(through('me:pw', '').list(PODS)).rejects.toThrow(/altname/i)
+})
+
+it("presents an exec plugin's certificate through a proxy-url", { timeout: 60_000 }, async () => {
+  const server = await startScriptedServer((_request, response) => sendJson(response, 200, {}), {
+    ...certificates.server,
+    ca: certificates.ca,
+  })
+  onTestFinished(server.close)
+  const { address, tunnels } = await proxyTo(server)
+  const status = { clientCertificateData: certificates.client.cert, clientKeyData: certificates.client.key }
+  const exec = { command: 'cat', args: [file('certificate', JSON.stringify({ status }))] }
+  const config = parse(kubeconfigText(server.url, { exec }, { ...trust, 'proxy-url': `http://me:pw@${address}` }))
+  config.contexts.push({ name: 'unused', context: {} })
+  await client({ kubeconfig: JSON.stringify(config) }).list(PODS)
+  expect(tunnels).toEqual([new URL(server.url).host])
 })
 
 it("trusts the system's CAs when the kubeconfig names none", { timeout: 60_000 }, async () => {
@@ -111,6 +130,34 @@ it('runs an exec plugin once for many requests, and again after a 401', { timeou
   const infos = readFileSync(runs, 'utf8').trim().split('\n')
   expect(infos).toHaveLength(3)
   expect(JSON.parse(infos[0]!)).toEqual({ apiVersion, kind: 'ExecCredential', spec: { interactive: false } })
+})
+
+it('tells an exec plugin about the cluster, and runs it again when its token has expired', async () => {
+  const credential = JSON.stringify({ status: { token: 'short', expirationTimestamp: '2020-01-01T00:00:00Z' } })
+  const runs = file('expiring-runs', '')
+  const args = ['-c', 'echo "$KUBERNETES_EXEC_INFO" >>"$0"; echo "$1"', runs, credential]
+  const extensions = [{ name: 'client.authentication.k8s.io/exec', extension: { audience: 'prod' } }]
+  const { url } = await apiServer()
+  const config = parse(
+    kubeconfigText(url, { exec: { command: 'sh', args, provideClusterInfo: true } }, { ...trust, extensions }),
+  )
+  config.contexts.push({ name: 'unused', context: {} })
+  const made = client({ kubeconfig: `${JSON.stringify(config)}\n---\n` })
+  await made.list(PODS)
+  await made.list(PODS)
+  const cluster = { server: url, ...trust, config: { audience: 'prod' } }
+  const infos = readFileSync(runs, 'utf8').trim().split('\n')
+  expect(infos.map((info) => JSON.parse(info).spec.cluster)).toEqual([cluster, cluster])
+})
+
+it.each([
+  [{ command: 'no-such-login', installHint: 'Install it\nfirst.' }, 'no-such-login was not found: Install it first.'],
+  [{ command: 'false' }, 'false failed with exit code 1'],
+  [{ command: 'echo', args: ['secret'] }, 'echo printed no ExecCredential'],
+  [{ command: 'true', interactiveMode: 'Always' }, 'true needs a terminal'],
+])('says why the exec plugin %j gives no credentials', async (exec, message) => {
+  const kubeconfig = kubeconfigText((await apiServer()).url, { exec }, trust)
+  await expect(client({ kubeconfig, console: { isInteractive: false } }).list(PODS)).rejects.toThrow(message)
 })
 
 it.runIf(needs('kubectl'))('merges a list of kubeconfigs as kubectl does', { timeout: 60_000 }, async () => {

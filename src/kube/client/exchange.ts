@@ -8,7 +8,6 @@ import { errorOfAnswer } from './response-error.ts'
 import { readAnswer } from './stream-transport.ts'
 import type { Transport } from './transport.ts'
 
-const READ_ATTEMPTS = 4
 /** Longer waits are left to the caller. */
 const LONGEST_RETRY_AFTER_SECONDS = 10
 const SHORTEST_RETRY_MS = 50
@@ -23,10 +22,10 @@ function parsed(text: string, slim = false): unknown {
 }
 
 /** Retry-After plus jitter. */
-function retryDelayMs(request: HttpRequest, error: KubeError, attempt: number): number | undefined {
+function retryDelayMs(request: HttpRequest, error: KubeError): number | undefined {
   const { status, retryAfterSeconds } = error.details
   const asked = (status === 429 || status === 503) && retryAfterSeconds !== undefined
-  if (!asked || request.method !== 'GET' || attempt >= READ_ATTEMPTS) return undefined
+  if (!asked || request.method !== 'GET') return undefined
   if (retryAfterSeconds > LONGEST_RETRY_AFTER_SECONDS) return undefined
   return Math.max(SHORTEST_RETRY_MS, retryAfterSeconds * 1000) * (1 + Math.random() / 4)
 }
@@ -48,7 +47,7 @@ function accepted(request: HttpRequest, answer: HttpAnswer): unknown {
 }
 
 /**
- * @throws KubeError for a non-2xx response or none. Reads are retried up to three times on 429 and 503, if the wait is at
+ * @throws KubeError for a non-2xx response or none. Reads are retried on 429 and 503, if the wait is at
  * most 10 s.
  */
 export async function exchange(transport: Transport, request: HttpRequest): Promise<unknown> {
@@ -56,8 +55,8 @@ export async function exchange(transport: Transport, request: HttpRequest): Prom
     const answer = await transport.send(request)
     if (answer.status >= 200 && answer.status < 300) return accepted(request, answer)
     const error = errorOfAnswer(requestName(request), { ...answer, body: parsed(answer.text) })
-    const delay = retryDelayMs(request, error, attempt)
-    if (delay === undefined) throw error
+    const delay = retryDelayMs(request, error)
+    if (delay === undefined || attempt >= transport.readAttempts) throw error
     await systemClock.after(delay, request.signal)
     request.signal?.throwIfAborted()
   }

@@ -8,6 +8,7 @@ import { systemClock } from '../clock.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
 import { exchange, exchangeObject, openStream } from './exchange.ts'
+import type { PluginConsole } from './exec-plugin.ts'
 import { type HttpRequest, requestName } from './http-request.ts'
 import { inClusterConnection, inClusterServer } from './in-cluster.ts'
 import { kubeconfigConnection, readKubeconfigFile } from './kubeconfig.ts'
@@ -41,6 +42,9 @@ export interface KubeClientOptions {
   readonly requestTimeoutMs?: number
   /** A larger response fails as `TooLarge`. It does not apply to watches. Default: no limit. */
   readonly maxResponseBytes?: number
+  /** How often a read is sent while the server throttles it. Default 4. */
+  readonly readAttempts?: number
+  readonly console?: PluginConsole
 }
 
 /** A client that owns connections. */
@@ -62,12 +66,14 @@ const CONTENT_TYPES: Readonly<Record<Patch['type'], string>> = {
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000
+const DEFAULT_READ_ATTEMPTS = 4
 
 /** @throws KubeconfigError when the connection cannot be made out of the options. Nothing is sent yet. */
 export function createKubeClient(options: KubeClientOptions): ClosableKubeClient {
   const connection = withEnvironment(connectionOf(options), options)
   const transport = createTransport({
     connection,
+    readAttempts: options.readAttempts ?? DEFAULT_READ_ATTEMPTS,
     userAgent: options.userAgent ?? 'kobe',
     requestTimeoutMs: options.requestTimeoutMs ?? DEFAULT_TIMEOUT_MS,
     maxResponseBytes: options.maxResponseBytes ?? Number.POSITIVE_INFINITY,
@@ -123,11 +129,17 @@ function withEnvironment(
   }
 }
 
-export function connectionOf({ inCluster, kubeconfig, kubeconfigPath, env = {} }: KubeClientOptions): Connection {
+export function connectionOf({
+  inCluster,
+  kubeconfig,
+  kubeconfigPath,
+  console,
+  env = {},
+}: KubeClientOptions): Connection {
   if (inCluster) return inClusterConnection(systemClock, { server: inClusterServer(env) })
-  if (kubeconfig !== undefined) return kubeconfigConnection({ text: kubeconfig }, systemClock)
+  if (kubeconfig !== undefined) return kubeconfigConnection({ text: kubeconfig }, systemClock, console)
   if (kubeconfigPath === undefined) throw new KubeconfigError('no kubeconfig was given, and inCluster is not set')
-  return kubeconfigConnection(readKubeconfigFile(kubeconfigPath), systemClock)
+  return kubeconfigConnection(readKubeconfigFile(kubeconfigPath), systemClock, console)
 }
 
 function clientOver(transport: Transport): KubeClient {

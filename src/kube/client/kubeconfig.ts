@@ -1,14 +1,15 @@
 /**
  * Reads a kubeconfig. The plain cases (certificate, token, token file, user and password, impersonation) are read
- * here; plugins, cloud providers and proxies go through client-node (plugin-credentials.ts), whose import takes most of a second.
+ * here; auth providers and proxies go through client-node (plugin-credentials.ts), whose import takes most of a second.
  */
 import { readFileSync } from 'node:fs'
-import { dirname, isAbsolute, join } from 'node:path'
-import { parse, YAMLError } from 'yaml'
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
+import { parseDocument, YAMLError } from 'yaml'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { decodeText } from '../../base/text-encoding.ts'
 import type { Clock } from '../clock.ts'
 import { type Connection, type Credentials, createTokenFile, KubeconfigError } from './connection.ts'
+import { type PluginConsole, withExecPlugin } from './exec-plugin.ts'
 import { pluginCredentials } from './plugin-credentials.ts'
 
 type Fields = Record<string, unknown>
@@ -52,9 +53,17 @@ function named(config: Fields, list: string, name: string | undefined, part: str
 export function parseKubeconfig(source: KubeconfigSource): Fields {
   try {
     // Merge keys work in kubectl too. Comparing keys, and keys that are collections, would take quadratic time.
-    return fieldsOf(
-      parse(source.text, { merge: true, uniqueKeys: false, stringKeys: true, logLevel: 'error', prettyErrors: false }),
-    )
+    const document = parseDocument(source.text, {
+      merge: true,
+      uniqueKeys: false,
+      stringKeys: true,
+      logLevel: 'error',
+      prettyErrors: false,
+    })
+    // kubectl reads the first document, and ignores what follows a `---`.
+    const error = document.errors.find(({ code }) => code !== 'MULTIPLE_DOCS')
+    if (error !== undefined) throw error
+    return fieldsOf(document.toJS())
   } catch (cause) {
     // The parser's message quotes the offending line, which may contain a key.
     const line = cause instanceof YAMLError ? ` (line ${source.text.slice(0, cause.pos[0]).split('\n').length})` : ''
@@ -126,9 +135,42 @@ function plainCredentials(user: Fields, reader: Reader, clock: Clock): () => Pro
   }
 }
 
-/** Exec plugins, `auth-provider` (OIDC, clouds) and proxies are not the plain cases. */
-function needsPlugin(user: Fields, cluster: Fields): boolean {
-  return Boolean(user['exec'] || user['auth-provider'] || cluster['proxy-url'])
+/** client-node gets only the entries in use, because it refuses a file in which any other is incomplete. */
+function libraryCredentials(
+  source: KubeconfigSource,
+  { exec: _ours, ...user }: Fields,
+  cluster: Fields,
+): Connection['credentials'] {
+  const name = 'current'
+  const config = {
+    'current-context': name,
+    contexts: [{ name, context: { cluster: name, user: name } }],
+    clusters: [{ name, cluster }],
+    users: [{ name, user }],
+  }
+  return pluginCredentials({ ...source, text: JSON.stringify(config) })
+}
+
+/** The cluster as an ExecCredential describes it. */
+function clusterInfo(
+  { extensions, 'certificate-authority': _file, ...cluster }: Fields,
+  ca: string | undefined,
+): Fields {
+  const forPlugin = [extensions]
+    .flat()
+    .map(fieldsOf)
+    .find(({ name }) => name === 'client.authentication.k8s.io/exec')
+  return {
+    ...cluster,
+    'certificate-authority-data': ca && Buffer.from(ca).toString('base64'),
+    config: forPlugin?.['extension'],
+  }
+}
+
+function commandOf(exec: Fields, { directory = '' }: KubeconfigSource): string {
+  const command = text(exec, 'command')
+  if (command === undefined) throw new KubeconfigError('kubeconfig: users[].user.exec has no command')
+  return command === basename(command) ? command : resolve(directory, command)
 }
 
 const contextOf = (config: Fields): Fields => named(config, 'contexts', text(config, 'current-context'), 'context')
@@ -163,7 +205,7 @@ export function mayBeSameCluster(one: string, other: string): boolean {
 }
 
 /** @throws KubeconfigError naming the field that is missing or wrong. */
-export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Connection {
+export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, console?: PluginConsole): Connection {
   const config = parseKubeconfig(source)
   const context = contextOf(config)
   const cluster = named(config, 'clusters', text(context, 'cluster'), 'cluster')
@@ -174,13 +216,21 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Co
   }
   const namespace = text(context, 'namespace')
   const reader = readerOf(source.directory)
-  return omitUndefined({
+  const trust = trustOf(cluster, reader)
+  const proxyUrl = text(cluster, 'proxy-url')
+  const credentials =
+    user['auth-provider'] || proxyUrl
+      ? libraryCredentials(source, user, cluster)
+      : plainCredentials(user, reader, clock)
+  const connection = omitUndefined<Connection>({
     server: server.replace(/\/+$/, ''),
     namespace,
-    trust: trustOf(cluster, reader),
-    ...(needsPlugin(user, cluster)
-      ? // client-node has another YAML parser, which must not find fields that ours did not.
-        pluginCredentials({ ...source, text: JSON.stringify(config) })
-      : { credentials: plainCredentials(user, reader, clock) }),
+    trust,
+    proxyUrl,
+    credentials,
   })
+  if (!user['exec']) return connection
+  const exec = fieldsOf(user['exec'])
+  const plugin = { command: commandOf(exec, source), exec, cluster: clusterInfo(cluster, trust.ca), console }
+  return { ...connection, ...withExecPlugin(plugin, credentials, clock) }
 }

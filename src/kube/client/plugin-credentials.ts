@@ -1,6 +1,5 @@
-/** Credentials that client-node knows how to get: exec plugins, OIDC and cloud providers, proxies. */
-import type { Agent } from 'node:http'
-import type { RequestOptions } from 'node:https'
+/** Credentials that client-node knows how to get: those of an `auth-provider`, and the agent for a `proxy-url`. */
+import type { Agent, RequestOptions } from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Connection, type Credentials, KubeconfigError } from './connection.ts'
@@ -10,12 +9,6 @@ async function load(source: { readonly text: string; readonly directory?: string
   const config = new KubeConfig()
   config.loadFromString(source.text)
   if (source.directory !== undefined) config.makePathsAbsolute(source.directory)
-  const exec = config.getCurrentUser()?.exec
-  if (exec) {
-    // Plugins choose their output format by it, and some refuse to run without.
-    const info = { apiVersion: exec.apiVersion, kind: 'ExecCredential', spec: { interactive: false } }
-    exec.env = [{ name: 'KUBERNETES_EXEC_INFO', value: JSON.stringify(info) }, ...(exec.env ?? [])]
-  }
   return config
 }
 
@@ -30,7 +23,13 @@ function pem(value: RequestOptions['cert'] | RequestOptions['key']): string | un
   return typeof value === 'string' || Buffer.isBuffer(value) ? value.toString() : undefined
 }
 
-/** client-node keeps a token until it ends and runs the plugin again then. */
+/** An agent's options override those of a request even where they are undefined, which would drop an exec plugin's certificate. */
+function withoutIdentity(agent: Agent): Agent {
+  const { cert: _cert, key: _key, ...options } = agent.options
+  return Object.assign(agent, { options })
+}
+
+/** client-node keeps a token until it ends, and renews it then. */
 async function ask(config: KubeConfig): Promise<Credentials> {
   const options: RequestOptions = {}
   try {
@@ -48,7 +47,7 @@ async function ask(config: KubeConfig): Promise<Credentials> {
     headers: headersOf(options),
     cert,
     key,
-    agent: proxied && options.agent ? (options.agent as Agent) : undefined,
+    agent: proxied && options.agent ? withoutIdentity(options.agent as Agent) : undefined,
   })
 }
 
@@ -56,27 +55,15 @@ async function ask(config: KubeConfig): Promise<Credentials> {
 export function pluginCredentials(source: {
   readonly text: string
   readonly directory?: string
-}): Pick<Connection, 'credentials' | 'rejected'> {
-  let config: KubeConfig | undefined
-  let latest: Credentials | undefined
-  /** Requests that come together share one run of the plugin. */
+}): Connection['credentials'] {
+  let config: Promise<KubeConfig> | undefined
+  /** Requests that come together share one renewal. */
   let pending: Promise<Credentials> | undefined
-  const fetch = async (): Promise<Credentials> => {
-    config ??= await load(source)
-    latest = await ask(config)
-    return latest
-  }
-  return {
-    credentials() {
-      pending ??= fetch().finally(() => {
-        pending = undefined
-      })
-      return pending
-    },
-    // Loading anew is the only way to empty client-node's cache. An auth-provider would lose its rotated refresh token by it.
-    rejected({ headers, cert }) {
-      const isLatest = headers['authorization'] === latest?.headers['authorization'] && cert === latest?.cert
-      if (isLatest && pending === undefined && config?.getCurrentUser()?.exec) config = undefined
-    },
+  return () => {
+    config ??= load(source)
+    pending ??= config.then(ask).finally(() => {
+      pending = undefined
+    })
+    return pending
   }
 }

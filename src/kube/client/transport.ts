@@ -1,13 +1,14 @@
 /** HTTP transport to the API server. */
 import type { IncomingMessage } from 'node:http'
 import { type Cancellation, sendAgain, underDeadline } from './cancellation.ts'
-import type { Connection } from './connection.ts'
+import type { Connection, Credentials } from './connection.ts'
 import { type HttpAnswer, type HttpRequest, requestName } from './http-request.ts'
 import { createKeptConnections } from './pooled-transport.ts'
 import { unreachable } from './response-error.ts'
 import { createOwnConnections, readAnswer } from './stream-transport.ts'
 
 export interface Transport {
+  readonly readAttempts: number
   /** Returns the full response. @throws KubeError `Unreachable`, `Timeout` or `TooLarge`, or the signal's reason. */
   send(request: HttpRequest): Promise<HttpAnswer>
   /** Opens a streaming response on a dedicated connection. Aborting the signal closes it. */
@@ -17,7 +18,7 @@ export interface Transport {
   close(): void
 }
 
-interface TransportOptions {
+interface TransportOptions extends Pick<Transport, 'readAttempts'> {
   readonly connection: Connection
   readonly userAgent: string
   /** For a whole exchange, milliseconds. */
@@ -38,8 +39,17 @@ export function createTransport(options: TransportOptions): Transport {
     if (isClosed) throw unreachable(requestName(request), new Error('the client was closed'))
   }
   const limitsOf = (request: HttpRequest) => ({ name: requestName(request), timeoutMs, signal: request.signal })
-  const sendOnce = async (request: HttpRequest, cancellation: Cancellation): Promise<HttpAnswer> => {
-    const credentials = await connection.credentials()
+  // A plugin may wait for a person to log in, which must not use up the request's time.
+  const credentialsFor = (request: HttpRequest): Promise<Credentials> =>
+    connection.credentials().catch((cause: unknown) => {
+      request.signal?.throwIfAborted()
+      throw unreachable(requestName(request), cause)
+    })
+  const sendOnce = async (
+    request: HttpRequest,
+    credentials: Credentials,
+    cancellation: Cancellation,
+  ): Promise<HttpAnswer> => {
     // A retry or a slow credential lookup may get here after `close`.
     refuseWhenClosed(request)
     if (credentials.agent ?? connection.proxy)
@@ -49,19 +59,22 @@ export function createTransport(options: TransportOptions): Transport {
     return answer
   }
   return {
+    readAttempts: options.readAttempts,
     async send(request) {
       refuseWhenClosed(request)
+      const credentials = await credentialsFor(request)
       const isRead = request.method === 'GET'
       return underDeadline(limitsOf(request), (cancellation) =>
-        sendAgain(() => sendOnce(request, cancellation), { isRead, cancellation }),
+        sendAgain(() => sendOnce(request, credentials, cancellation), { isRead, cancellation }),
       )
     },
     async open(request) {
       refuseWhenClosed(request)
       const { signal } = request
+      const credentials = await credentialsFor(request)
       // The deadline covers only the headers.
-      const response = await underDeadline(limitsOf(request), async (cancellation) =>
-        own.open(request, await connection.credentials(), cancellation),
+      const response = await underDeadline(limitsOf(request), (cancellation) =>
+        own.open(request, credentials, cancellation),
       )
       const end = (): void => {
         response.destroy()

@@ -1,0 +1,117 @@
+/** Runs the credential plugin of a kubeconfig's user, by the protocol `client.authentication.k8s.io`. */
+import { once } from 'node:events'
+import { errorMessage } from '../../base/error-message.ts'
+import { isRecord } from '../../base/is-record.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Clock } from '../clock.ts'
+import { type Connection, type Credentials, KubeconfigError } from './connection.ts'
+
+/** Set where a person runs the client. Without it, a plugin's messages are dropped, because they must not reach a log or a status. */
+export interface PluginConsole {
+  /** Whether stdin is a terminal. */
+  readonly isInteractive: boolean
+  /** Ends a plugin that is still waiting for a login. */
+  readonly signal?: AbortSignal
+}
+
+interface ExecPlugin {
+  readonly command: string
+  /** `users[].user.exec`. */
+  readonly exec: Readonly<Record<string, unknown>>
+  /** What the plugin is told with `provideClusterInfo`. */
+  readonly cluster: object
+  readonly console: PluginConsole | undefined
+}
+
+interface Issued {
+  readonly credentials: Credentials
+  readonly expiresAt: number
+}
+
+const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
+
+const failure = ({ command }: ExecPlugin, what: string): KubeconfigError =>
+  new KubeconfigError(`kubeconfig: the credential plugin ${command} ${what}`)
+
+function environmentOf({ exec, cluster }: ExecPlugin, interactive: boolean): NodeJS.ProcessEnv {
+  const spec = { interactive, ...(exec['provideClusterInfo'] === true && { cluster }) }
+  const own = listOf(exec['env']).filter(isRecord)
+  return {
+    // biome-ignore lint/style/noProcessEnv: a plugin inherits the whole environment, as it does from kubectl.
+    ...process.env,
+    ...Object.fromEntries(own.map(({ name, value }) => [String(name), String(value ?? '')])),
+    KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion: exec['apiVersion'], kind: 'ExecCredential', spec }),
+  }
+}
+
+function startFailure(plugin: ExecPlugin, error: NodeJS.ErrnoException): KubeconfigError {
+  if (error.code !== 'ENOENT') return failure(plugin, `cannot be run: ${errorMessage(error)}`)
+  const hint = plugin.exec['installHint']
+  return failure(plugin, `was not found${typeof hint === 'string' ? `: ${hint.trim().replace(/\s+/g, ' ')}` : ''}`)
+}
+
+async function run(plugin: ExecPlugin): Promise<Issued> {
+  const { command, exec, console } = plugin
+  const interactive = console?.isInteractive === true && exec['interactiveMode'] !== 'Never'
+  if (console !== undefined && !interactive && exec['interactiveMode'] === 'Always')
+    throw failure(plugin, 'needs a terminal, because its interactiveMode is Always')
+  const { default: spawn } = await import('cross-spawn')
+  const child = spawn(command, listOf(exec['args']).map(String), {
+    env: environmentOf(plugin, interactive),
+    stdio: [interactive ? 'inherit' : 'ignore', 'pipe', console ? 'inherit' : 'ignore'],
+    signal: console?.signal,
+  })
+  const chunks: Buffer[] = []
+  child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk))
+  const [code, signal] = await once(child, 'close').catch((error) => Promise.reject(startFailure(plugin, error)))
+  if (code === 0) return issuedBy(plugin, Buffer.concat(chunks).toString())
+  throw failure(plugin, `failed with ${signal ?? `exit code ${code}`}${console ? '' : '; run it by hand to see why'}`)
+}
+
+function statusOf(output: string): Record<string, unknown> {
+  try {
+    return { ...JSON.parse(output).status }
+  } catch {
+    // The parser's message would quote the output, which may hold a token.
+    return {}
+  }
+}
+
+function issuedBy(plugin: ExecPlugin, output: string): Issued {
+  const status = statusOf(output)
+  const [token, cert, key, expiry] = ['token', 'clientCertificateData', 'clientKeyData', 'expirationTimestamp'].map(
+    (field) => (status[field] ? String(status[field]) : undefined),
+  )
+  if ((token ?? cert) === undefined) throw failure(plugin, 'printed no ExecCredential with a token or a certificate')
+  return {
+    credentials: omitUndefined({ headers: token ? { authorization: `Bearer ${token}` } : {}, cert, key }),
+    expiresAt: Date.parse(expiry ?? '') || Number.POSITIVE_INFINITY,
+  }
+}
+
+/** Adds the plugin's credentials to `others`, which win. The plugin runs again when they expire or the server rejects them. */
+export function withExecPlugin(
+  plugin: ExecPlugin,
+  others: Connection['credentials'],
+  clock: Clock,
+): Pick<Connection, 'credentials' | 'rejected'> {
+  let issued: Issued | undefined
+  /** Requests that come together share one run of the plugin. */
+  let pending: Promise<Issued> | undefined
+  return {
+    async credentials() {
+      const given = await others()
+      if (issued === undefined || clock.now() >= issued.expiresAt) {
+        pending ??= run(plugin).finally(() => {
+          pending = undefined
+        })
+        issued = await pending
+      }
+      return { ...issued.credentials, ...given, headers: { ...issued.credentials.headers, ...given.headers } }
+    },
+    rejected({ headers, cert }) {
+      const own = issued?.credentials
+      if (headers['authorization'] === own?.headers['authorization'] && cert === (own?.cert ?? cert)) issued = undefined
+    },
+  }
+}
