@@ -1,9 +1,9 @@
 /** How `kobe cluster create` and `kobe cluster set` get the kubeconfig that they upload. */
 import { resolve } from 'node:path'
 import { isRecord } from '../../base/is-record.ts'
-import { parseYaml, readUserFile } from '../../client/user-file.ts'
+import { parseCertificates, parseYaml, readUserFile } from '../../client/user-file.ts'
 import { type CommandContext, type CommandInput, stringOption } from '../define-command.ts'
-import { UserError } from '../user-error.ts'
+import { UserError, usageError } from '../user-error.ts'
 import type { ClusterDescription } from './cluster-file.ts'
 
 /** It contains a Kubernetes client, which other commands should not have to load. */
@@ -46,7 +46,13 @@ export async function setUpAccess(
 ): Promise<string> {
   const { cwd, signal, output } = context
   const kubeconfigPath = resolve(cwd, stringOption(input, 'adminKubeconfig') ?? '')
-  const result = await (await loadAccess()).grantAccess(needsOf(input, cluster), { kubeconfigPath, signal })
+  const [server, caFile] = [stringOption(input, 'accountServer'), stringOption(input, 'accountCaFile')]
+  if (server !== undefined && URL.parse(server)?.protocol !== 'https:')
+    throw usageError('--account-server is not an https URL', 'write it like https://192.0.2.10:6443')
+  const ca =
+    caFile === undefined ? undefined : parseCertificates(readUserFile(caFile, { flag: '--account-ca-file', cwd }))
+  const options = { kubeconfigPath, server, ca, signal, isInteractive: context.ask !== undefined }
+  const result = await (await loadAccess()).grantAccess(needsOf(input, cluster), options)
   if ('why' in result) throw new UserError("cannot set up Kobe's account in the cluster", result)
   output.hint(`the ServiceAccount kobe-access and its roles are set up in ${result.server}`)
   return result.kubeconfig

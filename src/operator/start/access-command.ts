@@ -1,6 +1,7 @@
 /** The part of `kobe cluster create --admin-kubeconfig` that talks to the cluster. It runs on the user's machine. */
 import { stringify } from 'yaml'
 import { SECRETS } from '../../api/builtin/core.ts'
+import { NODES } from '../../api/builtin/node.ts'
 import { processEnv } from '../../config.ts'
 import {
   ACCOUNT,
@@ -21,6 +22,10 @@ import { secretText } from '../../kube/secret-data.ts'
 
 interface AccessOptions {
   readonly kubeconfigPath: string
+  /** Where the account's token is used, if not at the kubeconfig's server. The CA is PEM. */
+  readonly server: string | undefined
+  readonly ca: string | undefined
+  readonly isInteractive: boolean
   readonly signal: AbortSignal
 }
 
@@ -30,6 +35,8 @@ interface Refusal {
 }
 
 const TOKEN_WAIT_MS = 30_000
+/** An API server may take a moment to see a new token. */
+const TRIAL_MS = 3_000
 const POLL_MS = 200
 
 export const accessManifests = (needs: AccountNeeds): object[] => renderAccount(needs).map(({ manifest }) => manifest)
@@ -37,18 +44,12 @@ export const accessManifests = (needs: AccountNeeds): object[] => renderAccount(
 /** Creates or updates the account, and returns a kubeconfig for it. */
 export async function grantAccess(
   needs: AccountNeeds,
-  { kubeconfigPath, signal }: AccessOptions,
+  options: AccessOptions,
 ): Promise<{ readonly server: string; readonly kubeconfig: string } | Refusal> {
   try {
-    const { server, trust } = kubeconfigConnection(readKubeconfigFile(kubeconfigPath), systemClock)
-    if (!isHttpsUrl(server)) throw new KubeconfigError('kubeconfig: clusters[].cluster.server must begin with https://')
-    const client = createKubeClient({ kubeconfigPath, env: processEnv() })
-    const token = await applyAccount(client, renderAccount(needs), signal).finally(() => client.close())
-    // The URL may contain a user and a password.
-    const { origin, pathname } = new URL(server)
-    return typeof token === 'string'
-      ? { server: origin, kubeconfig: kubeconfigFor(origin + pathname, trust, token) }
-      : token
+    const { kubeconfigPath, isInteractive, signal } = options
+    const client = createKubeClient({ kubeconfigPath, env: processEnv(), console: { isInteractive, signal } })
+    return await setUp(client, needs, options).finally(client.close)
   } catch (error) {
     if (isKubeError(error, 'Conflict'))
       return { why: error.message, fix: 'somebody has changed that object; delete it and run the command again' }
@@ -57,6 +58,51 @@ export async function grantAccess(
       why: error.message,
       fix: "check that the kubeconfig's current context is an administrator of the cluster, and run the command again",
     }
+  }
+}
+
+type Endpoint = Pick<Connection, 'server' | 'trust' | 'proxyUrl'>
+
+function endpointOf({ kubeconfigPath, server, ca }: AccessOptions): Endpoint {
+  const admin = kubeconfigConnection(readKubeconfigFile(kubeconfigPath), systemClock)
+  if (!isHttpsUrl(admin.server))
+    throw new KubeconfigError('kubeconfig: clusters[].cluster.server must begin with https://')
+  const trust = ca === undefined ? admin.trust : { ca }
+  return server === undefined ? { ...admin, trust } : { server, trust }
+}
+
+function withoutUser(url: string): string {
+  const { protocol, host, pathname } = new URL(url)
+  return `${protocol}//${host}${pathname}`
+}
+
+/** Only a 401 counts: Kobe may be able to reach a server that this machine cannot. */
+async function isTokenRefused(kubeconfig: string): Promise<boolean> {
+  const client = createKubeClient({ kubeconfig, env: processEnv(), requestTimeoutMs: TRIAL_MS })
+  try {
+    for (const deadline = systemClock.monotonic() + TRIAL_MS; systemClock.monotonic() < deadline; ) {
+      const answer = await client.list(NODES, { limit: 1 }).catch((error: unknown) => error)
+      if (!isKubeError(answer, 'Unauthorized')) return false
+      await systemClock.after(POLL_MS)
+    }
+    return true
+  } finally {
+    client.close()
+  }
+}
+
+async function setUp(client: KubeClient, needs: AccountNeeds, options: AccessOptions): ReturnType<typeof grantAccess> {
+  const endpoint = endpointOf(options)
+  const isNew = (await getIfPresent(client, SECRETS, ACCOUNT)) === undefined
+  const token = await applyAccount(client, renderAccount(needs), options.signal)
+  if (typeof token !== 'string') return token
+  const [server, kubeconfig] = [new URL(endpoint.server).origin, kubeconfigFor(endpoint, token)]
+  if (!(await isTokenRefused(kubeconfig))) return { server, kubeconfig }
+  // An earlier token may be in use at another address.
+  if (isNew) await client.delete(SECRETS, ACCOUNT)
+  return {
+    why: `${server} refuses the account's token, as a proxy such as Rancher's does${isNew ? '; the token was revoked' : ''}`,
+    fix: "name the API server's own address and CA with --account-server and --account-ca-file",
   }
 }
 
@@ -89,19 +135,19 @@ async function applyAccount(
   return { why, fix: 'check that its controller manager runs, and run the command again' }
 }
 
-/** IMPORTANT: only the address and the trust settings are taken from the administrator's kubeconfig. */
+/** IMPORTANT: only the addresses and the trust settings are taken from the administrator's kubeconfig. */
 function kubeconfigFor(
-  server: string,
-  { ca, servername, rejectUnauthorized }: Connection['trust'],
+  { server, proxyUrl, trust: { ca, servername, rejectUnauthorized } }: Endpoint,
   token: string,
 ): string {
   const { name } = ACCOUNT
   // A CA file may also hold a private key.
   const certificates = ca?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   const cluster = {
-    server,
+    server: withoutUser(server),
     'certificate-authority-data': certificates ? btoa(`${certificates.join('\n')}\n`) : undefined,
     'tls-server-name': servername,
+    'proxy-url': proxyUrl && withoutUser(proxyUrl),
     'insecure-skip-tls-verify': rejectUnauthorized === false || undefined,
   }
   return stringify({

@@ -9,6 +9,8 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { ACCOUNT, isOfAccount } from '../../../src/core/access/cluster-account.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
+import { sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
+import { createTestCertificates } from '../../support/fixtures/certificates.ts'
 import { DEMO, type FastDemo, PATIENCE_MS, startFastDemo } from '../../support/harness/fast-demo.ts'
 import { needs } from '../../support/needs.ts'
 import { kubectl } from '../../support/run.ts'
@@ -72,6 +74,18 @@ describe.runIf(needs('kubectl'))('access to a cluster', { timeout: PATIENCE_MS }
     expect(await demo.cli('cluster create prod --kubeconfig-secret kc --provider simulated')).toMatchObject(
       says(11, '401'),
     )
+    await expect(prod()).rejects.toMatchObject({ code: 'NotFound' })
+  })
+
+  test('a token that its server refuses is revoked', async () => {
+    const { ca, server } = await createTestCertificates()
+    const proxy = await startScriptedServer((_request, response) => sendJson(response, 401, {}), server)
+    cleanup.defer(proxy.close)
+    write('proxy.pem', ca)
+    expect(await demo.cli(`${CREATE} --account-server ${proxy.url} --account-ca-file proxy.pem`)).toMatchObject(
+      says(1, `${proxy.url} refuses the account's token`),
+    )
+    await expect(demo.client.get(SECRETS, ACCOUNT)).rejects.toMatchObject({ code: 'NotFound' })
     await expect(prod()).rejects.toMatchObject({ code: 'NotFound' })
   })
 

@@ -57,6 +57,11 @@ export const createClusterCommand = defineCommand({
       flags: '--start-first',
       description: 'with --admin-kubeconfig: also allow patching Deployments, to start new pods first',
     },
+    {
+      flags: '--account-server <url>',
+      description: "with --admin-kubeconfig: the API server's own address, if the kubeconfig leads to a proxy",
+    },
+    { flags: '--account-ca-file <path>', description: "with --admin-kubeconfig: that server's CA", complete: 'file' },
     { flags: '--dry-run', description: 'with --admin-kubeconfig: print the manifests and change nothing' },
     { flags: '--kubeconfig <path>', description: 'kubeconfig of the cluster; `-`: stdin', complete: 'file' },
     { flags: '--kubeconfig-secret <name>', description: 'read the kubeconfig from this Secret (key kubeconfig)' },
@@ -76,7 +81,9 @@ export const createClusterCommand = defineCommand({
   async run(context, input) {
     const { output } = context
     const isAdmin = input.options['adminKubeconfig'] !== undefined
-    const stray = isAdmin ? undefined : ['startFirst', 'dryRun'].find((name) => input.options[name] === true)
+    const stray = isAdmin
+      ? undefined
+      : ['startFirst', 'dryRun', 'accountServer', 'accountCaFile'].find((name) => input.options[name] !== undefined)
     if (stray !== undefined)
       throw usageError(`${flagOf(stray)} needs --admin-kubeconfig`, 'add that option, or remove this one')
     const body = await bodyOf(context, input)
