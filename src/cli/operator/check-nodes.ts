@@ -1,35 +1,34 @@
 /** `kobe node check`: connects to a cluster, and prints what restarting its workers would do. */
 import { plural } from '../../base/plural.ts'
 import { checkWorkers } from '../../controllers/cluster/check-cluster.ts'
-import type { ClusterCheck } from '../../core/nodes/preview/cluster-check.ts'
+import { acceptFindings, type ClusterCheck } from '../../core/nodes/preview/cluster-check.ts'
 import { systemClock } from '../../kube/clock.ts'
-import { isKubeError } from '../../kube/errors.ts'
 import type { CommandContext } from '../define-command.ts'
-import { EXIT, type ExitCode, UserError } from '../user-error.ts'
-import { connectHost } from './connect-host.ts'
+import type { ClusterChoice } from '../nodes/kubeconfig-options.ts'
+import { EXIT, type ExitCode } from '../user-error.ts'
+import { clusterError, connectUserCluster, describeCluster } from './user-cluster.ts'
 
-export async function checkNodes({ output, signal }: CommandContext, kubeconfig: readonly string[]): Promise<ExitCode> {
-  const client = connectHost(
-    { kubeconfig, inCluster: false },
-    'name a kubeconfig that works with kubectl: --kubeconfig FILE',
-  )
-  signal.addEventListener('abort', client.close, { once: true })
-  const check = await checkWorkers(client, systemClock)
+const NEEDED_RIGHTS = 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
+
+export async function checkNodes(
+  context: CommandContext,
+  choice: ClusterChoice,
+  accept: readonly string[],
+): Promise<ExitCode> {
+  const { output, signal } = context
+  const cluster = connectUserCluster(context, choice)
+  const found = await checkWorkers(cluster.client, systemClock)
     .catch((cause: unknown) => {
       signal.throwIfAborted()
-      if (!isKubeError(cause)) throw cause
-      const isRefused = isKubeError(cause, 'Unauthorized', 'Forbidden')
-      throw new UserError(`cannot read the cluster at ${client.server}`, {
-        why: cause.message,
-        fix: isKubeError(cause, 'Forbidden')
-          ? 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
-          : 'check the kubeconfig with `kubectl get nodes`',
-        exitCode: isRefused ? EXIT.auth : EXIT.unavailable,
-        cause,
-      })
+      throw clusterError(cluster, cause, NEEDED_RIGHTS)
     })
-    .finally(client.close)
-  await output.result(check, () => print(output, check))
+    .finally(cluster.client.close)
+  const { unmatched, ...check } = acceptFindings(found, accept)
+  for (const name of unmatched) output.note(`kobe: --accept ${name} matches no finding`)
+  await output.result({ context: cluster.context, server: cluster.server, ...check }, () => {
+    output.line(describeCluster(cluster))
+    print(output, check)
+  })
   const { workers, blocked, warnings, gaps, jobs, unreadable } = check
   if (blocked.length > 0) return EXIT.faulty
   return [warnings, gaps, jobs, unreadable].some(({ length }) => length > 0) || workers.length === 0
@@ -39,7 +38,7 @@ export async function checkNodes({ output, signal }: CommandContext, kubeconfig:
 
 function print(
   output: CommandContext['output'],
-  { workers, blocked, warnings, gaps, jobs, unreadable, notChecked }: ClusterCheck,
+  { workers, blocked, warnings, gaps, jobs, unreadable, addOns, accepted, notChecked }: ClusterCheck,
 ): void {
   const counts = [
     `${new Set(blocked.map(({ node }) => node)).size} blocked`,
@@ -69,6 +68,14 @@ function print(
   output.section(
     ['MAY WAIT', 'WHY'],
     warnings.map(({ node, message }) => [node, message]),
+  )
+  output.section(
+    ['ADD-ON WITH A GAP', 'WHY'],
+    addOns.map(({ workload, cause }) => [workload, cause]),
+  )
+  output.section(
+    ['ACCEPTED'],
+    accepted.map((name) => [name]),
   )
   output.section(
     ['NOT CHECKED'],

@@ -2,7 +2,7 @@
 
 import { processEnv } from '../../config.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
-import { type ClosableKubeClient, createKubeClient } from '../../kube/client/kube-client.ts'
+import { type ClosableKubeClient, createKubeClient, type KubeClientOptions } from '../../kube/client/kube-client.ts'
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -12,11 +12,18 @@ export interface HostOptions {
   readonly inCluster: boolean
 }
 
+export const connectWith = (options: KubeClientOptions): ClosableKubeClient =>
+  createKubeClient({ ...options, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
+
+export const connectHost = ({ kubeconfig, inCluster }: HostOptions, fix: string): ClosableKubeClient =>
+  explainingKubeconfig(fix, () =>
+    connectWith(kubeconfig === undefined ? { inCluster } : { kubeconfig: mergeKubeconfigFiles(kubeconfig) }),
+  )
+
 /** `fix` says what to do about a kubeconfig that is missing or unusable. */
-export function connectHost({ kubeconfig, inCluster }: HostOptions, fix: string): ClosableKubeClient {
+export function explainingKubeconfig<T>(fix: string, connect: () => T): T {
   try {
-    const source = kubeconfig === undefined ? { inCluster } : { kubeconfig: mergeKubeconfigFiles(kubeconfig) }
-    return createKubeClient({ ...source, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
+    return connect()
   } catch (error) {
     if (!(error instanceof KubeconfigError)) throw error
     throw new UserError(error.message, {

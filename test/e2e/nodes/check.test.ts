@@ -49,9 +49,11 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe node check', () => {
         interactiveMode: 'Never',
       },
     }
+    config.contexts[0].name = 'prod'
     writeFileSync(join(dir, 'prod.yaml'), stringify(config))
     const [, ...args] = commandsIn(blockIn('sh'))[0]!.split(' ')
-    const check = (...more: string[]) => run(NODE, [join(ROOT, 'bin/kobe.js'), ...args, ...more], { cwd: dir })
+    const check = (...more: string[]) =>
+      run(NODE, [join(ROOT, 'bin/kobe.js'), ...args, ...more], { cwd: dir, env: { KUBECONFIG: 'prod.yaml' } })
 
     expect(await check()).toMatchObject({ code: 3, stderr: expect.stringContaining('may list nodes, pods') })
     await admin('apply -f -', blockIn('yaml').lines.join('\n'))
@@ -68,17 +70,23 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe node check', () => {
     })
     await world.run('backup', { kind: 'Job', on: 'worker-3', script: { [POD_ANNOTATIONS.runFor]: '1h' } })
     const [text, json] = await Promise.all([check(), check('-o', 'json')])
-    expect(text).toMatchObject({ code: 13, stdout: `${blockIn('text').lines.join('\n')}\n` })
-    expectPrinted(
-      blocksOf('README.md').find(({ lines }) => lines[0] === 'kobe node check --kubeconfig prod.yaml')!,
-      text.stdout,
-    )
+    const stdout = text.stdout.replace(config.clusters[0].cluster.server, 'https://prod.example.com:6443')
+    expect({ ...text, stdout }).toMatchObject({ code: 13, stdout: `${blockIn('text').lines.join('\n')}\n` })
+    expectPrinted(blocksOf('README.md').find(({ lines }) => lines[0]?.startsWith('kobe node check'))!, stdout)
     expect(JSON.parse(json.stdout)).toMatchObject({
       workers: ['worker-2', 'worker-3', 'worker-1'],
       blocked: [{ node: 'worker-1', reason: 'ZeroBudget' }],
       gaps: [{ workload: 'Deployment default/admin', services: ['default/admin'] }],
       jobs: [{ job: 'Job default/backup' }],
       unreadable: [],
+    })
+    await admin('label deployment admin addonmanager.kubernetes.io/mode=Reconcile')
+    const accepting = await check('-o', 'json', '--accept=worker-1', '--accept=default/backup', '--accept=backup')
+    expect(accepting).toMatchObject({ code: 0, stderr: expect.stringContaining('--accept backup matches no finding') })
+    expect(JSON.parse(accepting.stdout)).toMatchObject({
+      context: 'prod',
+      addOns: [{ workload: 'Deployment default/admin' }],
+      accepted: ['worker-1', 'Job default/backup'],
     })
     const events = readFileSync(join(dir, 'audit.log'), 'utf8')
       .trim()

@@ -1,6 +1,5 @@
-import { resolve } from 'node:path'
-import { defineCommand, stringOption } from '../../define-command.ts'
-import { usageError } from '../../user-error.ts'
+import { defineCommand, listOption } from '../../define-command.ts'
+import { clusterChoice, KUBECONFIG_OPTIONS } from '../../nodes/kubeconfig-options.ts'
 
 export const checkNodesCommand = defineCommand({
   details: [
@@ -10,18 +9,24 @@ export const checkNodesCommand = defineCommand({
     'that may wait, a kind that it may not list, or a cluster without workers.',
   ].join('\n'),
   examples: [
-    ['kobe node check --kubeconfig prod.yaml', 'check the cluster of the current context'],
+    ['kobe node check', 'check the cluster of the current context'],
+    ['kobe node check --context prod --accept default/admin', 'accept the gap of one workload'],
     ['kobe node check --kubeconfig prod.yaml -o json', 'print the findings as JSON'],
   ],
   offline: true,
   options: [
-    { flags: '--kubeconfig <file>', description: 'kubeconfig of the cluster; it may use a plugin', complete: 'file' },
+    ...KUBECONFIG_OPTIONS,
+    {
+      flags: '--accept <name>',
+      description:
+        'accept the findings about this workload or Job (namespace/name), node or unreadable kind; may be repeated',
+      repeatable: true,
+    },
   ],
   async run(context, input) {
-    const path = stringOption(input, 'kubeconfig')
-    if (path === undefined) throw usageError('--kubeconfig is required', 'name the kubeconfig of the cluster to check')
+    const choice = clusterChoice(context, input)
     // It contains the planner and a Kubernetes client, which other commands should not have to load.
     const { checkNodes } = await import('../../operator/check-nodes.ts')
-    return await checkNodes(context, [resolve(context.cwd, path)])
+    return await checkNodes(context, choice, listOption(input, 'accept'))
   },
 })

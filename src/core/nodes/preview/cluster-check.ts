@@ -8,7 +8,7 @@ import type { SchedulingFacts } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
 import { allWebhooks, intercepts, servicesOf } from '../availability/services.ts'
 import { startsFirst } from '../availability/start-first.ts'
-import { nodeNameOf } from '../availability/workloads.ts'
+import { nameWithKind, nodeNameOf } from '../availability/workloads.ts'
 import { heldFindings } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
@@ -36,6 +36,10 @@ export interface ClusterCheck {
   /** `services` select the workload's pods, as `namespace/name`. */
   readonly gaps: readonly (ForeseenGap & { readonly services: readonly string[] })[]
   readonly jobs: readonly { readonly job: string; readonly fix: string }[]
+  /** Gaps of workloads that the cluster's provider owns, and whose changes it would revert. */
+  readonly addOns: ClusterCheck['gaps']
+  /** What the findings that the user has accepted are about. */
+  readonly accepted: readonly string[]
   /** The kinds that could not be listed. */
   readonly unreadable: readonly string[]
   readonly notChecked: readonly string[]
@@ -76,11 +80,15 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
         .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
     ),
   ]
+  const addOns = managedAddOns(scheduling)
+  const allGaps = gaps.map((gap) => ({ ...gap, services: servicesOfWorkload(gap.workload) }))
   return {
     workers,
     blocked: [...stops, ...refused],
     warnings: findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
-    gaps: gaps.map((gap) => ({ ...gap, services: servicesOfWorkload(gap.workload) })),
+    gaps: allGaps.filter(({ workload }) => !addOns.has(workload)),
+    addOns: allGaps.filter(({ workload }) => addOns.has(workload)),
+    accepted: [],
     jobs: jobs.filter((job) => !bare.has(job)).map((job) => ({ job, fix: JOB_FIX })),
     unreadable: scheduling.unreadable.map(({ resource }) => resource),
     notChecked: [
@@ -92,6 +100,40 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
       ),
     ],
   }
+}
+
+function managedAddOns({ deployments = [], statefulSets = [], daemonSets }: SchedulingFacts): ReadonlySet<string> {
+  const kinds = Object.entries({ Deployment: deployments, StatefulSet: statefulSets, DaemonSet: daemonSets })
+  return new Set(
+    kinds.flatMap(([kind, objects]) =>
+      objects.flatMap((one) =>
+        one.metadata.labels?.['addonmanager.kubernetes.io/mode'] === 'Reconcile' ? nameWithKind(kind, one) : [],
+      ),
+    ),
+  )
+}
+
+/** Moves the findings about these names to `accepted`. The name of a workload may leave out its kind. */
+export function acceptFindings(
+  check: ClusterCheck,
+  names: readonly string[],
+): ClusterCheck & { readonly unmatched: readonly string[] } {
+  const matches = (subject: string, name: string): boolean => subject === name || subject.endsWith(` ${name}`)
+  const accepted = new Set<string>()
+  const stays = (subject: string): boolean => {
+    if (names.some((name) => matches(subject, name))) accepted.add(subject)
+    return !accepted.has(subject)
+  }
+  const left = {
+    blocked: check.blocked.filter(({ node }) => stays(node)),
+    warnings: check.warnings.filter(({ node }) => stays(node)),
+    gaps: check.gaps.filter(({ workload }) => stays(workload)),
+    addOns: check.addOns.filter(({ workload }) => stays(workload)),
+    jobs: check.jobs.filter(({ job }) => stays(job)),
+    unreadable: check.unreadable.filter(stays),
+  }
+  const unmatched = names.filter((name) => ![...accepted].some((subject) => matches(subject, name)))
+  return { ...check, ...left, accepted: [...accepted], unmatched }
 }
 
 const NOT_READY = {
