@@ -5,3 +5,6 @@ import type * as k8s from './generated/types.ts'
 export type CoordinationLease = k8s.Lease
 
 export const LEASES = kindsOf('coordination.k8s.io')<CoordinationLease>('Lease', 'leases')
+
+/** Where kubelets renew one Lease for each node. */
+export const NODE_LEASE_NAMESPACE = 'kube-node-lease'

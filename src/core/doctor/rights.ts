@@ -87,7 +87,11 @@ export function rightsOf({ set, namespace }: Need): Right[] {
   const needed = grants.filter(
     ({ resources }) => set !== 'operator' || !resources?.includes('customresourcedefinitions'),
   )
-  return needed.flatMap((grant) =>
+  return rightsIn(needed, namespace)
+}
+
+export function rightsIn(grants: readonly Grant[], namespace: string): Right[] {
+  return grants.flatMap((grant) =>
     grant.verbs.flatMap((verb) => [
       ...(grant.nonResourceURLs ?? []).map((path) => ({
         grant,

@@ -3,8 +3,13 @@ import type { KubeClient } from '../client/client.ts'
 import { KubeError } from '../errors.ts'
 
 export function leaderClient(client: KubeClient, hasLost: () => boolean): KubeClient {
-  const write = <T>(send: () => Promise<T>): Promise<T> =>
-    hasLost() ? Promise.reject(new KubeError('Unknown', 'not sent, because this replica no longer leads')) : send()
+  return guardedClient(client, (send) =>
+    hasLost() ? Promise.reject(new KubeError('Unknown', 'not sent, because this replica no longer leads')) : send(),
+  )
+}
+
+/** A client whose writes all go through `write`. */
+export function guardedClient(client: KubeClient, write: <T>(send: () => Promise<T>) => Promise<T>): KubeClient {
   return {
     get: (...args) => client.get(...args),
     list: (...args) => client.list(...args),

@@ -36,15 +36,23 @@ interface Account {
   readonly groups: readonly string[]
 }
 
+interface ReviewOptions {
+  readonly account?: Account | undefined
+  readonly signal: AbortSignal
+}
+
+export async function reviewRights(client: KubeClient, need: Need, options: ReviewOptions): Promise<Verdict[]> {
+  return judgeRights(need, await deniedRights(client, rightsOf(need), options))
+}
+
 /** Asks about each right on its own, because a list of rules leaves out what a webhook authorizer grants. */
-export async function reviewRights(
+export async function deniedRights(
   client: KubeClient,
-  need: Need,
-  { account, signal }: { readonly account?: Account | undefined; readonly signal: AbortSignal },
-): Promise<Verdict[]> {
+  rights: readonly Right[],
+  { account, signal }: ReviewOptions,
+): Promise<Right[]> {
   const path = `/apis/authorization.k8s.io/v1/${account ? '' : 'self'}subjectaccessreviews`
   const kind = { apiVersion: 'authorization.k8s.io/v1', kind: `${account ? '' : 'Self'}SubjectAccessReview` }
-  const rights = rightsOf(need)
   const waiting = rights.values()
   const allowed = new Set<Right>()
   const ask = async (): Promise<void> => {
@@ -54,8 +62,5 @@ export async function reviewRights(
     }
   }
   await Promise.all(Array.from({ length: REVIEWS_AT_ONCE }, ask))
-  return judgeRights(
-    need,
-    rights.filter((right) => !allowed.has(right)),
-  )
+  return rights.filter((right) => !allowed.has(right))
 }

@@ -1,11 +1,12 @@
 /** The simulated kubelet, for all simulated nodes at once: one controller of machines, one of their pods. */
 
+import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE, NODE_LEASE_NAMESPACE } from '../../workload-controllers/engine/caches.ts'
+import { BY_NODE } from '../../workload-controllers/engine/caches.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
 import {
   createPlannedController,

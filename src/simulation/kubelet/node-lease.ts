@@ -1,8 +1,7 @@
 /** A kubelet's updates to its Lease. */
-import type { CoordinationLease } from '../../api/builtin/coordination.ts'
+import { type CoordinationLease, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { apiVersionOf, type Draft } from '../../api/resource.ts'
-import { NODE_LEASE_NAMESPACE } from '../../workload-controllers/engine/caches.ts'
 
 const LEASE_SECONDS = 40
 

@@ -1,10 +1,11 @@
 /** Watches over nodes: those that fall silent, and pods whose node does not exist any more. */
 
+import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE, NODE_LEASE_NAMESPACE } from '../../workload-controllers/engine/caches.ts'
+import { BY_NODE } from '../../workload-controllers/engine/caches.ts'
 import {
   createPlannedController,
   type ManagedController,

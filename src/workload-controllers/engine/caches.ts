@@ -10,7 +10,7 @@ import {
   STATEFUL_SETS,
 } from '../../api/builtin/apps.ts'
 import { CRON_JOBS, JOBS } from '../../api/builtin/batch.ts'
-import { LEASES } from '../../api/builtin/coordination.ts'
+import { LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import { ENDPOINTS, NAMESPACES, SERVICE_ACCOUNTS, SERVICES } from '../../api/builtin/core.ts'
 import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
 import { NODES } from '../../api/builtin/node.ts'
@@ -75,9 +75,6 @@ export function createCaches({ client, clock, log }: CachesOptions) {
     volumes: cache(PERSISTENT_VOLUMES),
   }
 }
-
-/** Where kubelets renew one Lease for each node. */
-export const NODE_LEASE_NAMESPACE = 'kube-node-lease'
 
 /** The cache that a written object belongs to. */
 export function cacheOf(caches: Caches, kind: string): Informer<KubeObject> | undefined {
