@@ -205,6 +205,7 @@ export const TOOLS = {
   python: judge('python'),
   moto: judge('moto'),
   cs: judge('cs'),
+  ansible: { whyMissing: () => installed({ 'ansible-playbook': 'ansible-core' }) },
   root: { whyMissing: whyNotRoot },
   'git-history': {
     whyMissing() {

@@ -51,7 +51,7 @@ function readProcessTable(): { pid: number; state: string; parent: number }[] {
 const readStat = (pid: string) => ignoringGone(() => readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/\(.*\)/s, ''))
 
 /** A process can exit at any moment, or belong to another user (sudo). */
-function ignoringGone<T>(action: () => T): T | undefined {
+export function ignoringGone<T>(action: () => T): T | undefined {
   try {
     return action()
   } catch (error) {

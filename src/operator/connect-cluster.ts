@@ -52,7 +52,7 @@ export async function connectCluster(
 }
 
 /** IMPORTANT: the address comes from the cluster's objects, so credentials go there only if the cluster's own CA vouches for it. */
-const clientsWith =
+export const clientsWith =
   (credentials: KubeClientOptions): ClientAt =>
   (server) => {
     const options = { ...credentials, userAgent, env: processEnv(), server }

@@ -15,6 +15,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'test-a-chart.md': 'test/e2e/charts/strict.test.ts',
   'charts.md': 'test/e2e/charts/strict.test.ts',
   'check-a-cluster.md': 'test/e2e/nodes/check.test.ts',
+  'patch-nodes.md': 'test/e2e/cli/maintain.test.ts',
   'envtest.md': 'test/e2e/envtest/command.test.ts',
   'libraries.md': 'test/e2e/docs/libraries.test.ts',
   'docs/reference/envtest.md': 'test/release/envtest/leased-cluster.test.ts',
@@ -39,7 +40,11 @@ const REAL_NODES = ['test/release/nodes/workers.test.ts', 'test/support/harness/
 const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.test.ts']
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
-  'README.md': ['test/release/install/archive.test.ts', 'test/e2e/nodes/check.test.ts'],
+  'README.md': [
+    'test/release/install/archive.test.ts',
+    'test/e2e/nodes/check.test.ts',
+    'test/e2e/cli/maintain.test.ts',
+  ],
   'install-with-npm.md': ['test/release/install/package.test.ts'],
   'helm.md': HELM,
   'uninstall.md': HELM,

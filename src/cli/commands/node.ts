@@ -3,6 +3,7 @@ import { cancelCommand } from './node/cancel.ts'
 import { checkNodesCommand } from './node/check.ts'
 import { explainOperationCommand } from './node/explain.ts'
 import { freezeCommand, unfreezeCommand } from './node/freeze.ts'
+import { maintainCommand } from './node/maintain.ts'
 import { planRolloutCommand } from './node/plan.ts'
 import { rolloutCommand } from './node/rollout.ts'
 import { rotateCommand } from './node/rotate.ts'
@@ -23,6 +24,11 @@ export const nodeCommand = defineCommand({
       name: 'check',
       summary: 'Show what a restart would do to any cluster, without a running Kobe',
       load: async () => checkNodesCommand,
+    },
+    {
+      name: 'maintain',
+      summary: 'Drain each node of any cluster and run your command for it, without a running Kobe',
+      load: async () => maintainCommand,
     },
     { name: 'plan', summary: 'Show what a rollout would do now', load: async () => planRolloutCommand },
     { name: 'rollout', summary: 'Apply settings to the nodes, or restart them', load: async () => rolloutCommand },

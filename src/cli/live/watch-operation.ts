@@ -67,7 +67,7 @@ const leftOutError = (operation: OperationView): UserError =>
   })
 
 /** The counts do not say which nodes were removed or left out, nor what was interrupted. A rollout's first sentence is only its count. */
-function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
+export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
   if (ended?.phase !== 'Succeeded' || format === 'json' || format === 'yaml') return
   if (ended.type === 'Scale' || ended.type === 'Upgrade' || ended.message?.includes('. ')) output.line(ended.message)
 }

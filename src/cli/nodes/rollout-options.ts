@@ -81,7 +81,7 @@ export function scopeOf(
   })
 }
 
-function restartOf(input: CommandInput): RolloutRequest['restart'] {
+export function restartOf(input: CommandInput): RolloutRequest['restart'] {
   const conditions = givenList(input, 'ifCondition')
   const annotations = givenList(input, 'ifAnnotation')
   const id = stringOption(input, 'restartId')

@@ -34,11 +34,11 @@ const DEBOUNCE_MS = 50
 /** Minimum interval between status writes within a phase, which keeps writes per node low. */
 const STATUS_INTERVAL_MS = 2_000
 
-export function createOperationController(deps: ControllerDeps): Controller {
+export function createOperationController(deps: ControllerDeps, statusIntervalMs = STATUS_INTERVAL_MS): Controller {
   const memories = new Map<string, RunMemory>()
   const previews = createPreviews(deps)
   const notes = createNotePublisher(deps.recorder, deps.log)
-  const throttle = createStatusThrottle(deps.clock, STATUS_INTERVAL_MS)
+  const throttle = createStatusThrottle(deps.clock, statusIntervalMs)
 
   async function reconcile(operation: NodeOperation, key: string, signal: AbortSignal): Promise<ReconcileResult> {
     const cluster = deps.caches.clusters.get(operation.metadata.namespace, operation.spec.clusterRef.name)

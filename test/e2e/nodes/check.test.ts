@@ -72,7 +72,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe node check', () => {
     const [text, json] = await Promise.all([check(), check('-o', 'json')])
     const stdout = text.stdout.replace(config.clusters[0].cluster.server, 'https://prod.example.com:6443')
     expect({ ...text, stdout }).toMatchObject({ code: 13, stdout: `${blockIn('text').lines.join('\n')}\n` })
-    expectPrinted(blocksOf('README.md').find(({ lines }) => lines[0]?.startsWith('kobe node check'))!, stdout)
+    expectPrinted(blocksOf('README.md').find(({ lines }) => lines[0] === 'kobe node check --context prod')!, stdout)
     expect(JSON.parse(json.stdout)).toMatchObject({
       workers: ['worker-2', 'worker-3', 'worker-1'],
       blocked: [{ node: 'worker-1', reason: 'ZeroBudget' }],

@@ -8,10 +8,19 @@ import { KubeError } from '../../../src/kube/errors.ts'
 import type { ClusterApi, ClusterTarget } from '../../../src/providers/provider.ts'
 import { createRebootProvider } from '../../../src/providers/reboot/reboot-provider.ts'
 import { providerContract } from '../../contract/provider-contract.ts'
+import { createMaintainer } from '../../support/harness/maintain-world.ts'
 import { repeat, SAFE_REBOOT } from '../../support/harness/real-nodes/machines.ts'
 import { startStackedControlPlane } from '../../support/harness/real-nodes/stacked-control-plane.ts'
-import { PATIENCE_MS, PROVIDERS, type RealNodes, startRealNodes } from '../../support/harness/real-nodes/world.ts'
+import {
+  DRIVER,
+  driverEnv,
+  PATIENCE_MS,
+  PROVIDERS,
+  type RealNodes,
+  startRealNodes,
+} from '../../support/harness/real-nodes/world.ts'
 import { needs } from '../../support/needs.ts'
+import { ROOT } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 const CONTROL = ['node1', 'node2', 'node3']
@@ -45,6 +54,21 @@ describe.runIf(needs('kubectl', 'cluster'))(`real control nodes`, { timeout: PAT
     await expect.poll(sickMembers, POLL).toEqual([])
   }, PATIENCE_MS)
   afterEach(() => world.unregister())
+
+  test('kobe node maintain restarts them one at a time, and etcd keeps its quorum', async () => {
+    await using user = createMaintainer(`${ROOT}/bin/kobe.js`, readFileSync(world.cluster.kubeconfigPath, 'utf8'))
+    for (const node of CONTROL) user.script(node, `'${DRIVER}' stop ${node} && '${DRIVER}' start ${node}`)
+    const boots = world.countBoots()
+    let writes = ''
+    const stopWriting = repeat(500, async () => {
+      writes += (await controlPlane.hasQuorum()) ? '.' : 'x'
+    })
+    const run = user.maintain('--group control --reboots --max-unavailable 3', driverEnv(world))
+    const { code, output } = await run.ended.finally(stopWriting)
+    say(output)
+    expect([code, boots(), world.cordoned()]).toEqual([0, [1, 1, 1, 0], []])
+    expect(writes).not.toContain('xx')
+  })
 
   test.each(PROVIDERS)(
     '%s: nothing goes down while a member is missing; then all restart and etcd keeps its quorum',

@@ -101,6 +101,11 @@ export class ProviderLink {
     }
   }
 
+  /** For a provider that knows when its machines change. */
+  machinesChanged(): void {
+    this.#machines.invalidate()
+  }
+
   keepHooks(hooks: Hooks): Promise<CallResult<string | undefined>> {
     return this.#hooks.get({ load: () => hooks.keep(), isStable: () => true, freshWithinMs: undefined })
   }

@@ -99,6 +99,9 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
     return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
   }
   if (member.node === undefined) return takeDown(facts, entry, on)
+  // A run that is resumed on another machine may find that machine in its batch.
+  const skipped = on.machine.command?.leftOut
+  if (skipped !== undefined) return { step: 'Skipped', change: { skipped } }
   const kept = giveBack(facts, entry, member)
   if (kept !== undefined) return kept
   const preparation =

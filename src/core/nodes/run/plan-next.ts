@@ -26,7 +26,7 @@ import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { lateReboot } from '../state/command.ts'
+import { lateReboot, runsCommands } from '../state/command.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -152,6 +152,7 @@ function awaitRestartAnswers({ lock, now }: RunFacts, { leftOut }: Work): Step |
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.lock
   const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
+  if (runsCommands(facts)) return `${plural(done, 'node')} maintained`
   if (done > 0 || leftOut > 0 || gone !== undefined)
     return `${plural(done, 'node')} ${isRestart(facts) ? 'restarted' : verb}`
   if (isRestart(facts)) return 'no node needed a restart'

@@ -9,11 +9,11 @@ export const COMMAND_PROVIDER: string = 'command'
 
 /** The ManagedCluster of every run. Owner marks name it, so operators show it in their refusals. */
 export const MAINTAINED_CLUSTER = { namespace: 'default', name: 'kobe-node-maintain' } as const
+export const MAINTENANCE_OWNER = `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_CLUSTER.name}`
 
 export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean => spec.provider.type === COMMAND_PROVIDER
 
-export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean =>
-  cluster === `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_CLUSTER.name}`
+export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean => cluster === MAINTENANCE_OWNER
 
 /** The time between `since` and `now` that commands have taken. Where they overlap, it counts once. */
 export function commandTimeMs({ members }: ClusterFacts, since: number, now: number): number {

@@ -56,6 +56,14 @@ export async function startBareNodes(cleanup: AsyncDisposableStack, names: reado
   return { cluster, client, machines, nodes, signal, names, kubeconfig: await restrictedKubeconfig(cluster) }
 }
 
+/** The script that stops and starts test nodes, and what it needs. */
+export const DRIVER = join(ROOT, 'test/support/harness/webhook/cluster-driver.sh')
+export const driverEnv = ({ machines }: BareNodes): Record<string, string> => ({
+  CLUSTER_DIR: machines.dir,
+  KOBE_KUBERNETES: kubernetesDir()!,
+  KOBE_CONTAINERS: containersDir()!,
+})
+
 /** Starts the Kobe of the checkout at `root`, and the webhook server. */
 export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, root = ROOT) {
   const { cluster, machines, nodes, names, kubeconfig } = bare
@@ -63,13 +71,11 @@ export async function addKobe(cleanup: AsyncDisposableStack, bare: BareNodes, ro
   let operator = await kobe.up(['--no-pool'])
   for (const file of ['lab.yaml', 'prod.yaml']) writeFileSync(join(kobe.dir, file), kubeconfig)
   symlinkSync(cluster.kubeconfigPath, join(kobe.dir, 'admin.yaml'))
-  symlinkSync(join(ROOT, 'test/support/harness/webhook/cluster-driver.sh'), join(kobe.dir, 'driver.sh'))
+  symlinkSync(DRIVER, join(kobe.dir, 'driver.sh'))
   symlinkSync(join(ROOT, 'examples'), join(kobe.dir, 'examples'))
   const env = {
     ...kobe.env,
-    CLUSTER_DIR: machines.dir,
-    KOBE_KUBERNETES: kubernetesDir()!,
-    KOBE_CONTAINERS: containersDir()!,
+    ...driverEnv(bare),
   }
   const shell = { cwd: kobe.dir, env, timeoutMs: PATIENCE_MS }
   const [makeSecret, serve] = blockUnder(GUIDES.webhook, 'Start the server').lines

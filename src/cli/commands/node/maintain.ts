@@ -1,0 +1,34 @@
+import { defineCommand } from '../../define-command.ts'
+import { requireCurrentNode } from '../../listener-options.ts'
+import { KUBECONFIG_OPTIONS } from '../../nodes/kubeconfig-options.ts'
+import { MAINTAIN_OPTIONS } from '../../nodes/maintain-options.ts'
+
+export const maintainCommand = defineCommand({
+  details: [
+    'Drains each worker, runs your command for it on this machine, and uncordons it when it is back. It follows the rules of',
+    '`kobe node rollout`, with your own kubeconfig. It needs no running Kobe, and installs nothing in the cluster.',
+    '',
+    'The command runs once for each node, without a shell, a terminal or input. {node} and {address} are replaced in its',
+    'arguments, and are also in KOBE_NODE and KOBE_NODE_ADDRESS. If it fails, the run stops and the node stays cordoned.',
+    'The cluster stores the progress, so --resume works from any machine.',
+    '',
+    'The first Ctrl-C, or a hangup, finishes the nodes in progress. A second Ctrl-C, or SIGTERM, ends their commands.',
+    'Exit codes: 0 done, 9 failed or left nodes out, 10 declined, 11 refused, 3 a right is missing, 6 lock or API lost, 130 Ctrl-C.',
+  ].join('\n'),
+  examples: [
+    ['kobe node maintain --context prod -- ansible-playbook patch.yml --limit {node}', 'patch every worker'],
+    ['kobe node maintain --reboots -- ssh root@{address} reboot', 'reboot every worker'],
+    ['kobe node maintain --zone a --dry-run', 'show the plan for one zone'],
+    ['kobe node maintain --resume -- ./patch.sh {node}', 'continue after a failure'],
+    ['kobe node maintain --abort', 'give up the unfinished run'],
+  ],
+  offline: true,
+  args: [{ name: 'command', description: 'program and arguments to run for each node', required: false, rest: true }],
+  options: [...KUBECONFIG_OPTIONS, ...MAINTAIN_OPTIONS],
+  async run(context, input) {
+    requireCurrentNode('node maintain')
+    // It contains the controllers, which other commands should not have to load.
+    const { maintain } = await import('../../operator/maintain/maintain.ts')
+    return await maintain(context, input)
+  },
+})

@@ -1,0 +1,73 @@
+/** The options of `kobe node maintain`. */
+import type { OptionDefinition } from '../define-command.ts'
+import { OVERRIDE_OPTIONS } from './override-options.ts'
+import { SCOPE_OPTIONS } from './rollout-options.ts'
+
+export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
+
+/** Options of `kobe node rollout` that cannot work here, and why. */
+export const REFUSED_OPTIONS: Readonly<Record<string, string>> = {
+  '--if-required':
+    "only Kobe's pods can see a node's marker file; --if-condition and --if-annotation work without them",
+  '--ignore-locks': "only Kobe's pods can see package locks, so none are checked",
+  '--skip-check': 'health checks belong to a registered cluster',
+  '--discard-volume': 'no machine is terminated',
+}
+
+function adapted(option: OptionDefinition): OptionDefinition {
+  const why = REFUSED_OPTIONS[option.flags.split(' ')[0] ?? '']
+  return {
+    ...option,
+    description: why ? `refused: ${why}` : option.description.replace('the maxUnavailable of the group', '1'),
+  }
+}
+
+const repeated = (flags: string, what: string): OptionDefinition => ({
+  flags,
+  description: `${what}; may be repeated`,
+  repeatable: true,
+})
+
+export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '-y, --yes', description: 'do not ask; required without a terminal' },
+  { flags: '--dry-run', description: 'print the plan and change nothing; exits with 11 if it would be refused' },
+  {
+    flags: '--reboots',
+    description: 'the command reboots the node: wait for a new boot ID, and accept exit code 255 if one follows',
+  },
+  { flags: '--no-reboots', description: 'with --resume: withdraw an earlier --reboots' },
+  {
+    flags: '--settle-time <duration>',
+    description: `without --reboots: how long the first node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
+  },
+  {
+    flags: '--command-timeout <duration>',
+    description: `end the command after this long (default: ${RUN_DEFAULTS.commandTimeout})`,
+  },
+  {
+    flags: '--node-timeout <duration>',
+    description: `time for a node to be drained and to come back, without its command (default: ${RUN_DEFAULTS.nodeTimeout})`,
+  },
+  {
+    flags: '--drain-timeout <duration>',
+    description: 'fail a drain after this long (default: 5m, and longer while it makes progress)',
+  },
+  {
+    flags: '--load-balancer-delay <duration>',
+    description: 'least time between the cordon and the command, as in drain.loadBalancerDelay',
+  },
+  { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
+  repeated('--retry <node>', "with --resume: run this node's command again"),
+  repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
+  { flags: '--abort', description: 'give up the unfinished run, and remove its marks, taints and records' },
+  repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
+  ...SCOPE_OPTIONS.map(adapted),
+  repeated('--if-condition <type>', 'only nodes where this condition is True, or that request a restart'),
+  repeated('--if-annotation <key>', 'only nodes with this annotation, or that request a restart'),
+  { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },
+  {
+    flags: '--allow-unready-workers',
+    description: 'go on beside NotReady workers, within --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
+  },
+  ...[...OVERRIDE_OPTIONS, { flags: '--if-required', description: '' }].map(adapted),
+]

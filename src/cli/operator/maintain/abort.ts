@@ -1,0 +1,38 @@
+/** `kobe node maintain --abort`. */
+import { CONFIG_MAPS } from '../../../api/builtin/core.ts'
+import { withFinishedNodes } from '../../../core/maintain/command-stage.ts'
+import { deleteExact } from '../../../kube/delete-exact.ts'
+import { leaderClient } from '../../../kube/election/leader-client.ts'
+import { cleanUpNodes, hasTraces, listNodes } from '../../../operator/maintain/node-marks.ts'
+import type { StoredRun } from '../../../operator/maintain/run-store.ts'
+import { EXIT, type ExitCode } from '../../user-error.ts'
+import { cordonedNodes, printCordoned, requireConsent, type Session, withRetries } from './session.ts'
+
+export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<ExitCode> {
+  const { context, request, cluster, lock } = session
+  const client = leaderClient(cluster.client, () => !lock.isHeld)
+  const nodes = await listNodes(client)
+  const record = stored?.record && withFinishedNodes(stored.record, nodes)
+  const found = stored !== undefined || nodes.some(hasTraces)
+  const aborted = found && !request.isDryRun
+  if (aborted) {
+    await requireConsent(session, `Give up the run in ${cluster.context}, and forget which nodes are done?`)
+    await withRetries(session, async () => {
+      await cleanUpNodes(client, await listNodes(client), { record, isFinal: true, now: Date.now() })
+      if (stored !== undefined)
+        await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
+    })
+  }
+  const cordoned = cordonedNodes(nodes, record)
+  const { output } = context
+  await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned }, () => {
+    output.line(
+      found
+        ? `The run's marks, taints and records ${aborted ? 'are' : 'would be'} removed.`
+        : 'There is no unfinished run.',
+    )
+    printCordoned(context, cordoned)
+    if (cordoned.length > 0) output.line('Check each of these nodes, and then run `kubectl uncordon` for it.')
+  })
+  return EXIT.ok
+}

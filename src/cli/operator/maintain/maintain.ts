@@ -1,0 +1,150 @@
+/** `kobe node maintain`: connects, plans, asks, and then hands over to `follow-run.ts`. */
+import { hostname } from 'node:os'
+import { parseDuration } from '../../../api/duration.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { plural } from '../../../base/plural.ts'
+import { type RunRecord, unfinishedCommands } from '../../../core/maintain/record.ts'
+import { describeRight, RUN_RIGHTS } from '../../../core/maintain/rights.ts'
+import { untouchableNodes, valuesOf } from '../../../core/maintain/targets.ts'
+import type { RolloutPlan } from '../../../core/nodes/state/cluster-insight.ts'
+import { rolloutPlanView } from '../../../http/clusters/rollout-plan-view.ts'
+import { systemClock as clock } from '../../../kube/clock.ts'
+import { clientsWith } from '../../../operator/connect-cluster.ts'
+import { deniedRights } from '../../../operator/doctor/examination.ts'
+import { Engine } from '../../../operator/maintain/engine.ts'
+import { listNodes } from '../../../operator/maintain/node-marks.ts'
+import { RunLock } from '../../../operator/maintain/run-lock.ts'
+import { RunStore, readRun, type StoredRun } from '../../../operator/maintain/run-store.ts'
+import { randomHex } from '../../../operator/random-hex.ts'
+import type { CommandContext, CommandInput } from '../../define-command.ts'
+import { clusterChoice } from '../../nodes/kubeconfig-options.ts'
+import { printPlan } from '../../nodes/plan-table.ts'
+import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
+import { clusterError, connectUserCluster, describeCluster } from '../user-cluster.ts'
+import { abortRun } from './abort.ts'
+import { endRun, leftOutError } from './end-run.ts'
+import { followRun, troubleLog } from './follow-run.ts'
+import { requireProgram, runNodeCommand } from './node-command.ts'
+import { completePlan, newRecord, plannedNodes, recordToResume, refuseUnfinished } from './prepare.ts'
+import { parseRequest } from './request.ts'
+import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
+import { readSurroundings } from './surroundings.ts'
+
+const GRANT_RIGHTS = 'use an account with the roles in docs/reference/node-maintain.md'
+
+export async function maintain(context: CommandContext, input: CommandInput): Promise<ExitCode> {
+  const { output, signal } = context
+  const request = parseRequest(input)
+  requireProgram(request.command, context.cwd)
+  const closing = new AbortController()
+  const cluster = connectUserCluster({ ...context, signal: closing.signal }, clusterChoice(context, input))
+  const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
+  const session = { context, request, cluster, lock, closing }
+  // A process that has taken the lock needs its connection to finish.
+  signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
+  if (isText(context)) output.line(describeCluster(cluster))
+  try {
+    await requireRights(session)
+    if (request.mode !== 'start' && !request.isDryRun) await takeLock(session)
+    const stored = await readRun(cluster.client)
+    return await (request.mode === 'abort' ? abortRun(session, stored) : planAndRun(session, stored))
+  } catch (error) {
+    if (!lock.wasAcquired) signal.throwIfAborted()
+    throw clusterError(cluster, error, GRANT_RIGHTS)
+  } finally {
+    await lock.release().catch((error) => output.note(`kobe: the lock is left to expire: ${errorMessage(error)}`))
+    closing.abort()
+  }
+}
+
+async function requireRights({ cluster, context: { signal } }: Session): Promise<void> {
+  const denied = await deniedRights(cluster.client, RUN_RIGHTS, { signal })
+  if (denied.length === 0) return
+  throw new UserError(`the user of context ${cluster.context} lacks ${plural(denied.length, 'right')}`, {
+    why: `it may not ${denied.map(describeRight).join(', ')}`,
+    fix: GRANT_RIGHTS,
+    exitCode: EXIT.auth,
+  })
+}
+
+async function planAndRun(session: Session, stored: StoredRun | undefined): Promise<ExitCode> {
+  const { context, request, cluster, lock } = session
+  const nodes = await listNodes(cluster.client)
+  const record = request.mode === 'start' ? newRecord(request, stored) : recordToResume(request, stored, nodes)
+  const store = new RunStore(cluster.client, lock, record, stored)
+  const ending = new AbortController()
+  const task = {
+    command: request.command,
+    timeoutMs: parseDuration(record.options.commandTimeout) ?? 0,
+    signal: ending.signal,
+  }
+  const log = troubleLog(session)
+  const engine = await Engine.start({
+    store,
+    clock,
+    log,
+    target: cluster.client,
+    clientAt: clientsWith(cluster.credentials),
+    leftOut: untouchableNodes(nodes, await readSurroundings(context.env, cluster.server)),
+    run: (node) => runNodeCommand(context, { ...task, values: valuesOf(node) }),
+  })
+  try {
+    const plan = completePlan({ plan: await engine.plan(context.signal), request, record, nodes })
+    await showPlan(session, engine, plan, record)
+    if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
+    if (!(await claim(session, store, plan))) return EXIT.ok
+    const run = { ...session, engine, store, ending, log }
+    return await endRun(run, await followRun(run))
+  } finally {
+    await engine.close()
+  }
+}
+
+async function showPlan(
+  { context, request, cluster }: Session,
+  engine: Engine,
+  plan: RolloutPlan,
+  record: RunRecord,
+): Promise<void> {
+  const { output, format } = context
+  const view = { ...rolloutPlanView(plan, engine.cluster), cluster: cluster.context, server: cluster.server }
+  if (request.isDryRun) return await output.result(view, () => printPlan(context, view))
+  if (format === 'json') return output.event({ event: 'plan', plan: view })
+  if (plan.refused !== undefined || (request.isConfirmed && (context.quiet || format === 'yaml'))) return
+  printPlan(context, view)
+  output.line()
+  for (const [name, { retry }] of unfinishedCommands(record).filter(([one]) => plannedNodes(plan).includes(one)))
+    output.line(`${name} goes first: its command ${retry ? 'runs' : 'does not run'} again.`)
+}
+
+function requireAccepted({ refused }: RolloutPlan): void {
+  if (refused !== undefined)
+    throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
+}
+
+/** Asks, takes the lock and stores the record. Returns false if there is nothing to do. */
+async function claim(session: Session, store: RunStore, plan: RolloutPlan): Promise<boolean> {
+  const { context, request, cluster } = session
+  const isNew = request.mode === 'start'
+  const leftOut = plan.leftOut.map(({ node }) => node)
+  requireAccepted(plan)
+  if (isNew && plan.totalNodes === 0) {
+    if (leftOut.length > 0)
+      throw leftOutError(leftOut, plan.leftOut.map(({ node, message }) => `${node}: ${message}`).join('; '))
+    return false
+  }
+  await requireConsent(
+    session,
+    `Drain ${plural(plan.totalNodes, 'node')} of ${cluster.context}, and run \`${request.command.join(' ')}\` for each?`,
+  )
+  if (isNew) {
+    await takeLock(session)
+    refuseUnfinished(await readRun(cluster.client))
+    store.record = { ...store.record, nodes: [...plannedNodes(plan), ...leftOut] }
+  }
+  // An operator may have begun while the question was open.
+  requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))
+  context.signal.throwIfAborted()
+  await store.save()
+  return true
+}

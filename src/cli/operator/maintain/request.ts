@@ -1,0 +1,72 @@
+/** Reads the command line of `kobe node maintain`. */
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { RunOptions, RunRecord } from '../../../core/maintain/record.ts'
+import type { Resumption } from '../../../core/maintain/resume.ts'
+import { type CommandInput, durationText, flagOf, listOption, stringOption } from '../../define-command.ts'
+import { REFUSED_OPTIONS } from '../../nodes/maintain-options.ts'
+import { restartOf, scopeOf } from '../../nodes/rollout-options.ts'
+import { usageError } from '../../user-error.ts'
+
+export interface MaintainRequest extends Resumption {
+  readonly mode: 'start' | 'resume' | 'abort'
+  readonly command: readonly string[]
+  readonly hasSelectors: boolean
+  readonly selection: RunRecord['selection']
+  readonly isDryRun: boolean
+  readonly isConfirmed: boolean
+}
+
+const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation']
+
+function refuseStrayOptions({ options, rest }: CommandInput): void {
+  const given = (names: readonly string[]): string | undefined =>
+    names.filter((name) => options[name] !== undefined).map(flagOf)[0]
+  const refused = given(Object.keys(options).filter((name) => flagOf(name) in REFUSED_OPTIONS))
+  if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
+  const decision = given(['retry', 'assumeDone'])
+  if (decision && !options['resume']) throw usageError(`${decision} needs --resume`, 'add that option')
+  const besideAbort = given(['resume', ...SELECTORS]) ?? (rest.length > 0 && 'a command')
+  if (options['abort'] && besideAbort)
+    throw usageError(`--abort cannot be combined with ${besideAbort}`, 'remove one of them')
+}
+
+function refuseContradictions(input: CommandInput): void {
+  const { options, rest } = input
+  if (!rest[0] && !options['abort'] && !options['dryRun'])
+    throw usageError('the command is missing', 'add it after `--`, as in `kobe node maintain -- ./patch.sh {node}`')
+  const both = listOption(input, 'retry').find((node) => listOption(input, 'assumeDone').includes(node))
+  if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
+}
+
+const durationOrZero = (input: CommandInput, name: string): string | undefined =>
+  /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
+
+export function parseRequest(input: CommandInput): MaintainRequest {
+  refuseStrayOptions(input)
+  refuseContradictions(input)
+  const flag = (name: string): boolean | undefined =>
+    input.options[name] === undefined ? undefined : input.options[name] === true
+  const { selector, groups = ['workers'], ...limits } = scopeOf(input)
+  const restart = restartOf({ ...input, options: { ...input.options, restart: true } })
+  return {
+    mode: (['abort', 'resume'] as const).find(flag) ?? 'start',
+    command: input.rest,
+    hasSelectors: SELECTORS.some((name) => input.options[name] !== undefined),
+    selection: omitUndefined({ selector, groups, restart }),
+    isDryRun: flag('dryRun') === true,
+    isConfirmed: flag('yes') === true,
+    retry: listOption(input, 'retry'),
+    assumeDone: listOption(input, 'assumeDone'),
+    options: omitUndefined<Partial<RunOptions>>({
+      ...limits,
+      commandTimeout: durationText(input, 'commandTimeout'),
+      nodeTimeout: durationText(input, 'nodeTimeout'),
+      drainTimeout: durationText(input, 'drainTimeout'),
+      settleTime: durationOrZero(input, 'settleTime'),
+      loadBalancerDelay: durationOrZero(input, 'loadBalancerDelay'),
+      reboots: flag('reboots'),
+      force: flag('force'),
+      allowUnreadyWorkers: flag('allowUnreadyWorkers'),
+    }),
+  }
+}

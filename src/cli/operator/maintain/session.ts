@@ -1,0 +1,89 @@
+/** What starting, resuming and aborting a run have in common. */
+import type { Node } from '../../../api/builtin/node.ts'
+import { describeOutcome, mayStillRun } from '../../../core/maintain/command-stage.ts'
+import type { RunRecord } from '../../../core/maintain/record.ts'
+import { systemClock } from '../../../kube/clock.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import { staysCordoned } from '../../../operator/maintain/node-marks.ts'
+import type { RunLock } from '../../../operator/maintain/run-lock.ts'
+import { confirm } from '../../choose.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { EXIT, UserError, usageError } from '../../user-error.ts'
+import type { UserCluster } from '../user-cluster.ts'
+import type { MaintainRequest } from './request.ts'
+
+export interface Session {
+  readonly context: CommandContext
+  readonly request: MaintainRequest
+  readonly cluster: UserCluster
+  readonly lock: RunLock
+  /** Aborting it ends all requests, and a credential plugin that waits for a login. */
+  readonly closing: AbortController
+}
+
+export const isText = ({ format }: CommandContext): boolean => format !== 'json' && format !== 'yaml'
+
+export const refusal = (message: string, why: string | undefined, fix: string): UserError =>
+  new UserError(message, { why, fix, exitCode: EXIT.refused })
+
+export async function takeLock({ context: { signal, output }, lock }: Session): Promise<void> {
+  const holder = await lock.acquire(signal, (name) =>
+    output.hint(`${name} has the lock; waiting to see whether it is still running`),
+  )
+  if (holder !== undefined)
+    throw refusal(
+      'another run is working on this cluster',
+      `${holder} holds the lock`,
+      'wait until it has ended, or stop it there',
+    )
+}
+
+export async function requireConsent({ context, request }: Session, question: string): Promise<void> {
+  if (request.isConfirmed) return
+  if (context.ask === undefined)
+    throw usageError('nothing was changed, because there is no terminal to ask on', 'add --yes, before any `--`')
+  const agrees = await confirm(context, question).catch((error: Error) => {
+    // This is how the prompt reports Ctrl-C and Ctrl-D.
+    if (error.name === 'AbortError') return false
+    throw error
+  })
+  if (!agrees) throw new UserError('nothing was changed', { exitCode: EXIT.operationCancelled })
+}
+
+const ATTEMPTS = 5
+const RETRY_MS = 300
+
+/** For the last writes, which no controller repeats. A Node may have changed meanwhile, or a token expired. */
+export async function withRetries<T>({ lock }: Session, act: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await act()
+    } catch (error) {
+      const mayPass = isKubeError(error, 'Conflict') || (isKubeError(error) && attempt < ATTEMPTS)
+      if (!mayPass || !lock.isHeld) throw error
+      await systemClock.after(RETRY_MS)
+    }
+  }
+}
+
+export interface CordonedNode {
+  readonly node: string
+  readonly why: string
+}
+
+export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefined): CordonedNode[] {
+  return nodes
+    .filter((node) => staysCordoned(node, record))
+    .map(({ metadata: { name } }) => {
+      const command = record?.commands.get(name)
+      if (command === undefined) return { node: name, why: 'there is no record of its command' }
+      return {
+        node: name,
+        why: describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : ''),
+      }
+    })
+}
+
+export function printCordoned({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
+  for (const { node, why } of cordoned) output.line(`${node} stays cordoned: ${why}`)
+}

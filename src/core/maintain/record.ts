@@ -1,0 +1,75 @@
+/** What a run of `kobe node maintain` stores in its cluster. It never holds the command's text or output. */
+import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
+import type { Overrides } from '../../api/v1alpha1/overrides.ts'
+import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
+
+/** The ConfigMap with the record, and the Lease that guards it. */
+export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
+
+/** The record has to fit into a ConfigMap. */
+export const MOST_NODES = 2_000
+
+export interface RunOptions {
+  readonly commandTimeout: string
+  readonly nodeTimeout: string
+  readonly settleTime: string
+  readonly reboots: boolean
+  readonly drainTimeout?: string
+  readonly loadBalancerDelay?: string
+  readonly force?: boolean
+  readonly allowUnreadyWorkers?: boolean
+  readonly maxUnavailable?: number | string
+  readonly allowLastWorker?: boolean
+  readonly overrides?: Overrides
+}
+
+/** An exit code, or why there is none. `Assumed` is the user's word that the node is done. */
+export type CommandOutcome = number | 'NotStarted' | 'TimedOut' | 'Interrupted' | 'Assumed'
+
+export interface CommandRecord {
+  /** Stored before the command starts. */
+  readonly startedAt: string
+  /** The node's boot ID at that time. */
+  readonly bootId: string
+  readonly endedAt?: string
+  readonly outcome?: CommandOutcome
+  /** The command is to run again. */
+  readonly retry?: true
+  /** The node's Lease has changed since the command, and since the wait for a reboot. */
+  readonly alive?: true
+  /** The boot ID with which the node was returned to service. */
+  readonly finalBootId?: string
+}
+
+export interface RunRecord {
+  readonly id: string
+  readonly startedAt: string
+  readonly options: RunOptions
+  /** The chosen nodes. Absent only while the first plan is made. */
+  readonly nodes?: readonly string[]
+  /** How they were chosen. */
+  readonly selection: Pick<RolloutRequest, 'selector' | 'groups' | 'restart'>
+  /** By the name of the node. */
+  readonly commands: ReadonlyMap<string, CommandRecord>
+  readonly cluster?: ManagedClusterStatus
+  readonly operation?: NodeOperationStatus
+  /** What the nodes of the last batch need to be verified after their operation has ended. */
+  readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons'>
+}
+
+export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined
+
+/** The nodes whose command has started, and that are not back in service. */
+export const unfinishedCommands = ({ commands }: RunRecord): [string, CommandRecord][] =>
+  [...commands].filter(([, command]) => !isFinished(command))
+
+export const finishedCount = ({ commands }: RunRecord): number => [...commands.values()].filter(isFinished).length
+
+/** Without a command, it removes the node's entry. */
+export function withCommand(record: RunRecord, node: string, command: CommandRecord | undefined): RunRecord {
+  const commands = new Map(record.commands)
+  if (command === undefined) commands.delete(node)
+  else commands.set(node, command)
+  return { ...record, commands }
+}

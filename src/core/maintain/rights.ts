@@ -1,0 +1,41 @@
+/** The rights without which a run would stop half way. The plan names the others that would tell it more. */
+import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
+import { type Grant, type Right, rightsIn } from '../doctor/rights.ts'
+import { RUN_OBJECT } from './record.ts'
+
+const grant = (group: string, resource: string, verbs: readonly string[], more: Partial<Grant> = {}): Grant => ({
+  role: RUN_OBJECT.name,
+  namespaced: false,
+  apiGroups: [group],
+  resources: [resource],
+  verbs,
+  ...more,
+})
+
+const ownObject = (group: string, resource: string): Grant[] => [
+  grant(group, resource, ['create'], { namespaced: true }),
+  grant(group, resource, ['get', 'update', 'delete'], { namespaced: true, resourceNames: [RUN_OBJECT.name] }),
+]
+
+export const RUN_RIGHTS: readonly Right[] = [
+  ...rightsIn(
+    [
+      grant('', 'nodes', ['list', 'watch', 'patch']),
+      grant('', 'pods', ['get', 'list', 'watch']),
+      grant('', 'pods/eviction', ['create']),
+      grant('policy', 'poddisruptionbudgets', ['list', 'watch']),
+      grant('apps', 'daemonsets', ['list', 'watch']),
+      grant('storage.k8s.io', 'volumeattachments', ['list']),
+      grant('', 'persistentvolumes', ['list']),
+      ...ownObject('', 'configmaps'),
+      ...ownObject('coordination.k8s.io', 'leases'),
+    ],
+    RUN_OBJECT.namespace,
+  ),
+  ...rightsIn([grant('coordination.k8s.io', 'leases', ['get'], { namespaced: true })], NODE_LEASE_NAMESPACE),
+]
+
+export function describeRight({ verb, target, access }: Right): string {
+  const namespace = 'resourceAttributes' in access ? access.resourceAttributes['namespace'] : undefined
+  return `${verb} ${target}${namespace === undefined ? '' : ` in ${namespace}`}`
+}

@@ -1,0 +1,54 @@
+/** The ManagedCluster and the NodeOperation through which a run uses the rollout's planner. They exist only in its process. */
+import type { Draft } from '../../api/resource.ts'
+import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../api/v1alpha1/defaults.ts'
+import type { ManagedCluster, ManagedClusterSpec } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation, NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { COMMAND_PROVIDER, MAINTAINED_CLUSTER } from '../nodes/state/command.ts'
+import type { RunOptions, RunRecord } from './record.ts'
+
+export const NODE_GROUPS = [
+  { name: 'control', type: 'control' },
+  { name: 'workers', type: 'worker' },
+] as const
+
+export function renderCluster(options: RunOptions): Draft<ManagedCluster> {
+  const { nodeTimeout, drainTimeout: timeout, loadBalancerDelay, force, allowUnreadyWorkers } = options
+  return withManagedClusterDefaults({
+    metadata: MAINTAINED_CLUSTER,
+    spec: {
+      connection: { inCluster: true },
+      provider: { type: COMMAND_PROVIDER as ManagedClusterSpec['provider']['type'] },
+      nodeGroups: [...NODE_GROUPS],
+      nodeTimeout,
+      drain: omitUndefined<Partial<ManagedClusterSpec['drain']>>({ timeout, loadBalancerDelay, force }),
+      pace: { canary: 'One' },
+      ...(allowUnreadyWorkers && { repair: { unreadyWorkers: 'CountInGroup' } }),
+    },
+  })
+}
+
+type Request = Partial<
+  Pick<NodeOperationSpec, 'restart' | 'nodes' | 'maxUnavailable' | 'allowLastWorker' | 'overrides'>
+>
+
+/** It needs no selector, because the provider reports which nodes were chosen. `nodes` makes a named NotReady node count as dead. */
+export function requestOf({
+  id,
+  selection,
+  options: { maxUnavailable, allowLastWorker, overrides },
+}: RunRecord): Request {
+  return omitUndefined({
+    restart: { when: 'Always', id },
+    nodes: selection.selector?.names,
+    maxUnavailable,
+    allowLastWorker,
+    overrides,
+  })
+}
+
+export const renderOperation = (record: RunRecord): Draft<NodeOperation> =>
+  withNodeOperationDefaults({
+    metadata: { namespace: MAINTAINED_CLUSTER.namespace, name: record.id },
+    spec: { type: 'Rollout', strategy: 'Restart', clusterRef: { name: MAINTAINED_CLUSTER.name }, ...requestOf(record) },
+  })

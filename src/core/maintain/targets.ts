@@ -1,0 +1,63 @@
+/** Which nodes a command may be run for, and with which values. */
+import type { Node } from '../../api/builtin/node.ts'
+import { isControlNode } from '../../api/node-facts.ts'
+import { currentBootId } from './command-stage.ts'
+
+export interface Surroundings {
+  /** The names and addresses of the machine that runs Kobe. */
+  readonly own: readonly string[]
+  readonly ownBootId: string | undefined
+  /** The host in the kubeconfig, and the addresses that it resolves to. */
+  readonly server: { readonly host: string; readonly addresses: readonly string[] }
+}
+
+const namesOf = ({ metadata, status }: Node): string[] =>
+  [metadata.name, ...(status?.addresses ?? []).map(({ address }) => address)].map((name) => name.toLowerCase())
+
+/** By node name, why the run would cut itself off there. */
+export function untouchableNodes(
+  nodes: readonly Node[],
+  { own, ownBootId, server }: Surroundings,
+): Map<string, string> {
+  // The boot ID finds the node from inside a pod. Nodes that are containers all share that of their host.
+  const sameKernel = nodes.filter((node) => currentBootId(node) === ownBootId)
+  const servers = nodes.filter((node) => isServer(node, server))
+  const whyNot = (node: Node): string | undefined => {
+    const has = (name: string): boolean => namesOf(node).includes(name.toLowerCase())
+    if (own.some(has) || (sameKernel.length === 1 && sameKernel[0] === node))
+      return 'Kobe is running on it; maintain it from another machine'
+    return servers.length === 1 && servers[0] === node
+      ? "it is the kubeconfig's only server; maintain it through a load balancer or another control node"
+      : undefined
+  }
+  return new Map(nodes.flatMap((node) => [whyNot(node) ?? []].flat().map((why) => [node.metadata.name, why] as const)))
+}
+
+const isServer = (node: Node, { host, addresses }: Surroundings['server']): boolean =>
+  isControlNode(node) && [host, ...addresses].some((name) => namesOf(node).includes(name))
+
+export interface CommandValues {
+  readonly node: string
+  /** Empty if the node reports none. */
+  readonly address: string
+}
+
+const ADDRESS_TYPES = ['InternalIP', 'ExternalIP', 'InternalDNS', 'ExternalDNS', 'Hostname']
+
+export function valuesOf({ metadata, status }: Node): CommandValues {
+  const [first] = ADDRESS_TYPES.flatMap((wanted) => status?.addresses?.filter(({ type }) => type === wanted) ?? [])
+  return { node: metadata.name, address: first?.address ?? '' }
+}
+
+/** A host name, an IPv4 address or an IPv6 address. */
+const PLAIN = /^(?:[a-z0-9][a-z0-9.-]{0,252}|[0-9a-f]{0,4}:[0-9a-f]{0,4}:[0-9a-f:.]{1,39})$/i
+
+/** A kubelet writes its own addresses, so one could otherwise pass an option to ssh, or code to a remote shell. */
+export function valuesProblem({ node, address }: CommandValues, command: readonly string[]): string | undefined {
+  if (!PLAIN.test(node)) return `${JSON.stringify(node)} is not a plain node name`
+  if (address === '') return command.some((word) => word.includes('{address}')) ? `${node} has no address` : undefined
+  return PLAIN.test(address) ? undefined : `${node} reports ${JSON.stringify(address)}, which is not a plain address`
+}
+
+export const withValues = (command: readonly string[], { node, address }: CommandValues): string[] =>
+  command.map((word) => word.replaceAll('{node}', node).replaceAll('{address}', address))

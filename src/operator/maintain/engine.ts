@@ -1,0 +1,205 @@
+/** Runs the operator's NodeOperation controller for one run of `kobe node maintain`. */
+import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { createClusterInsight } from '../../controllers/cluster/insight.ts'
+import type { ControllerDeps } from '../../controllers/deps.ts'
+import { createOperationController } from '../../controllers/node-operation/controller.ts'
+import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
+import type { RunRecord } from '../../core/maintain/record.ts'
+import { resumedStatus } from '../../core/maintain/resume.ts'
+import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
+import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
+import { MAINTAINED_CLUSTER } from '../../core/nodes/state/command.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
+import { hasEnded } from '../../core/nodes/state/operation.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { guardedClient } from '../../kube/election/leader-client.ts'
+import type { EventRecorder } from '../../kube/events/event-recorder.ts'
+import type { Log } from '../../kube/log.ts'
+import { objectKey } from '../../kube/object-key.ts'
+import { patchStatus } from '../../kube/write-status.ts'
+import {
+  type CommandProvider,
+  type CommandProviderOptions,
+  createCommandProvider,
+} from '../../providers/command/command-provider.ts'
+import type { ClientAt } from '../../providers/provider.ts'
+import { createCaches } from '../caches.ts'
+import { createControllerDeps } from '../controllers.ts'
+import { keepOwnerMark } from './node-marks.ts'
+import { startPrivateHost } from './private-host.ts'
+
+interface EngineOptions extends CommandProviderOptions {
+  /** The cluster whose nodes are maintained. */
+  readonly target: KubeClient
+  readonly clientAt: ClientAt
+  readonly clock: Clock
+  readonly log: Log
+}
+
+const { namespace } = MAINTAINED_CLUSTER
+/** The status is only in memory, and its lines should keep up with the output of the commands. */
+const STATUS_INTERVAL_MS = 200
+/** No decision depends on the operation's own status, so a change of it alone is stored only this often. */
+const COPY_INTERVAL_MS = 5_000
+const SYNC_POLL_MS = 50
+
+export class Engine {
+  readonly provider: CommandProvider
+  readonly #options: EngineOptions
+  readonly #deps: ControllerDeps
+  readonly #closeHost: () => Promise<void>
+  readonly #halting = new AbortController()
+  readonly #closing = new AbortController()
+  #controller: Promise<void> | undefined
+  #copiedAt = 0
+  #announced: RunRecord['commands'] | undefined
+
+  static async start(options: EngineOptions): Promise<Engine> {
+    const engine = new Engine(options, await startPrivateHost(options.clock))
+    const { client, caches } = engine.#deps
+    const { record } = options.store
+    const cluster = await client.create(MANAGED_CLUSTERS, renderCluster(record.options))
+    await Promise.all(
+      [caches.clusters, caches.operations, caches.triggers].map((one) => one.start(engine.#closing.signal)),
+    )
+    const { operation: _claimedLater, ...status } = record.cluster ?? {}
+    // A plan puts failed nodes last, but those with a command go first.
+    const failedNodes = status.failedNodes?.filter((name) => !record.commands.has(name)) ?? []
+    const idle: ManagedClusterStatus = { ...status, failedNodes, state: 'Running' }
+    await patchStatus(client, caches.clusters, cluster, idle)
+    return engine
+  }
+
+  private constructor(options: EngineOptions, { client, close }: Awaited<ReturnType<typeof startPrivateHost>>) {
+    const { target, clientAt, clock, log } = options
+    this.#options = options
+    this.#closeHost = close
+    this.provider = createCommandProvider(options)
+    // IMPORTANT: the cluster has the record before any write that relies on it. Before the start, there are only dry runs.
+    const guarded = guardedClient(target, async (send) => {
+      if (this.#controller !== undefined) await this.save()
+      return await send()
+    })
+    this.#deps = createControllerDeps({
+      client,
+      clock,
+      log,
+      caches: createCaches({ client, namespace, clock, log }),
+      identity: MAINTAINED_CLUSTER.name,
+      backends: [],
+      providers: [this.provider],
+      clientOf: () => ({ ...guarded, clientAt }),
+    })
+  }
+
+  get cluster(): ManagedCluster {
+    const cluster = this.#deps.caches.clusters.get(namespace, MAINTAINED_CLUSTER.name)
+    if (cluster === undefined) throw new TypeError('the ManagedCluster of the run is missing')
+    return cluster
+  }
+
+  get operation(): NodeOperation | undefined {
+    return this.#deps.caches.operations.get(namespace, this.#options.store.record.id)
+  }
+
+  /** Whether the operation has ended and has released its nodes. */
+  get isOver(): boolean {
+    return this.operation !== undefined && hasEnded(this.operation) && lockOf(this.cluster) === undefined
+  }
+
+  async plan(signal: AbortSignal): Promise<RolloutPlan> {
+    const { record } = this.#options.store
+    const session = await this.#deps.sessions.of(this.cluster)
+    // A large cluster takes longer to list than a plan would wait.
+    while (!session.isCurrent() && session.lastError() === undefined) {
+      await this.#deps.clock.after(SYNC_POLL_MS)
+      signal.throwIfAborted()
+    }
+    return await createClusterInsight(this.#deps).plan(this.cluster, {
+      ...requestOf(record),
+      ...(record.nodes === undefined && record.selection),
+    })
+  }
+
+  /** Starts the operation, or continues that of the record. Its Events go to `onEvent`. */
+  async begin(onEvent: EventRecorder['record']): Promise<void> {
+    const { client, caches, clock, sessions, recorder } = this.#deps
+    const { record } = this.#options.store
+    const operation = await client.create(NODE_OPERATIONS, renderOperation(record))
+    caches.operations.record(operation)
+    if (record.cluster !== undefined) {
+      const nodes = (await sessions.of(this.cluster)).nodes.list()
+      await patchStatus(
+        client,
+        caches.clusters,
+        this.cluster,
+        resumedStatus(record, nodes, operation.metadata, clock.now()),
+      )
+    }
+    if (record.operation !== undefined && !hasEnded({ ...operation, status: record.operation }))
+      await patchStatus(client, caches.operations, operation, record.operation)
+    this.#announce()
+    const deps = { ...this.#deps, recorder: { ...recorder, record: onEvent } }
+    this.#controller = createOperationController(deps, STATUS_INTERVAL_MS).run(this.#halting.signal)
+  }
+
+  /** Does what the controller does not: it follows the commands and Leases, and keeps the owner mark. @throws KubeError */
+  async poll(): Promise<void> {
+    const { store, clock } = this.#options
+    const session = await this.#deps.sessions.of(this.cluster)
+    store.record = withFinishedNodes(store.record, session.nodes.list())
+    this.#announce()
+    await this.save()
+    await keepOwnerMark(session.client, session.nodes.list(), store.record, clock.now())
+    await this.provider.pollLeases(session)
+    this.#announce()
+  }
+
+  /** Stores the record with the current statuses. @throws KubeError */
+  save(): Promise<void> {
+    const { store, clock } = this.#options
+    const { status } = this.cluster
+    const isDue = this.#halting.signal.aborted || clock.monotonic() >= this.#copiedAt + COPY_INTERVAL_MS
+    if (status !== store.record.cluster || (isDue && this.operation?.status !== store.record.operation)) {
+      this.#copiedAt = clock.monotonic()
+      const { batch, daemons } = status?.operation ?? {}
+      const lastBatch =
+        batch === undefined ? store.record.lastBatch : { group: batch.group, ...(daemons && { daemons }) }
+      store.record = omitUndefined({ ...store.record, cluster: status, operation: this.operation?.status, lastBatch })
+    }
+    return store.save()
+  }
+
+  /** Lets the nodes in progress finish, and starts no others. */
+  async cancel(): Promise<void> {
+    const ref = { namespace, name: this.#options.store.record.id }
+    await this.#deps.client.patch(NODE_OPERATIONS, ref, { type: 'merge', body: { spec: { cancel: true } } })
+  }
+
+  /** Stops the controller. Commands go on. */
+  async halt(): Promise<void> {
+    this.#halting.abort()
+    this.#deps.providerLinks.close()
+    await this.#controller
+  }
+
+  async close(): Promise<void> {
+    await this.halt()
+    await this.#deps.sessions.close()
+    this.#deps.recorder.close()
+    this.#closing.abort()
+    await this.#closeHost()
+  }
+
+  #announce(): void {
+    const { commands } = this.#options.store.record
+    if (commands === this.#announced) return
+    this.#announced = commands
+    this.#deps.providerLinks.of(this.cluster)?.machinesChanged()
+    this.#deps.sessions.notify(objectKey(this.cluster))
+  }
+}

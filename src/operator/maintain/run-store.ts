@@ -1,0 +1,89 @@
+/** Keeps the record of a run in a ConfigMap of its cluster. Only the holder of the lock writes it. */
+import { hash } from 'node:crypto'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
+import { RUN_OBJECT, type RunRecord } from '../../core/maintain/record.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
+import { isKubeError, KubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { RunLock } from './run-lock.ts'
+
+/** A record of another format gets another key. */
+const KEY = 'run.v1.json'
+
+export interface StoredRun {
+  readonly object: ConfigMap
+  /** Undefined if it was edited, or has another format. */
+  readonly record: RunRecord | undefined
+  /** The process that wrote it last. */
+  readonly writer: string
+}
+
+export async function readRun(client: KubeClient): Promise<StoredRun | undefined> {
+  const object = await getIfPresent(client, CONFIG_MAPS, RUN_OBJECT)
+  if (object === undefined) return undefined
+  const { [KEY]: text = '', sha256, writer = 'an unknown process' } = object.data ?? {}
+  const parsed = sha256 === hash('sha256', text) ? JSON.parse(text) : undefined
+  return { object, writer, record: parsed && { ...parsed, commands: new Map(Object.entries(parsed.commands)) } }
+}
+
+export class RunStore {
+  /** It may be ahead of the cluster until `save` resolves. */
+  record: RunRecord
+  readonly #client: KubeClient
+  readonly #lock: RunLock
+  #object: ConfigMap | undefined
+  #saved: RunRecord | undefined
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor(client: KubeClient, lock: RunLock, record: RunRecord, stored: StoredRun | undefined) {
+    this.record = record
+    this.#client = client
+    this.#lock = lock
+    this.#object = stored?.object
+    lock.confirm = () => this.#reread()
+  }
+
+  /** @throws KubeError, also if this process does not hold the lock before and after the write */
+  save(): Promise<void> {
+    const write = (): Promise<void> => this.#write()
+    const saving = this.#queue.then(write, write)
+    this.#queue = saving
+    return saving
+  }
+
+  async remove(): Promise<void> {
+    this.#requireLock()
+    if (this.#object !== undefined) await deleteExact(this.#client, CONFIG_MAPS, RUN_OBJECT, this.#object.metadata.uid)
+  }
+
+  #requireLock(): void {
+    if (!this.#lock.isHeld) throw new KubeError('Unknown', this.#lock.lost ?? 'the lock could not be renewed')
+  }
+
+  async #write(): Promise<void> {
+    this.#requireLock()
+    const { record } = this
+    if (record === this.#saved) return
+    const text = JSON.stringify({ ...record, commands: Object.fromEntries(record.commands) })
+    const data = { [KEY]: text, sha256: hash('sha256', text), writer: this.#lock.identity }
+    try {
+      this.#object = await (this.#object === undefined
+        ? this.#client.create(CONFIG_MAPS, { metadata: RUN_OBJECT, data })
+        : this.#client.replace(CONFIG_MAPS, { metadata: this.#object.metadata, data }))
+    } catch (error) {
+      // The answer to an earlier write may have been lost.
+      if (isKubeError(error, 'Conflict', 'NotFound')) await this.#reread()
+      throw error
+    }
+    this.#saved = record
+    this.#requireLock()
+  }
+
+  async #reread(): Promise<void> {
+    if (this.#saved === undefined) return
+    const stored = await readRun(this.#client)
+    if (stored?.writer === this.#lock.identity) this.#object = stored.object
+    else this.#lock.lost = stored === undefined ? 'its record was removed' : `${stored.writer} has taken it over`
+  }
+}
