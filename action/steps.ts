@@ -8,7 +8,7 @@ import { omitUndefined } from '../src/base/omit-undefined.ts'
 import { leaseVariables } from '../src/cli/dotenv.ts'
 import { reportFailure, reportKeeping } from '../src/cli/failure-report.ts'
 import { createLogProgress } from '../src/cli/progress.ts'
-import { POD_CANNOT_START, reportSimulation } from '../src/cli/simulation-report.ts'
+import { isStrictCluster, reportSimulation, STRICT_FAILURES } from '../src/cli/simulation-report.ts'
 import { createApi, type KobeApi } from '../src/client/api.ts'
 import { keepLease, releaseAfterForks } from '../src/client/end-lease.ts'
 import { KobeError } from '../src/client/errors.ts'
@@ -41,6 +41,7 @@ interface Held {
   readonly idleTimeoutMs: number
   /** Absent while the request waits. */
   readonly bound?: UsableLease
+  readonly isStrict?: boolean
 }
 
 /** The `source` of a Kobe that was started for the job. */
@@ -85,7 +86,7 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   save({ ...settings, id })
   const bound = await awaitCluster(runner, api, id, { signal, timeoutMs: leftMs() })
   runner.mask(accessOf(bound).token)
-  save({ ...settings, id, bound })
+  save({ ...settings, id, bound, isStrict: (await isStrictCluster(bound, signal)) ?? isOn(runner, 'strict') })
   const kubeconfig = join(folder, 'kubeconfig')
   writePrivate(kubeconfig, bound.kubeconfig)
   spawn(process.execPath, [import.meta.filename, 'keep', folder], { detached: true, stdio: 'ignore' }).unref()
@@ -226,13 +227,14 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const loss = read(folder, LOSS).trim() || (await findLoss(runner, api, held))
   const say = (level: 'error' | 'warning' | 'info') => (line: string) => runner.report(level, line)
   const levels = { fail: say('error'), warn: say('warning'), inform: say('info') }
-  const hasFailed = loss === undefined && held.bound !== undefined && (await reportSimulation(held.bound, levels))
-  const status = hasFailed && runner.input('job-status') !== 'cancelled' ? 'failure' : runner.input('job-status')
+  const { bound, isStrict } = held
+  const failure = loss === undefined && bound !== undefined && (await reportSimulation(bound, levels, { isStrict }))
+  const status = failure && runner.input('job-status') !== 'cancelled' ? 'failure' : runner.input('job-status')
   const isKept = loss === undefined && (await afterFailure(runner, api, folder, { ...held, status }))
   rmSync(join(folder, HELD))
   if (!isKept) await release(runner, api, held.id)
   if (loss !== undefined) throw new KobeError('ended', 'the cluster was lost while the job ran', { why: loss })
-  if (hasFailed) throw new KobeError('stalled', POD_CANNOT_START)
+  if (failure) throw new KobeError('stalled', STRICT_FAILURES[failure])
 }
 
 async function release(runner: Runner, api: KobeApi, id: string): Promise<void> {

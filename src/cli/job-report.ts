@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import type { LeasedCluster } from '../client/lease-cluster.ts'
 import type { CommandContext } from './define-command.ts'
 import { interruptCode } from './interrupt.ts'
-import { followSimulation, POD_CANNOT_START, reportSimulation } from './simulation-report.ts'
+import { followSimulation, reportSimulation, STRICT_FAILURES } from './simulation-report.ts'
 import { EXIT } from './user-error.ts'
 
 interface FailureOptions {
@@ -11,6 +11,8 @@ interface FailureOptions {
   /** How long to keep the cluster. */
   readonly keep: string | undefined
   readonly gracePeriodMs: number
+  /** `--strict`. Without it, only the cluster can say whether it is strict. */
+  readonly strict: boolean | undefined
 }
 
 interface JobReport {
@@ -22,6 +24,8 @@ interface JobReport {
   finish(): Promise<void>
 }
 
+const EXIT_CODES = { podCannotStart: EXIT.failure, noVerdict: EXIT.withLease } as const
+
 /** The rest of the grace period is for writing the files and releasing the cluster. */
 const READING_SHARE = 0.7
 
@@ -29,7 +33,7 @@ const READING_SHARE = 0.7
 export function watchJob(
   { output, signal, cwd }: CommandContext,
   cluster: LeasedCluster,
-  { dir, keep, gracePeriodMs }: FailureOptions,
+  { dir, keep, gracePeriodMs, strict }: FailureOptions,
 ): JobReport {
   const say = (line: string) => output.note(`kobe: ${line}`)
   const load = () => import('./failure-report.ts')
@@ -48,18 +52,25 @@ export function watchJob(
   }
   signal.addEventListener('abort', onSignal)
   const stopFollowing = followSimulation(cluster, say)
+  /** A signal leaves no time for a verdict, so only a cluster that is known not to be strict lets the job pass. */
+  const withoutVerdict = (exitCode: number, isStrict: boolean | undefined): number => {
+    if (exitCode !== EXIT.ok || isStrict === false) return exitCode
+    say('the command succeeded, but a signal ended the job before its pods were checked')
+    return interruptCode(signal)
+  }
   return {
     async afterCommand(exitCode) {
-      stopFollowing()
-      if (signal.aborted) return exitCode
+      const isStrict = (await stopFollowing()) ?? strict
+      if (signal.aborted) return withoutVerdict(exitCode, isStrict)
       const fail = (line: string) => say(`error: ${line}`)
       const warn = (line: string) => say(`warning: ${line}`)
       const inform = (line: string) => output.hint(`kobe: ${line}`)
-      const hasFailed = await reportSimulation(cluster, { fail, warn, inform }, signal)
+      const failure = await reportSimulation(cluster, { fail, warn, inform }, { isStrict, signal })
       if (exitCode !== EXIT.ok) return exitCode
       if (signal.aborted) return interruptCode(signal)
-      if (hasFailed) say(`the command succeeded, but ${POD_CANNOT_START}`)
-      return hasFailed ? EXIT.failure : EXIT.ok
+      if (failure === undefined) return EXIT.ok
+      say(`the command succeeded, but ${STRICT_FAILURES[failure]}`)
+      return EXIT_CODES[failure]
     },
     async afterFailure() {
       if (!signal.aborted) await start()
@@ -67,7 +78,7 @@ export function watchJob(
       return await (await load()).reportKeeping(cluster.id, cluster.keep(keep), say)
     },
     async finish() {
-      stopFollowing()
+      await stopFollowing()
       signal.removeEventListener('abort', onSignal)
       await report
       clearTimeout(timer)

@@ -1,4 +1,5 @@
 /** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
+import { setTimeout as pause } from 'node:timers/promises'
 import {
   FINAL_WAIT_MS,
   type Finding,
@@ -32,6 +33,7 @@ async function readReport(
   try {
     const request = { method: 'GET', path: `${SIMULATION_REPORT_PATH}${query}`, signal, ...LIMITS } as const
     const { status, body } = await exchange(targetOf(access), request)
+    if (status >= 500) return new KobeError('unreachable', `the cluster answered with status ${status}`)
     return status === 200 && isReport(body) ? body : undefined
   } catch (error) {
     if (error instanceof KobeError) return error
@@ -45,42 +47,68 @@ const isReport = (body: unknown): body is SimulationReport =>
 
 const describe = ({ subject, reason, message }: Finding): string => `${subject}: ${reason}: ${message}`
 
-/** Says once what holds up each workload of a strict cluster, until the returned function is called. */
-export function followSimulation(lease: Lease, say: Say): () => void {
+/** Returns undefined if the cluster does not answer. */
+export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promise<boolean | undefined> {
+  const report = await readReport(lease, '', signal)
+  return report instanceof KobeError ? undefined : report?.strict === true
+}
+
+/**
+ * Says once what holds up each workload of a strict cluster, until the returned function is called. That function returns whether the
+ * cluster is strict, or undefined if it has never answered.
+ */
+export function followSimulation(lease: Lease, say: Say): () => Promise<boolean | undefined> {
   const stop = new AbortController()
   const said = new Set<string>()
   const sayOnce = (line: string): void => {
     if (!said.has(line)) say(`waiting: ${line}`)
     said.add(line)
   }
-  let timer = setTimeout(poll, POLL_MS)
+  let isStrict: boolean | undefined
+  let timer: NodeJS.Timeout | undefined
   async function poll(): Promise<void> {
     const report = await readReport(lease, '', stop.signal)
-    if (stop.signal.aborted || report === undefined) return
+    if (stop.signal.aborted) return
     // The lease's keep-alive reports a cluster that does not answer.
     if (!(report instanceof KobeError)) {
-      if (!report.strict) return
+      isStrict ??= report?.strict === true
+      if (!report?.strict) return
       report.waiting.map(describe).forEach(sayOnce)
     }
     timer = setTimeout(poll, POLL_MS)
   }
-  return () => {
+  const first = poll()
+  return async () => {
+    await Promise.race([first, pause(POLL_MS, undefined, { ref: false })])
     stop.abort()
     clearTimeout(timer)
+    return isStrict
   }
 }
 
-export const POD_CANNOT_START = 'a pod could not start, which fails a job on a strict cluster'
+/** Why a job on a strict cluster fails although its command has succeeded. */
+export const STRICT_FAILURES = {
+  podCannotStart: 'a pod could not start, which fails a job on a strict cluster',
+  noVerdict: 'not every pod was checked, which fails a job on a strict cluster',
+} as const
+type StrictFailure = keyof typeof STRICT_FAILURES
+type Levels = Record<'fail' | 'warn' | 'inform', Say>
 
-/** Lists what a real cluster would have done differently. Returns whether a strict cluster has a pod that could not start. */
+/** Lists what a real cluster would have done differently. `isStrict` is what was known before, and decides if there is no report. */
 export async function reportSimulation(
   lease: Lease,
-  { fail, warn, inform }: Record<'fail' | 'warn' | 'inform', Say>,
-  signal?: AbortSignal,
-): Promise<boolean> {
+  levels: Levels,
+  { isStrict, signal }: { readonly isStrict: boolean | undefined; readonly signal?: AbortSignal },
+): Promise<StrictFailure | undefined> {
   const report = await readReport(lease, '?final', signal)
-  if (report instanceof KobeError) warn(`the cluster's warnings could not be read: ${report.message}`)
-  if (report === undefined || report instanceof KobeError) return false
+  if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`)
+  if (report === undefined || report instanceof KobeError) return isStrict ? 'noVerdict' : undefined
+  if (printReport(report, levels)) return 'podCannotStart'
+  return report.strict && report.isIncomplete ? 'noVerdict' : undefined
+}
+
+/** Returns whether a strict cluster has a pod that could not start. */
+function printReport(report: SimulationReport, { fail, warn, inform }: Levels): boolean {
   const { notice, strict, isIncomplete, passed, jobs, tests } = report
   if (notice !== undefined) warn(notice)
   // Helm does not wait for every pod, so a command can succeed while one is held up.

@@ -57,7 +57,8 @@ test.each([
   [{ waiting: [{ subject: 'Pod a/b', cannotStart: true, isDeleted: true }] }, 7, 7, 'error: deleted while it waited'],
   [{ waiting: [{ subject: 'Pod a/b', cannotStart: false }] }, 0, 0, 'warning: still waiting: Pod a/b'],
   [{ waiting: [{ subject: 'Pod a/b', cannotStart: true }], strict: false }, 0, 0, 'released'],
-  [{ isIncomplete: true }, 0, 0, 'warning: the cluster was still changing'],
+  [{ isIncomplete: true }, 0, 125, 'the command succeeded, but not every pod was checked'],
+  [{ isIncomplete: true, strict: false }, 0, 0, 'warning: the cluster was still changing'],
 ])('the report %j turns the exit code %i into %i', async (report, given, code, line) => {
   bench.answers[`GET /v1/leases/${ID}`] = json(200, {
     ...BOUND,
@@ -66,6 +67,34 @@ test.each([
   bench.answers['GET /simulation'] = json(200, { strict: true, waiting: [], passed: [], ...report })
   const result = await bench.kobe('with-lease', 'ci', '--', 'sh', '-c', `exit ${given}`)
   expect(result).toMatchObject({ code, stderr: expect.stringContaining(line) })
+})
+
+function leaseSimulated(strict: boolean, ...laterReports: ReturnType<typeof json>[]): void {
+  const kubeconfig = ` server: ${bench.server.url}\n token: t\n`
+  bench.answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, kubeconfig })
+  bench.answers['GET /simulation'] = inTurn(json(200, { strict, waiting: [], passed: [] }), ...laterReports)
+}
+
+test.each([
+  [true, 503, 125],
+  [true, 404, 125],
+  [true, 200, 125],
+  [false, 503, 0],
+])('with strict %s, a final answer %i without a report gives exit code %i', async (strict, status, code) => {
+  leaseSimulated(strict, json(status, {}))
+  expect(await bench.kobe('with-lease', 'ci', '--', 'true')).toMatchObject({ code })
+})
+
+test.each([
+  [true, 143],
+  [false, 0],
+])('with strict %s, a command that succeeds after SIGTERM gives exit code %i', async (strict, code) => {
+  leaseSimulated(strict)
+  const onSignal: CliIo['onSignal'] = () => {
+    bench.interrupt.abort(new Interrupt('SIGTERM'))
+    return () => undefined
+  }
+  expect(await bench.kobeWith({ onSignal }, 'with-lease', 'ci', '--', 'true')).toMatchObject({ code })
 })
 
 test('SIGTERM writes the report within the grace period, although the cluster stops answering', async () => {

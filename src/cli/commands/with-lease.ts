@@ -46,8 +46,9 @@ export const withLeaseCommand = defineCommand({
     'The command starts as soon as its cluster answers. The first `kobe` command in it may wait a second for the rest of Kobe, and so',
     'do --ttl, --idle-timeout, --name, --metadata, --fresh, --from-file and --pool-file.',
     '--strict and --pool-file need --local. In a strict cluster, kobe prints within seconds why a pod waits. If the command succeeds',
-    'although a pod could not start, kobe exits with 1. After any embedded cluster, it lists the pods that Kubernetes would not have',
-    'started, and counts the Jobs and tests that were only simulated.',
+    'although a pod could not start, kobe exits with 1. If not every pod could be checked, it exits with 125, or after signal n',
+    'with 128 + n. After any embedded cluster, it lists the pods that Kubernetes would not have started, and counts the Jobs and tests',
+    'that were only simulated.',
     '',
     'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
     'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
@@ -61,7 +62,7 @@ export const withLeaseCommand = defineCommand({
     '',
     'If the lease ends or its cluster is lost, kobe says why, stops the command as for SIGTERM, and exits with 125. It also exits',
     'with 125 if the cluster is down when the command ends and is not back within 15 seconds. If Kobe itself cannot be',
-    "reached then, kobe warns and keeps the command's exit code, because that says nothing about the cluster.",
+    "reached then, kobe warns and keeps the command's exit code, unless the cluster is strict.",
     'If a stopping replica of Kobe cuts a session, kobe says so. It exits with 125 if the client of that session could not be told.',
     '',
     "Otherwise exits with the command's exit code, or 128 + n if signal n killed it; 125: kobe failed, 126: the command is not",
@@ -132,7 +133,7 @@ function parseFlags(input: CommandInput) {
     )
   return {
     ...request,
-    onFailure: { keep, dir: stringOption(input, 'reportDir') },
+    onFailure: { keep, dir: stringOption(input, 'reportDir'), strict: input.options['strict'] === true || undefined },
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
     // It is empty if `--` comes first.
