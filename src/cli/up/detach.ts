@@ -13,7 +13,7 @@ import { markStateDir, openStateDir, type StateDir } from '../../operator/start/
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
-import { NEXT_STEPS, pageLine, shellSetup } from './screen.ts'
+import { printSummary, type ScreenFacts } from './screen.ts'
 
 const LAUNCHER = join(import.meta.dirname, '..', '..', '..', 'bin', 'kobe.js')
 const POLL_MS = 25
@@ -61,23 +61,21 @@ async function start(dir: StateDir, flags: readonly string[], context: CommandCo
     rmSync(log)
     return reportRunning(running, dir, context)
   }
-  const [printed = ''] = readFileSync(log, 'utf8').split(NEXT_STEPS)
   keepLog(log, dir)
-  if (running !== undefined) return reportStarted(running, await withLoginLink(printed, dir, context), dir, context)
+  if (running?.facts !== undefined) return await reportStarted(running, running.facts, dir, context)
   const end = child.signalCode === null ? '' : ` (it was ended by ${child.signalCode})`
   context.output.note([
-    ...printed.split('\n').filter(Boolean),
+    ...readFileSync(dir.detachedLog, 'utf8').split('\n').filter(Boolean),
     `Kobe did not start${end}; its log is ${dir.detachedLog}`,
   ])
   return child.exitCode || EXIT.failure
 }
 
 /** The background process prints into a log, so the link for a terminal is made here. */
-async function withLoginLink(summary: string, dir: StateDir, { terminal, signal }: CommandContext): Promise<string> {
-  if (terminal === undefined) return summary
+async function loginPathOf(dir: StateDir, signal: AbortSignal): Promise<string> {
   const { endpoint, token }: ClientFile = JSON.parse(readFileSync(dir.clientFile, 'utf8'))
   const { path } = await createApi({ endpoint, token, source: dir.clientFile }).call('createLoginLink', {}, { signal })
-  return summary.replace(pageLine(endpoint, undefined), pageLine(endpoint, path))
+  return path
 }
 
 function keepLog(log: string, dir: StateDir): void {
@@ -104,13 +102,18 @@ async function untilReady(dir: StateDir, signal: AbortSignal, child?: ChildProce
   }
 }
 
-function reportStarted(running: RunningKobe, summary: string, dir: StateDir, context: CommandContext): number {
-  const { output, cwd } = context
-  output.file(summary)
-  output.line()
+async function reportStarted(
+  running: RunningKobe,
+  facts: ScreenFacts,
+  dir: StateDir,
+  context: CommandContext,
+): Promise<number> {
+  const { output, cwd, terminal, signal } = context
+  if (running.notes?.length) output.note(running.notes)
+  printSummary(output, facts, terminal && (await loginPathOf(dir, signal)))
   output.line(`Kobe runs in the background as process ${running.pid}, and its output goes to ${dir.detachedLog}.`)
   output.line(`\`${downCommand(dir, cwd)}\` stops it.`)
-  const shell = shellSetup(processEnv(), cwd, dir.path)
+  const { shell } = facts
   if (shell.length > 0) output.file(['To use it from this shell:', ...shell].join('\n  '))
   if (running.problem === undefined) return EXIT.ok
   throw new UserError('Kobe is running, but its default pool has no member to lease', {

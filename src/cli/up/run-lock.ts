@@ -4,17 +4,25 @@ import { identify, isAlive, type ProcessIdentity } from '../../backends/embedded
 import { writePrivate } from '../../client/save-file.ts'
 import { ConfigError } from '../../config.ts'
 import { systemClock } from '../../kube/clock.ts'
+import type { ScreenFacts } from './screen.ts'
 
-export interface RunningKobe extends ProcessIdentity {
+interface StartReport {
+  readonly facts: ScreenFacts
+  /** The lines of the warnings during the start. */
+  readonly notes: readonly string[]
+  /** Why the default pool had no member to lease at that time. */
+  readonly problem: string | undefined
+}
+
+/** The report is missing during the start, and for a Kobe of an earlier release. */
+export interface RunningKobe extends ProcessIdentity, Partial<StartReport> {
   /** It has not printed its summary yet. */
   readonly starting?: boolean
-  /** Why the default pool had no member to lease at that time. */
-  readonly problem?: string
 }
 
 export interface RunLock {
   /** Tells `kobe up --detach` and waiting clients that the start is over. */
-  markStarted(problem: string | undefined): void
+  markStarted(report: StartReport): void
   release(): void
 }
 
@@ -27,7 +35,7 @@ export async function acquireRunLock(path: string): Promise<RunLock> {
   for (let attempt = 0; attempt < 3; attempt += 1) {
     if (createExclusively(path, { ...self, starting: true })) {
       return {
-        markStarted: (problem) => writePrivate(path, `${JSON.stringify({ ...self, problem })}\n`),
+        markStarted: (report) => writePrivate(path, `${JSON.stringify({ ...self, ...report })}\n`),
         release: () => rmSync(path, { force: true }),
       }
     }

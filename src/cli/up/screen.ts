@@ -7,18 +7,18 @@ import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { Variables } from '../../config.ts'
 import { piece } from '../live/line.ts'
 import type { Output } from '../output.ts'
-import type { Demo } from './up-options.ts'
 import type { PoolSummary } from './wait-warm.ts'
 
-interface ScreenFacts {
+export type Demo = 'nodes'
+
+/** Plain JSON without secrets, because `kobe up --detach` reads it from a file. */
+export interface ScreenFacts {
   readonly cwd: string
   readonly startedInMs: number
   readonly hostUrl: string
   readonly hostKubeconfig: string
   readonly httpUrl: string
   readonly httpsUrl: string
-  /** The path of a link that logs in once. Undefined if the output is not a terminal, because it may then be a log. */
-  readonly loginPath: string | undefined
   readonly caFile: string | undefined
   /** Commands to run first in another terminal. */
   readonly shell: readonly string[]
@@ -35,14 +35,14 @@ interface ScreenFacts {
   readonly isWarm: boolean
 }
 
-/** From this line on, the screen is for a Kobe that runs in the foreground. */
-export const NEXT_STEPS = 'Next, in another terminal:'
+function nearTo(cwd: string, path: string): string {
+  const short = relative(cwd, path)
+  return short.startsWith('..') ? path : short
+}
 
-export function printScreen(output: Output, facts: ScreenFacts): void {
-  const near = (path: string) => {
-    const short = relative(facts.cwd, path)
-    return short.startsWith('..') ? path : short
-  }
+/** `loginPath` is that of a link which logs in once. It is for terminals only, because other output may be a log. */
+export function printSummary(output: Output, facts: ScreenFacts, loginPath: string | undefined): void {
+  const near = (path: string) => nearTo(facts.cwd, path)
   const warm = facts.pools.reduce((sum, pool) => sum + pool.ready, 0)
   const clusters = facts.pools.length === 0 ? '' : `: ${plural(warm, 'warm cluster')},`
   const kubeconfig = near(facts.hostKubeconfig)
@@ -62,9 +62,14 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
     ],
   )
   output.line()
-  output.line(pageLine(facts.httpUrl, facts.loginPath))
+  output.line(pageLine(facts.httpUrl, loginPath))
   output.line()
-  output.line(NEXT_STEPS)
+}
+
+/** For a Kobe that runs in the foreground. */
+export function printNextSteps(output: Output, facts: ScreenFacts): void {
+  const kubeconfig = nearTo(facts.cwd, facts.hostKubeconfig)
+  output.line('Next, in another terminal:')
   for (const command of facts.shell) output.line(`  ${command}`)
   output.line('  kobe status')
   output.line(`  kobe lease ${facts.pools[0]?.name ?? '<pool>'}`)
@@ -78,7 +83,7 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
   output.line('Ctrl-C stops everything.')
 }
 
-export const pageLine = (endpoint: string, loginPath: string | undefined): string =>
+const pageLine = (endpoint: string, loginPath: string | undefined): string =>
   loginPath === undefined
     ? `Web page: ${endpoint}/ (\`kobe open\` prints a link that logs you in)`
     : `Web page: ${endpoint}${loginPath} (logs you in once; \`kobe open\` prints another)`

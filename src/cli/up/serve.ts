@@ -14,7 +14,7 @@ import { refreshTls } from '../../operator/tls/tls-refresh.ts'
 import { describeLeases, isInMemory, listHeldLeases, withHost } from './held-leases.ts'
 import type { Storage } from './host.ts'
 import { readChosenPool } from './pool-file.ts'
-import { printScreen, shellSetup } from './screen.ts'
+import { printNextSteps, printSummary, type ScreenFacts, shellSetup } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
 import { readSettings, type UpSettings, writeSettings } from './settings.ts'
 import { EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
@@ -90,7 +90,7 @@ async function announceAndWait(
   const { operator, host } = served
   const { pools, isWarm } = await warmUp(served, up, seedsPool)
   if (!context.signal.aborted) {
-    printScreen(context.output, {
+    const facts: ScreenFacts = {
       pools,
       isWarm,
       namespace,
@@ -100,7 +100,6 @@ async function announceAndWait(
       hostKubeconfig: dir.hostKubeconfig,
       httpUrl: operator.httpUrl,
       httpsUrl: httpsEndpoint,
-      loginPath: context.terminal && served.loginLinks.issue(token),
       caFile: up.tls.initial.caFile,
       shell: shellSetup(processEnv(), context.cwd, dir.path),
       statePath: dir.path,
@@ -109,8 +108,10 @@ async function announceAndWait(
       adopted: host.adopted,
       simulatedNodes: options.simulateNodes,
       demo: options.demo,
-    })
-    up.lock.markStarted(defaultPoolProblem(pools))
+    }
+    printSummary(context.output, facts, context.terminal && served.loginLinks.issue(token))
+    printNextSteps(context.output, facts)
+    up.lock.markStarted({ facts, notes: up.notes, problem: defaultPoolProblem(pools) })
   }
   await untilInterrupted(context.signal, operator)
 }

@@ -8,6 +8,7 @@ import type { ListenerOptions } from '../../operator/tls/listener-tls.ts'
 import type { TlsSource } from '../../operator/tls/tls-refresh.ts'
 import { type CommandContext, flagOf } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
+import type { Demo } from './screen.ts'
 
 export interface PoolChoice {
   /** The path of a ClusterPool's manifest. */
@@ -34,8 +35,6 @@ export interface UpOptions extends ListenerOptions, PoolChoice {
   readonly logLevel: LogLevel
   readonly syncImage?: string
 }
-
-export type Demo = 'nodes'
 
 /** The flags that change what Kobe serves, and to whom. Ports and storage are remembered instead. */
 export function servingFlags({
@@ -73,6 +72,8 @@ export interface UpContext {
   readonly options: UpOptions
   readonly context: CommandContext
   readonly dir: StateDir
+  /** The lines of the warnings that have been printed. */
+  readonly notes: readonly string[]
   readonly lock: RunLock
   readonly tls: TlsSource
   readonly tlsContext: TlsContext

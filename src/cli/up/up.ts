@@ -33,7 +33,13 @@ import { startSimulation } from './simulate.ts'
 import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, servingFlags, type UpContext, type UpOptions } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
-export async function runUp(options: UpOptions, context: CommandContext): Promise<void> {
+export async function runUp(options: UpOptions, given: CommandContext): Promise<void> {
+  const notes: string[] = []
+  const note = (text: string | readonly string[]): void => {
+    notes.push(...[text].flat())
+    given.output.note(text)
+  }
+  const context = { ...given, output: { ...given.output, note } }
   const dir = openStateDir(options.stateDir)
   const tooFull = diskFullError(dir.path, BYTES_TO_START)
   if (tooFull !== undefined) throw tooFull
@@ -48,13 +54,16 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
     }
   }
   await withStops((onStop) =>
-    blamingDisk(() => startParts({ options, context, dir }, (...stops) => onStop(...stops.map(blamingDisk))))(),
+    blamingDisk(() => startParts({ options, context, dir, notes }, (...stops) => onStop(...stops.map(blamingDisk))))(),
   )
   context.output.hint('Everything is stopped.')
 }
 
 /** Starts the components in order and serves until Ctrl-C. Later `onStop` calls are run before earlier ones. */
-async function startParts(given: Pick<UpContext, 'options' | 'context' | 'dir'>, onStop: OnStop): Promise<void> {
+async function startParts(
+  given: Pick<UpContext, 'options' | 'context' | 'dir' | 'notes'>,
+  onStop: OnStop,
+): Promise<void> {
   const { options, context, dir } = given
   const { output } = context
   const { namespace } = options

@@ -39,7 +39,7 @@ test.runIf(needs('kubectl'))(
     rmSync(kobe.stateDir, { recursive: true })
     await until('the lease has expired', () => Date.now() > Date.parse(expiresAt))
 
-    const started = await shellOk(kobe, step('Restore the state directory'))
+    const started = await shellOk(kobe, `exec 2>&1; ${step('Restore the state directory')}`)
     expectPrinted(blockUnder(GUIDE, 'Restore the state directory'), started)
     expect(started).toMatch(new RegExp(`the last start had --metrics-auth.*keeps 1 lease.*${id} of local-admin`, 's'))
     const names = await eventually('the cluster answers', 60_000, () => inLease('get configmaps -o=name'))
