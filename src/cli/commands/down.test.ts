@@ -124,3 +124,28 @@ test('-o json prints JSON', async () => {
   const { stdout } = await bench.kobe('down', '-o', 'json')
   expect(JSON.parse(stdout)).toEqual({ stopped: false, message: expect.any(String) })
 })
+
+const DRAINING = {
+  name: 'op-1',
+  type: 'Rollout',
+  cluster: 'prod',
+  phase: 'Running',
+  nodes: [{ name: 'w-1', step: 'Draining' }],
+}
+
+test.each([
+  ['down', [DRAINING], /interrupts 1 unfinished.*op-1 of cluster prod, Running: w-1 \(Draining\)/s],
+  ['down --purge', [DRAINING], /abandons 1 unfinished.*w-1 \(Draining\).*unregisters 1 cluster.*: prod/s],
+  ['down --purge', [], /unregisters 1 cluster.*: prod/],
+  ['down --purge', undefined, /may hold registered clusters/],
+  ['up --detach', [DRAINING], /w-1 \(Draining\).*not started.*--cancel-operations/s],
+])('on a terminal, `kobe %s` names what is at stake, and takes no for an answer', async (line, operations, named) => {
+  writeSettings({ seeded: true, leases: [], nodeWork: operations && { clusters: ['prod'], operations } })
+  const { code, stderr } = await bench.kobeWith({ ask: async () => 'n' }, ...line.split(' '))
+  expect([code, stderr, existsSync(join(bench.dir, '.kobe'))]).toEqual([1, expect.stringMatching(named), true])
+})
+
+test('a stop that keeps its registered clusters does not ask', async () => {
+  writeSettings({ leases: [], nodeWork: { clusters: ['prod'], operations: [] } })
+  expect(await bench.kobeWith({ ask: async () => 'n' }, 'down')).toMatchObject({ code: 0, stderr: '' })
+})

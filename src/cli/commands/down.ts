@@ -15,7 +15,8 @@ export const downCommand = defineCommand({
     '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs. Nothing is deleted on the host',
     'of `kobe up --host-kubeconfig`: delete the leases and pools there first, while Kobe runs.',
     '',
-    'It first names the leases whose clusters it would destroy: those in memory, and with --purge all. On a terminal it then asks.',
+    'It first names the leases whose clusters it would destroy: those in memory, and with --purge all. It also names unfinished node',
+    'operations with their nodes and, if the state is deleted, the registered clusters. On a terminal it then asks.',
     'It stops the Kobe of a parent folder only if no leased cluster is lost.',
   ].join('\n'),
   examples: [
@@ -25,7 +26,7 @@ export const downCommand = defineCommand({
   options: [
     { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
     { flags: '--purge', description: 'also delete the state, including its clusters, leases and keys' },
-    { flags: '-y, --yes', description: 'do not ask before leased clusters are destroyed' },
+    { flags: '-y, --yes', description: 'do not ask on a terminal' },
   ],
   async run(context, input) {
     requireServerRuntime('down')

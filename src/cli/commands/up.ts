@@ -1,7 +1,6 @@
 import { resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ConfigError, parseLogLevel, parsePort } from '../../config.ts'
-import { confirm } from '../choose.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -21,7 +20,9 @@ export const upCommand = defineCommand({
     'in ./.kobe and survives restarts. Ctrl-C stops everything.',
     '',
     'A start names the leases that expired while Kobe was stopped, and on a terminal asks before it destroys their clusters.',
-    'It also names the options of the last start that it lacks, such as --metrics-auth.',
+    'It names unfinished node operations too, and on a terminal asks before it resumes them. While one runs, Ctrl-C on a terminal',
+    'waits for its end, and a second Ctrl-C stops at once.',
+    'A start also names the options of the last start that it lacks, such as --metrics-auth.',
     '',
     'With --detach, the command returns when Kobe is ready and leaves it running until `kobe down`. If Kobe is already running',
     'in the state directory, the command waits until that one is ready, and changes nothing.',
@@ -48,6 +49,7 @@ export const upCommand = defineCommand({
       flags: '--keep-expired <duration>',
       description: 'keep the leases that expired while Kobe was stopped, for this long',
     },
+    { flags: '--cancel-operations', description: 'cancel unfinished node operations instead of resuming them' },
     { flags: '--no-pool', description: 'do not create the default pool ci-small' },
     ...POOL_CHOICE_OPTIONS,
     {
@@ -62,7 +64,10 @@ export const upCommand = defineCommand({
   ],
   async run(context, given) {
     requireServerRuntime('up')
-    const input = await askAboutExpired(context, given)
+    const input =
+      context.ask === undefined
+        ? given
+        : await (await import('../up/questions.ts')).askBeforeStart(context, given, upOptions(context, given))
     const options = upOptions(context, input)
     if (input.options['detach'] === true) {
       const { runDetached } = await import('../up/detach.ts')
@@ -73,22 +78,6 @@ export const upCommand = defineCommand({
     return undefined
   },
 })
-
-/** The question comes before the start, because a Kobe in the background has no terminal. */
-async function askAboutExpired(context: CommandContext, input: CommandInput): Promise<CommandInput> {
-  if (context.ask === undefined || input.options['keepExpired'] !== undefined) return input
-  const [{ describeLeases, expiredAmong }, { settingsIfReadable }, { stateDirAt }] = await Promise.all([
-    import('../up/held-leases.ts'),
-    import('../up/settings.ts'),
-    import('../../operator/start/state-dir.ts'),
-  ])
-  const dir = stateDirAt(resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir))
-  const expired = expiredAmong(settingsIfReadable(dir.settingsFile).leases ?? [], Date.now())
-  if (expired.length === 0) return input
-  context.output.note(describeLeases(expired, (count) => `${count} expired while Kobe was stopped`))
-  if (await confirm(context, 'Destroy their clusters now? Otherwise they are kept for an hour.')) return input
-  return { ...input, options: { ...input.options, keepExpired: '1h' } }
-}
 
 /** Returns the given flags again, without those that concern only this process. */
 function foregroundFlags({ options: { detach, output, quiet, ...options } }: CommandInput): string[] {
@@ -112,6 +101,7 @@ export function upOptions(context: CommandContext, input: CommandInput) {
     stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
     memory: input.options['memory'] === true,
     ...listenerOptions(context, input),
+    cancelOperations: input.options['cancelOperations'] === true,
     firstPool: input.options['pool'] !== false,
     ...poolChoice(context, input),
     namespace: context.env.namespace,

@@ -18,6 +18,7 @@ import { IGNORE_ALL, isKobeState } from '../../operator/start/state-owner.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { describeLeases, listHeldLeases, withHost } from './held-leases.ts'
+import { describeOperations, readNodeWork } from './node-work.ts'
 import { runningProcess } from './run-lock.ts'
 import { readSettings, type UpSettings, writeSettings } from './settings.ts'
 
@@ -31,8 +32,8 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   const work = await mkdtemp(join(dirname(target), '.kobe-backup-')).catch(notWritten(path))
   try {
     const copy = stateDirAt(join(work, 'state', basename(dir.path)))
-    const leases = await copyState(dir, copy, settings, context)
-    writeSettings(copy.settingsFile, { ...settings, leases })
+    const { leases = [], nodeWork } = await copyState(dir, copy, settings, context)
+    writeSettings(copy.settingsFile, { ...settings, leases, nodeWork })
     const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
     await rename(join(work, 'archive'), target)
     const missing = leases.filter(({ storage }) => storage !== 'sqlite')
@@ -43,6 +44,12 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
           (count) => `warning: the backup lacks the clusters of ${count}, which are not on this disk`,
         ),
       )
+    const unfinished = describeOperations(
+      nodeWork?.operations ?? [],
+      (count) => `warning: the backup was made during ${count}`,
+      'A restore resumes this work, unless Kobe starts with --cancel-operations.',
+    )
+    if (unfinished.length > 0) context.output.note(unfinished)
     if (!existsSync(dir.host))
       context.output.note('warning: pools and leases are on the host of --host-kubeconfig, and not in the backup')
     return bytes
@@ -73,7 +80,7 @@ function requireState(dir: StateDir): UpSettings {
   throw new UserError('`kobe up --memory` keeps no state to back up', { fix: 'save single clusters with `kobe save`' })
 }
 
-/** Returns the leases that the copy has. */
+/** Returns the leases and node operations that the copy has. */
 async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { env, signal }: CommandContext) {
   const { namespace = env.namespace } = settings
   const isRunning = async () => (await runningProcess(dir.lockFile)) !== undefined
@@ -90,7 +97,7 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
     // The host's copy may call a member free whose own copy already has a tenant's data. Without its files, it is replaced.
     const changed = members.filter((name) => before?.phases.get(name) !== after?.phases.get(name))
     for (const name of changed) await rm(join(copy.members, name), { recursive: true, force: true })
-    return before?.leases ?? settings.leases ?? []
+    return before ?? settings
   }
   throw new Error('Kobe kept starting and stopping meanwhile')
 }
@@ -98,7 +105,7 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
 async function observeHost(client: KubeClient, namespace: string) {
   const { items } = await client.list(CLUSTER_INSTANCES, { namespace })
   const phases = new Map(items.map(({ metadata, status }) => [metadata.name, `${metadata.uid} ${status?.phase}`]))
-  return { phases, leases: await listHeldLeases(client, namespace) }
+  return { phases, leases: await listHeldLeases(client, namespace), nodeWork: await readNodeWork(client, namespace) }
 }
 
 /** Logs, caches and the files that name running processes stay behind. */

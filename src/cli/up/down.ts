@@ -13,8 +13,9 @@ import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import { describeLeases, isInMemory, listHeldLeases, withHost } from './held-leases.ts'
 import { stopLeftovers } from './leftovers.ts'
+import { describeStop, readNodeWork } from './node-work.ts'
 import { runningProcess } from './run-lock.ts'
-import { type HeldLease, settingsIfReadable } from './settings.ts'
+import { type HeldLease, settingsIfReadable, type UpSettings } from './settings.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 const LEFT_ON_HOST =
@@ -22,6 +23,8 @@ const LEFT_ON_HOST =
   'pools and leases are still there, and k3s, vkobe and capi members keep running. To list them, run `kubectl get kobe -A` on that ' +
   'host. Start Kobe there again before you delete the leases and pools. The CRDs also stay, as do the AccessPolicy local-admin and ' +
   'the admin token in the Secret kobe-local-admin, if `kobe up` created them.'
+const NOT_RECORDED =
+  'This state may hold registered clusters and unfinished node operations. To list them, start Kobe and run `kobe cluster list`.'
 
 interface DownOptions {
   readonly stateDir: string
@@ -44,8 +47,8 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
   // Read before the stop, because a Kobe that runs in memory deletes its own state.
   const hasNoHost = !existsSync(dir.host) && [dir.hostKubeconfig, dir.members].some(existsSync)
   const running = await runningProcess(dir.lockFile)
-  const lost = await leasesAtStake(dir, context, { purge, hasNoHost, isRunning: running !== undefined })
-  if (lost.length > 0) await approveLoss(lost, options, context)
+  const atStake = await findAtStake(dir, context, { purge, hasNoHost, isRunning: running !== undefined })
+  await approve(atStake, options, context)
   if (running !== undefined) {
     output.progress(`stopping process ${running.pid}`)
     await stop(running, dir)
@@ -53,38 +56,63 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
   if (purge) removeStateDir(dir)
   output.progressDone()
-  await say(running !== undefined, describe(running !== undefined, left, dir, lost.length))
+  await say(running !== undefined, describe(running !== undefined, left, dir, atStake.lost.length))
   if (hasNoHost && !isKobeState(dir.path)) output.note(LEFT_ON_HOST)
 }
 
-async function leasesAtStake(
-  dir: StateDir,
-  { env, output }: CommandContext,
-  { purge, hasNoHost, isRunning }: Readonly<Record<'purge' | 'hasNoHost' | 'isRunning', boolean>>,
-): Promise<HeldLease[]> {
-  const { namespace = env.namespace, leases: recorded, storage } = settingsIfReadable(dir.settingsFile)
-  const ask = () =>
-    withHost(dir, (client) => listHeldLeases(client, namespace)).catch((error: unknown) => {
-      // A host that does not answer must not keep Kobe from stopping.
-      if (isRunning) output.note(`warning: the leases that this may end are not known: ${errorMessage(error)}`)
-      return undefined
-    })
-  // After a crash there is no record, and the host may still run.
-  const leases = (isRunning || recorded === undefined ? await ask() : recorded) ?? []
-  if (!purge && storage !== 'memory') return leases.filter(isInMemory)
-  return leases.filter((lease) => !hasNoHost || lease.storage !== 'elsewhere')
+interface AtStake {
+  /** The leases whose clusters are destroyed. */
+  readonly lost: readonly HeldLease[]
+  /** The lines that name node operations and registered clusters. */
+  readonly nodeLines: readonly string[]
 }
 
-async function approveLoss(lost: readonly HeldLease[], options: DownOptions, context: CommandContext): Promise<void> {
+async function findAtStake(
+  dir: StateDir,
+  context: CommandContext,
+  { purge, hasNoHost, isRunning }: Readonly<Record<'purge' | 'hasNoHost' | 'isRunning', boolean>>,
+): Promise<AtStake> {
+  const { leases = [], nodeWork, storage, seeded } = await currentSettings(dir, context, isRunning)
+  const isDiscarded = purge || storage === 'memory'
+  const lost = leases.filter(isDiscarded ? (lease) => !hasNoHost || lease.storage !== 'elsewhere' : isInMemory)
+  const losesHost = isDiscarded && !hasNoHost
+  if (nodeWork !== undefined) return { lost, nodeLines: describeStop(nodeWork, losesHost) }
+  return { lost, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
+}
+
+/** Returns the settings, with what the host says in place of their records. */
+async function currentSettings(
+  dir: StateDir,
+  { env, output }: CommandContext,
+  isRunning: boolean,
+): Promise<UpSettings> {
+  const settings = settingsIfReadable(dir.settingsFile)
+  // After a crash there is no record of the leases, and the host may still run.
+  if (!isRunning && settings.leases !== undefined) return settings
+  const { namespace = env.namespace } = settings
+  const current = await withHost(dir, async (client) => ({
+    leases: await listHeldLeases(client, namespace),
+    nodeWork: await readNodeWork(client, namespace),
+  })).catch((error: unknown) => {
+    // A host that does not answer must not keep Kobe from stopping.
+    if (isRunning) output.note(`warning: the leases that this may end are not known: ${errorMessage(error)}`)
+    return undefined
+  })
+  return { ...settings, ...current }
+}
+
+async function approve({ lost, nodeLines }: AtStake, options: DownOptions, context: CommandContext): Promise<void> {
   const cause = options.purge ? 'Deleting the state destroys' : 'Stopping Kobe discards what is in memory, and so'
-  context.output.note(describeLeases(lost, (count) => `${cause} the clusters of ${count}`))
-  if (options.isOfParent)
+  const leaseLines = lost.length > 0 ? describeLeases(lost, (count) => `${cause} the clusters of ${count}`) : []
+  if (leaseLines.length + nodeLines.length === 0) return
+  context.output.note([...leaseLines, ...nodeLines])
+  if (options.isOfParent && lost.length > 0)
     throw usageError(
       `this Kobe runs in a parent folder, so it was not stopped: ${options.stateDir}`,
       `to stop it, run \`kobe down --state-dir ${shellQuoted(options.stateDir)}\``,
     )
   if (options.yes || context.ask === undefined) return
-  if (!(await confirm(context, 'Destroy them?'))) throw new UserError('nothing was stopped or deleted')
+  if (!(await confirm(context, 'Continue?'))) throw new UserError('nothing was stopped or deleted')
 }
 
 async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {

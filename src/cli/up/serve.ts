@@ -11,12 +11,12 @@ import type { RunningOperator } from '../../operator/operator.ts'
 import type { OpenBackends } from '../../operator/start/backends.ts'
 import { endOf } from '../../operator/tls/authority/authority.ts'
 import { refreshTls } from '../../operator/tls/tls-refresh.ts'
-import { describeLeases, isInMemory, listHeldLeases, withHost } from './held-leases.ts'
 import type { Storage } from './host.ts'
 import { readChosenPool } from './pool-file.ts'
 import { printNextSteps, printSummary, type ScreenFacts, shellSetup } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
-import { readSettings, type UpSettings, writeSettings } from './settings.ts'
+import { type UpSettings, writeSettings } from './settings.ts'
+import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
 import { EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
@@ -48,6 +48,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
   }
   writeClientFile(tls.initial.ca)
   rememberChoices(up, served)
+  const stopRecording = recordNodeWork(up, operator)
   const stopped = new AbortController()
   const refreshing = refreshTls(tls, operator, {
     ...up.tlsContext,
@@ -59,25 +60,13 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
   try {
     await Promise.race([refreshing, announceAndWait(up, served, { httpsEndpoint, seedsPool, token })])
   } finally {
+    stopRecording()
     stopped.abort()
     await refreshing
   }
   rmSync(dir.clientFile, { force: true })
   // A stop must also work when the host is gone or the disk is full.
   await recordLeases(up).catch((err: unknown) => up.log.warn({ err }, 'the bound leases cannot be recorded'))
-}
-
-async function recordLeases({ dir, options, context }: UpContext): Promise<void> {
-  const leases = (await withHost(dir, (client) => listHeldLeases(client, options.namespace))) ?? []
-  const lost = leases.filter(isInMemory)
-  if (lost.length > 0)
-    context.output.note(
-      describeLeases(lost, (count) => `This stop destroys the clusters of ${count}, which are in memory`),
-    )
-  writeSettings(dir.settingsFile, {
-    ...readSettings(dir.settingsFile),
-    leases: leases.filter((lease) => !isInMemory(lease)),
-  })
 }
 
 async function announceAndWait(
@@ -113,7 +102,7 @@ async function announceAndWait(
     printNextSteps(context.output, facts)
     up.lock.markStarted({ facts, notes: up.notes, problem: defaultPoolProblem(pools) })
   }
-  await untilInterrupted(context.signal, operator)
+  await untilStopped(up, operator)
 }
 
 /** After a crash, the settings can outlive a host that ran in memory. */
@@ -175,12 +164,4 @@ function defaultPoolProblem(pools: readonly PoolSummary[]): string | undefined {
   const pool = pools.find(({ name }) => name === FIRST_POOL)
   const isEmpty = pool !== undefined && pool.target > 0 && pool.ready + pool.leased === 0
   return isEmpty ? `pool ${pool.name}: ${pool.details}` : undefined
-}
-
-/** Resolves on Ctrl-C, and rejects if the operator fails. */
-async function untilInterrupted(signal: AbortSignal, operator: RunningOperator): Promise<void> {
-  if (signal.aborted) return
-  const interrupted = Promise.withResolvers<void>()
-  signal.addEventListener('abort', () => interrupted.resolve(), { once: true })
-  await Promise.race([interrupted.promise, operator.done])
 }

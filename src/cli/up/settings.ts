@@ -12,6 +12,21 @@ export interface HeldLease {
   readonly storage: 'sqlite' | 'memory' | 'elsewhere'
 }
 
+export interface UnfinishedOperation {
+  readonly name: string
+  readonly type: string
+  readonly cluster: string
+  readonly phase: string
+  /** Those that are in progress or have failed. */
+  readonly nodes: readonly { readonly name: string; readonly step: string }[]
+}
+
+export interface NodeWork {
+  /** The names of the registered clusters. */
+  readonly clusters: readonly string[]
+  readonly operations: readonly UnfinishedOperation[]
+}
+
 export interface UpSettings {
   hostPort?: number
   httpsPort?: number
@@ -24,6 +39,8 @@ export interface UpSettings {
   flags?: readonly string[]
   /** The leases that were bound at the last stop or backup, for commands that run while the host API does not. */
   leases?: readonly HeldLease[]
+  /** For the same commands. It is written at every change, so it is also right after a power cut. */
+  nodeWork?: NodeWork | undefined
 }
 
 export function readSettings(path: string): UpSettings {

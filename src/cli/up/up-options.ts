@@ -27,6 +27,8 @@ export interface UpOptions extends ListenerOptions, PoolChoice {
   readonly firstPool: boolean
   /** How long to keep the leases that have expired since the last stop. Default: they end at once. */
   readonly keepExpiredMs?: number
+  /** Cancels the unfinished node operations instead of resuming them. */
+  readonly cancelOperations: boolean
   /** The number of simulated nodes on the host API. If unset, the simulation is off. */
   readonly simulateNodes?: number
   /** `nodes`: a managed cluster with simulated nodes. */

@@ -24,6 +24,7 @@ import { listenError } from '../operator/listen-error.ts'
 import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
+import { settleOperations } from './node-work.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { requireEmbeddedHost, requireSameGivenHost } from './same-host.ts'
 import { ensureNamespace } from './seed.ts'
@@ -123,6 +124,8 @@ async function startParts(
   await ensureNamespace(client, namespace)
   const expired = await settleExpiredLeases(client, options, clock.now())
   if (expired !== undefined) output.note(expired)
+  const unfinished = await settleOperations(client, options)
+  if (unfinished.length > 0) output.note(unfinished)
 
   const ports = {
     httpsPort: options.httpsPort || settings.httpsPort || (options.httpsPort ?? DEFAULT_HTTPS_PORT),
