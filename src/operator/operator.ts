@@ -106,7 +106,14 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   let certificates: (() => CertificateEnds) | undefined
   let { ca } = options.tls
   const isOfChart = options.podName !== undefined
-  const examine = () => examineInstallation(deps, { namespace, isOfChart, ca, certificates: certificates?.() })
+  const examine = () =>
+    examineInstallation(deps, {
+      namespace,
+      isOfChart,
+      publicUrl: options.publicUrl,
+      ca,
+      certificates: certificates?.(),
+    })
   const http = await serve(options, deps, { registry, diagnostics, examine })
   const started = waitForCaches(startCaches(caches, stopped.signal), requiredCaches(caches), options)
   const role = { isLeader: false }

@@ -1,16 +1,18 @@
 /** `kobe doctor` as the operator answers it, with its own rights, its certificates in use and its cloud credentials. */
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { createClusterInsight } from '../../controllers/cluster/insight.ts'
 import { observeCluster, observeObstacles } from '../../controllers/cluster/observe-cluster.ts'
 import type { ControllerDeps } from '../../controllers/deps.ts'
 import { judgeCertificates, judgeLeaseTrust } from '../../core/doctor/certificates.ts'
 import { judgeObstacles } from '../../core/doctor/clusters.ts'
-import { type Finding, unchecked, type Verdict } from '../../core/doctor/finding.ts'
+import { type Finding, ok, unchecked, type Verdict, warning } from '../../core/doctor/finding.ts'
 import { judgeSnapshotStorage } from '../../core/doctor/pools.ts'
 import { clusterNeeds } from '../../core/doctor/rights.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { environmentProxy, request } from '../../net/request.ts'
 import { signingSince } from '../tls/authority/authority.ts'
 import type { CertificateEnds } from '../tls/certificate-ends.ts'
 import { attempt, reviewRights } from './examination.ts'
@@ -18,17 +20,42 @@ import { examineHost } from './examine-host.ts'
 import { askForKeys } from './examine-policy.ts'
 
 const PROVIDER_TIMEOUT_MS = 20_000
+const URL_TIMEOUT_MS = 5_000
 
 interface Replica {
   readonly namespace: string
   readonly isOfChart: boolean
+  /** Undefined unless the administrator has set one. */
+  readonly publicUrl: string | undefined
   /** Undefined until the replica has started. */
   readonly certificates: CertificateEnds | undefined
   /** The CAs that kubeconfigs get, in PEM. */
   readonly ca: string | undefined
 }
 
-export function examineInstallation(deps: ControllerDeps, replica: Replica): Promise<Finding[]> {
+export async function examineInstallation(deps: ControllerDeps, replica: Replica): Promise<Finding[]> {
+  const url = attempt(deps.clock, { check: 'operator', subject: 'public URL' }, (signal) =>
+    tryPublicUrl(replica, signal),
+  )
+  return (await Promise.all([url, examineFromInside(deps, replica)])).flat()
+}
+
+/** Connects as the kubeconfig of a lease does. */
+async function tryPublicUrl({ publicUrl, ca, isOfChart }: Replica, over: AbortSignal): Promise<Verdict[]> {
+  // Many networks do not let a pod reach the load balancer of its own cluster, so a failure there would prove nothing.
+  if (publicUrl === undefined || isOfChart) return []
+  const url = `${publicUrl.replace(/\/+$/, '')}/livez`
+  const signal = AbortSignal.any([over, AbortSignal.timeout(URL_TIMEOUT_MS)])
+  const problem = await request(url, { ca, signal, maxResponseBytes: 0, proxy: environmentProxy(new URL(url)) }).then(
+    ({ status }) => (status === 200 ? undefined : `it answers with status ${status}`),
+    errorMessage,
+  )
+  if (problem === undefined) return [ok(`${publicUrl} answers`)]
+  const message = `the kubeconfigs of leases name ${publicUrl}, where Kobe cannot reach itself: ${problem}`
+  return [warning(message, 'correct --public-url, or forward that address to the HTTPS port')]
+}
+
+function examineFromInside(deps: ControllerDeps, replica: Replica): Promise<Finding[]> {
   const { client, clock } = deps
   const { namespace, isOfChart, certificates, ca } = replica
   return examineHost({
