@@ -1,5 +1,6 @@
 /** Applies one object to a member with server-side apply, or with create and merge patch if the server does not support that. */
 import type { DraftObject, KubeObject, ResourceType } from '../../../../api/resource.ts'
+import type { BackendCapabilities } from '../../../../backends/backend.ts'
 import { isBuiltinGroup } from '../../../../base/builtin-group.ts'
 import type { WriteOptions } from '../../../../kube/client/client.ts'
 import { refOf } from '../../../../kube/client/request-path.ts'
@@ -22,14 +23,7 @@ export async function applyObject(
 ): Promise<StepResult> {
   const { apiVersion, kind, position } = manifest
   const type = await guest.kinds.find(apiVersion, kind)
-  if (type === undefined) {
-    // No CRD can add a kind to such a group.
-    if (isBuiltinGroup(apiVersion.replace(/\/?[^/]*$/, '')))
-      return failed(
-        `${owner}: ${position}: the cluster has no kind ${kind} in ${apiVersion}; correct kind or apiVersion`,
-      )
-    return waiting(`${owner}: ${position}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
-  }
+  if (type === undefined) return unknownKind(manifest, `${owner}: ${position}`, request.capabilities)
   const object = attributed(placed(manifest, type, namespace), type, addon)
   const where = `${owner}: ${position} (${kind} ${nameOf(object)})`
   try {
@@ -41,9 +35,21 @@ export async function applyObject(
     if (apiVersion === 'v1' && kind === 'Secret') guest.secrets.add(nameOf(object))
     return DONE
   } catch (error) {
-    if (isKubeError(error)) return refused(error, where)
+    if (isKubeError(error)) return refused(error, where, request.capabilities)
     throw error
   }
+}
+
+function unknownKind(
+  { apiVersion, kind }: ManifestObject,
+  where: string,
+  { simulatesPods }: BackendCapabilities,
+): StepResult {
+  const missing = `${where}: the cluster has no kind ${kind} in ${apiVersion}`
+  // No CRD can add a kind to such a group.
+  if (isBuiltinGroup(apiVersion.replace(/\/?[^/]*$/, ''))) return failed(`${missing}; correct kind or apiVersion`)
+  if (simulatesPods) return failed(`${missing}; add its CRD before it`)
+  return waiting(`${where}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
 }
 
 function nameOf({ metadata: { name, namespace } }: DraftObject): string {
@@ -108,8 +114,10 @@ function isUntyped({ details }: KubeError): boolean {
   return details.status === INTERNAL_SERVER_ERROR && details.reason === undefined
 }
 
-/** An invalid object fails permanently. Any other error may be temporary, such as a starting webhook or a missing namespace. */
-function refused(error: KubeError, where: string): StepResult {
+/** An invalid object fails permanently. Any other error may be temporary, such as a namespace that an operator will create. */
+function refused(error: KubeError, where: string, { simulatesPods }: BackendCapabilities): StepResult {
+  if (simulatesPods && error.code === 'NotFound' && error.details.kind === 'namespaces')
+    return failed(`${where}: its namespace does not exist; add the Namespace before it`)
   if (error.code !== 'Invalid' && error.code !== 'BadRequest') return waiting(`${where}: ${error.message}`)
   const causes = (error.details.causes ?? []).map(({ field, message }) => [field, message].filter(Boolean).join(': '))
   return failed(`${where} was refused by the API server: ${causes.length > 0 ? causes.join('; ') : error.message}`)
