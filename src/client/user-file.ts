@@ -70,6 +70,13 @@ function parsedFile(file: UserFile, value: unknown, offsetOf: (path: FieldPath) 
   }
 }
 
+/** Returns the mapping at `path`, which is empty if the file has none. */
+export function mappingAt(file: ParsedFile, path: FieldPath): ParsedFile['value'] {
+  const value = path.reduce<unknown>((parent, key) => (isRecord(parent) ? parent[key] : undefined), file.value) ?? {}
+  if (!isRecord(value)) throw file.mistake(path, 'must be a mapping of fields')
+  return value
+}
+
 /** The JSON and TOML parsers keep no positions, so this looks for each key after the one before it. */
 function searchKeys(text: string, path: FieldPath): number {
   return path.reduce<number>((from, key) => {
@@ -119,22 +126,40 @@ export async function parseToml(file: UserFile): Promise<ParsedFile> {
   }
 }
 
-/** Parses one YAML or JSON document. Empty documents around it, as `helm template` writes them, are ignored. */
-export async function parseYaml(file: UserFile): Promise<ParsedFile & { readonly document: Document }> {
-  const { isNode, isScalar, isMap, parseAllDocuments, Document } = await import('yaml')
-  const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true })
-  const [error] = documents.flatMap(({ errors }) => errors)
-  if (error !== undefined) throw yamlError(file, error)
-  const [first, second] = documents.filter(({ contents }) => !isScalar(contents) || contents.value !== null)
+type ParsedYaml = ParsedFile & { readonly document: Document }
+
+/** Parses one YAML or JSON document. */
+export async function parseYaml(file: UserFile): Promise<ParsedYaml> {
+  const [first, second] = await yamlDocuments(file)
   if (second !== undefined) {
     throw new KobeError('config', `${file.name} contains more than one document`, {
       why: `another one starts at line ${lineAt(file.text, second.range[0])}`,
       fix: 'put each document in a file of its own',
     })
   }
-  const document = first ?? new Document()
+  return await parsedYaml(file, first)
+}
+
+/** Parses at least one YAML or JSON document. */
+export async function parseAllYaml(file: UserFile): Promise<ParsedYaml[]> {
+  const [first, ...others] = await yamlDocuments(file)
+  return await Promise.all([first, ...others].map((document) => parsedYaml(file, document)))
+}
+
+/** Leaves out empty documents, as `helm template` writes them. */
+async function yamlDocuments(file: UserFile): Promise<Document.Parsed[]> {
+  const { isScalar, parseAllDocuments } = await import('yaml')
+  const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true })
+  const [error] = documents.flatMap(({ errors }) => errors)
+  if (error !== undefined) throw yamlError(file, error)
+  return documents.filter(({ contents }) => !isScalar(contents) || contents.value !== null)
+}
+
+async function parsedYaml(file: UserFile, parsed: Document.Parsed | undefined): Promise<ParsedYaml> {
+  const { isNode, isMap, Document } = await import('yaml')
+  const document = parsed ?? new Document()
   const offsetOf = (path: FieldPath): number => {
-    if (path.length === 0) return 0
+    if (path.length === 0) return parsed?.range[0] ?? 0
     const parent = document.getIn(path.slice(0, -1), true)
     const node = isMap(parent)
       ? parent.items.find(({ key }) => String(key) === String(path.at(-1)))?.key

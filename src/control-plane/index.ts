@@ -19,3 +19,11 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   const server = await import('./start.ts')
   return await server.startControlPlane(options)
 }
+
+/**
+ * Converts one YAML document to JSON, as the server does with the body of a request.
+ * @throws Error that says what is wrong, and in which line
+ */
+export async function yamlToJson(text: string): Promise<string> {
+  return await (await import('./yaml/yaml-json.ts')).convert('toJson', text)
+}

@@ -25,7 +25,7 @@ export const upCommand = defineCommand({
     'A start also names the options of the last start that it lacks, such as --metrics-auth.',
     '',
     'With --detach, the command returns when Kobe is ready and leaves it running until `kobe down`. If Kobe is already running',
-    'in the state directory, the command waits until that one is ready, and changes nothing.',
+    'in the state directory, the command waits until that one is ready, changes nothing, and names the options that it could not apply.',
   ].join('\n'),
   examples: [
     ['kobe up', 'state in ./.kobe, ports 7080 and 7443'],
@@ -71,7 +71,7 @@ export const upCommand = defineCommand({
     const options = upOptions(context, input)
     if (input.options['detach'] === true) {
       const { runDetached } = await import('../up/detach.ts')
-      return await runDetached(options.stateDir, foregroundFlags(input), context)
+      return await runDetached(options, foregroundFlags(input), context)
     }
     const { runUp } = await import('../up/up.ts')
     await runUp(options, context)

@@ -1,10 +1,9 @@
 /** The description of a cluster in a file: a ManagedCluster as `kubectl apply` takes it, only its spec, or what the API takes. */
 import { DEFAULT_NAMESPACE } from '../../api/v1alpha1/labels.ts'
 import { API_VERSION } from '../../api/v1alpha1/resources.ts'
-import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
-import { type FieldPath, type ParsedFile, parseYaml, readUserFile } from '../../client/user-file.ts'
+import { type FieldPath, mappingAt, type ParsedFile, parseYaml, readUserFile } from '../../client/user-file.ts'
 import type { CommandContext } from '../define-command.ts'
 
 export type ClusterDescription = Input<'createCluster'>['body']
@@ -64,8 +63,7 @@ function connectionOf(file: ParsedFile, path: FieldPath): object {
 
 /** Returns the mapping at `path`, which is empty if the file has none. With `known`, any other field is refused. */
 function fieldsAt(file: ParsedFile, path: FieldPath, known?: readonly string[]): Fields {
-  const value = path.reduce<unknown>((parent, key) => (isRecord(parent) ? parent[key] : undefined), file.value) ?? {}
-  if (!isRecord(value)) throw file.mistake(path, 'must be a mapping of fields')
+  const value = mappingAt(file, path)
   const other = known && Object.keys(value).find((key) => !known.includes(key))
   if (other === undefined) return value
   throw file.mistake(

@@ -14,33 +14,42 @@ import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'
 import { printSummary, type ScreenFacts } from './screen.ts'
+import { settingsIfReadable } from './settings.ts'
+import { comparableOptions, type UpOptions } from './up-options.ts'
 
 const LAUNCHER = join(import.meta.dirname, '..', '..', '..', 'bin', 'kobe.js')
 const POLL_MS = 25
 /** Longer than the limits that `kobe up` has for its host, its caches and its pools together. */
 const START_TIMEOUT_MS = 180_000
 
+interface Request {
+  readonly options: UpOptions
+  readonly flags: readonly string[]
+}
+
 /** `flags` are those of the `kobe up` to start. Returns the exit code. */
 export async function runDetached(
-  stateDir: string,
+  options: UpOptions,
   flags: readonly string[],
   context: CommandContext,
 ): Promise<number> {
-  const dir = openStateDir(stateDir)
+  const dir = openStateDir(options.stateDir)
   context.output.progress('starting Kobe')
   try {
     const running = await untilReady(dir, context.signal)
-    return running === undefined ? await start(dir, flags, context) : reportRunning(running, dir, context)
+    return running === undefined
+      ? await start(dir, { options, flags }, context)
+      : reportRunning(running, { options, flags }, dir, context)
   } finally {
     context.output.progressDone()
   }
 }
 
-async function start(dir: StateDir, flags: readonly string[], context: CommandContext): Promise<number> {
+async function start(dir: StateDir, request: Request, context: CommandContext): Promise<number> {
   // Another start may be under way, so the log gets its name only when it is known which of them runs.
   const log = `${dir.detachedLog}.${process.pid}`
   const file = openSync(log, 'w', 0o600)
-  const child = spawn(process.execPath, [LAUNCHER, 'up', '--quiet', ...flags], {
+  const child = spawn(process.execPath, [LAUNCHER, 'up', '--quiet', ...request.flags], {
     cwd: context.cwd,
     env: processEnv(),
     detached: true,
@@ -59,7 +68,7 @@ async function start(dir: StateDir, flags: readonly string[], context: CommandCo
     child.kill('SIGTERM')
     await exited
     rmSync(log)
-    return reportRunning(running, dir, context)
+    return reportRunning(running, request, dir, context)
   }
   keepLog(log, dir)
   if (running?.facts !== undefined) return await reportStarted(running, running.facts, dir, context)
@@ -116,15 +125,30 @@ async function reportStarted(
   const { shell } = facts
   if (shell.length > 0) output.file(['To use it from this shell:', ...shell].join('\n  '))
   if (running.problem === undefined) return EXIT.ok
-  throw new UserError('Kobe is running, but its default pool has no member to lease', {
+  throw new UserError('Kobe is running, but its default pool is not ready as requested', {
     why: running.problem,
     fix: '`kobe explain pool` shows the cause',
     exitCode: EXIT.unavailable,
   })
 }
 
-function reportRunning({ pid }: RunningKobe, dir: StateDir, { output, cwd }: CommandContext): number {
+/** The given flags that the running Kobe lacks, or has with another value. */
+function unappliedFlags(running: RunningKobe, { options, flags }: Request, dir: StateDir): string[] {
+  const { httpPort, httpsPort, hostPort } = settingsIfReadable(dir.settingsFile)
+  const ports = { '--http-port': httpPort, '--https-port': httpsPort, '--host-port': hostPort }
+  const actual: Record<string, unknown> = { ...running.options, ...ports, '--cancel-operations': false }
+  const wanted = comparableOptions(options)
+  return flags
+    .map((flag) => flag.replace(/=.*/s, ''))
+    .filter((flag) => wanted[flag] !== actual[flag] && !(flag in ports && wanted[flag] === 0))
+}
+
+function reportRunning(running: RunningKobe, request: Request, dir: StateDir, { output, cwd }: CommandContext): number {
   output.progressDone()
+  const { pid } = running
+  const unapplied = unappliedFlags(running, request, dir)
+  if (unapplied.length > 0)
+    output.note(`warning: a running Kobe cannot apply ${unapplied.join(', ')}; stop it, and run this command again`)
   output.line(`Kobe is already running in ${dir.path} as process ${pid}, with the options that it was started with.`)
   output.line(`\`${downCommand(dir, cwd)}\` stops it.`)
   return EXIT.ok

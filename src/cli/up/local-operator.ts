@@ -8,15 +8,14 @@ import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.t
 import { createApi } from '../../client/api.ts'
 import { processEnv, readChartSettings } from '../../config.ts'
 import { renderKubeconfig, startControlPlane } from '../../control-plane/index.ts'
-import type { ServedApp } from '../../http/listen.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import { systemClock as clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
-import { startOperator } from '../../operator/operator.ts'
+import { type RunningOperator, startOperator } from '../../operator/operator.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import type { EarlyLease } from './early-lease.ts'
 import { LOOPBACK } from './local-front.ts'
-import type { ChosenPool } from './pool-file.ts'
+import type { PoolFile } from './pool-file.ts'
 import { ensureLocalAdmin, ensureNamespace } from './seed.ts'
 import { EMBEDDED_VERSION } from './up-options.ts'
 import type { OnStop } from './with-stops.ts'
@@ -25,7 +24,7 @@ export interface LocalParts {
   readonly namespace: string
   readonly pool: Draft<ClusterPool>
   /** The pool of a file, which replaces `pool`. It may have addons, so its lease waits for the operator. */
-  readonly chosen: ChosenPool | undefined
+  readonly chosen: PoolFile | undefined
   readonly backend: EmbeddedBackend
   readonly tls: { readonly cert: string; readonly key: string; readonly ca: string }
   /** The address in kubeconfigs. */
@@ -40,7 +39,7 @@ export async function startLocalOperator(
   { namespace, pool, chosen, backend, tls, publicUrl, token, log }: LocalParts,
   early: EarlyLease | undefined,
   onStop: OnStop,
-): Promise<ServedApp> {
+): Promise<RunningOperator> {
   // The operator opens some twenty connections, and a client certificate would make each of them dearer.
   const admin = { token: randomBytes(32).toString('hex'), user: 'kobe-admin', groups: ['system:masters'] }
   const host = await startControlPlane({
@@ -77,7 +76,7 @@ export async function startLocalOperator(
   })
   onStop(() => operator.stop())
   await early?.admit(createApi({ endpoint: operator.httpUrl, token, source: '--local' }), client, operator.caches)
-  return operator.app
+  return operator
 }
 
 /** Installing the CRDs through the API, which validates them, would take a fifth of the start. */

@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { isRecord } from '../../base/is-record.ts'
 import { createApi, type Input, type KobeApi } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
 import type { LeasedCluster } from '../../client/lease-cluster.ts'
@@ -16,6 +17,7 @@ import { createPki } from '../../control-plane/index.ts'
 import type { ServedApp } from '../../http/listen.ts'
 import { systemClock as clock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
+import type { RunningOperator } from '../../operator/operator.ts'
 import type { CommandContext } from '../define-command.ts'
 import { cleanUpAfterKobe } from '../lease-files.ts'
 import type { Output } from '../output.ts'
@@ -25,6 +27,7 @@ import { makeLocalFolder, noteKubeconfig } from './local-folder.ts'
 import { LOOPBACK, startFront } from './local-front.ts'
 import type { LocalParts } from './local-operator.ts'
 import { FIRST_POOL, firstPool } from './seed.ts'
+import { printingSetupWarnings } from './setup-warnings.ts'
 import { EMBEDDED_VERSION, type PoolChoice } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
@@ -61,7 +64,7 @@ async function startLocalKobe(context: CommandContext, choice: PoolChoice, onSto
   // Repeated signals end the process without running the stops.
   process.once('exit', removeFiles)
   onStop(removeFiles)
-  const log = errorsTo(output)
+  const log = printingSetupWarnings(errorsTo(output), output)
 
   const pki = await createPki({ hosts: [LOOPBACK] })
   onStop(() => cleanUpAfterKobe(context, pki.caCert))
@@ -76,10 +79,12 @@ async function startLocalKobe(context: CommandContext, choice: PoolChoice, onSto
     log,
   })
   onStop(() => backend.close())
-  const placement = { namespace, storage: 'memory', sizing: ON_DEMAND } as const
-  const pool = firstPool({ ...placement, version: EMBEDDED_VERSION, strict: choice.strict })
+  const placement = { namespace, storage: 'memory', sizing: ON_DEMAND, strict: choice.strict } as const
+  const pool = firstPool({ ...placement, version: EMBEDDED_VERSION })
   const chosen =
-    choice.poolFile === undefined ? undefined : await (await import('./pool-file.ts')).readChosenPool(choice, placement)
+    choice.poolFile === undefined
+      ? undefined
+      : await (await import('./pool-file.ts')).readPoolFile(choice.poolFile, placement)
   const token = randomBytes(32).toString('hex')
   const api = await serveOnDemand({ namespace, pool, chosen, backend, tls, token, log }, onStop)
   return {
@@ -95,7 +100,7 @@ async function startLocalKobe(context: CommandContext, choice: PoolChoice, onSto
 async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnStop): Promise<KobeApi> {
   let early: EarlyLease | undefined
   let starting: Promise<ServedApp> | undefined
-  let app: ServedApp | undefined
+  let operator: RunningOperator | undefined
   const stopping = Promise.withResolvers<void>()
   let stopped: Promise<void> | undefined
 
@@ -104,8 +109,8 @@ async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnSto
       stopped = withStops(async (onOperatorStop) => {
         try {
           const { startLocalOperator } = await import('./local-operator.ts')
-          app = await startLocalOperator(parts, early, onOperatorStop)
-          resolve(app)
+          operator = await startLocalOperator(parts, early, onOperatorStop)
+          resolve(operator.app)
         } catch (cause) {
           reject(
             cause instanceof UserError
@@ -119,7 +124,7 @@ async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnSto
     return starting
   }
 
-  const front = await startFront({ tls: given.tls, start, started: () => app, early: () => early })
+  const front = await startFront({ tls: given.tls, start, started: () => operator?.app, early: () => early })
   const parts = { ...given, publicUrl: front.httpsUrl }
   onStop(
     async () => {
@@ -148,7 +153,17 @@ async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnSto
     if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation))
       return early.view
     await start()
-    return await api.call(operation, input, options)
+    return failOnMistake(await api.call(operation, input, options))
+  }
+
+  /** A lease must not wait for a pool whose file is wrong. */
+  function failOnMistake(answer: unknown): unknown {
+    const { chosen } = given
+    if (chosen === undefined || !isRecord(answer) || answer['phase'] !== 'Pending') return answer
+    const pool = operator?.caches.pools.get(namespace, chosen.name)
+    const mistake = pool && (chosen.missingBootstrap(pool, []) ?? chosen.mistakeIn(pool))
+    if (mistake !== undefined) throw mistake
+    return answer
   }
   return { ...api, call: call as KobeApi['call'] }
 }

@@ -1,68 +1,131 @@
-/** The pool of `--pool-file` and `--strict`, which takes the place of the default pool. */
+/** The pool of `--pool-file`, which takes the place of the default pool, and the BootstrapConfigs beside it. */
+import type { DraftObject, KubeObject } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { API_VERSION, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
-import { isRecord } from '../../base/is-record.ts'
-import { parseYaml, readUserFile } from '../../client/user-file.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { API_VERSION, BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
+import { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
+import type { KobeError } from '../../client/errors.ts'
+import { type FieldPath, mappingAt, type ParsedFile, readUserFile } from '../../client/user-file.ts'
+import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { UserError } from '../user-error.ts'
+import { fieldPathOf, readManifests, validateManifest } from './manifest-file.ts'
 import { FIRST_POOL } from './seed.ts'
-import { EMBEDDED_VERSION, type PoolChoice } from './up-options.ts'
 
 type Fields = Readonly<Record<string, unknown>>
-const fields = (value: unknown): Fields => (isRecord(value) ? value : {})
 
 interface Placement {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
+  readonly strict: boolean | undefined
   /** Replaces the file's size and scaling. */
   readonly sizing?: Fields
 }
 
-export interface ChosenPool {
+export interface PoolFile {
   readonly name: string
-  /** Creates or updates the pool. */
-  apply(client: KubeClient): Promise<void>
+  /** Creates or updates the objects, unless one of them is invalid. */
+  apply(client: KubeClient): Promise<ClusterPool>
+  /** Returns the error for a bootstrap that neither the file nor the host defines. */
+  missingBootstrap(pool: ClusterPool, stored: readonly KubeObject[]): KobeError | undefined
+  /** Returns the error for a mistake that only shows when the operator tries to make a member. */
+  mistakeIn(pool: ClusterPool): UserError | undefined
 }
 
-export async function readChosenPool(
-  { poolFile, strict }: PoolChoice,
-  { namespace, storage, sizing }: Placement,
-): Promise<ChosenPool> {
-  const given = poolFile === undefined ? { spec: { size: 2 } } : await readPool(poolFile)
-  const { scaling, ...spec } = fields(given['spec'])
-  const backend = fields(spec['backend'])
-  const embedded = { storage, ...fields(backend['embedded']), ...(strict && { strict }) }
-  const name = String(fields(fields(given)['metadata'])['name'] ?? FIRST_POOL)
-  const body = {
-    apiVersion: API_VERSION,
-    kind: CLUSTER_POOLS.kind,
-    metadata: { name, namespace },
-    spec: {
-      ...spec,
-      ...(sizing ?? { scaling }),
-      backend: { ...backend, type: 'embedded', embedded },
-      cluster: { version: EMBEDDED_VERSION, ...fields(spec['cluster']) },
+export async function readPoolFile(path: string, placement: Placement): Promise<PoolFile> {
+  const documents = await readManifests(readUserFile(path, { flag: '--pool-file' }))
+  const source = onlyPool(documents)
+  const pool = { ...objectOf(source, placement, FIRST_POOL), spec: specOf(source, placement) }
+  const bootstraps = documents.filter((one) => one !== source).map((one) => [objectOf(one, placement), one] as const)
+  return {
+    name: refOf(pool).name,
+    async apply(client) {
+      await validateManifest(client, CLUSTER_POOLS, pool, source)
+      for (const [object, document] of bootstraps) await validateManifest(client, BOOTSTRAP_CONFIGS, object, document)
+      for (const [body] of bootstraps)
+        await client.patch(BOOTSTRAP_CONFIGS, refOf(body), { type: 'apply', body }, { force: true })
+      return await client.patch(CLUSTER_POOLS, refOf(pool), { type: 'apply', body: pool }, { force: true })
+    },
+    missingBootstrap({ spec }, stored) {
+      const known = [...bootstraps.map(([object]) => object), ...stored].map(({ metadata }) => metadata.name)
+      const index = spec.bootstraps.findIndex(({ name }) => !known.includes(name))
+      if (index < 0) return undefined
+      const problem = `names the BootstrapConfig ${spec.bootstraps[index]?.name}, which does not exist`
+      return source.mistake(['spec', 'bootstraps', index], problem, 'add it to the file, after a line with ---')
+    },
+    mistakeIn(stored) {
+      const why = failureOf(stored)
+      if (why === undefined) return undefined
+      const { message } = source.mistake(fieldNamedIn(why, stored), 'does not work')
+      return new UserError(message, { why, fix: 'correct the file, and run the command again' })
     },
   }
-  async function apply(client: KubeClient): Promise<void> {
-    try {
-      await client.patch<ClusterPool>(CLUSTER_POOLS, body.metadata, { type: 'apply', body }, { force: true })
-    } catch (cause) {
-      // Server-side apply answers an unknown field with a 500.
-      if (poolFile === undefined || !isKubeError(cause, 'Invalid', 'BadRequest', 'ServerError')) throw cause
-      const fix = 'correct the file; `kobe explain clusterpool.spec` lists the fields'
-      throw new UserError(`${poolFile} is not a valid pool`, { why: cause.message, fix, cause })
-    }
-  }
-  return { name, apply }
 }
 
-async function readPool(path: string): Promise<Fields> {
-  const { value, mistake } = await parseYaml(readUserFile(path, { flag: '--pool-file' }))
-  if (value['kind'] !== CLUSTER_POOLS.kind) throw mistake(['kind'], `must be ${CLUSTER_POOLS.kind}`)
-  const { type = 'embedded' } = fields(fields(value['spec'])['backend'])
+function onlyPool(documents: readonly ParsedFile[]): ParsedFile {
+  const [pool = documents[0] as ParsedFile, second] = documents.filter(
+    ({ value }) => value['kind'] !== BOOTSTRAP_CONFIGS.kind,
+  )
+  const fix = 'a pool file holds one ClusterPool and its BootstrapConfigs; put other objects into an addon'
+  if (pool.value['kind'] !== CLUSTER_POOLS.kind) throw pool.mistake(['kind'], `must be ${CLUSTER_POOLS.kind}`, fix)
+  if (second !== undefined) throw second.mistake(['kind'], `must be ${BOOTSTRAP_CONFIGS.kind}`, fix)
+  return pool
+}
+
+/** Keeps unknown fields, so that the server refuses them. Drops what the server sets, which a file from `kubectl get` has. */
+function objectOf(source: ParsedFile, { namespace }: Placement, name?: string): DraftObject {
+  const { apiVersion = API_VERSION, status, ...object } = source.value
+  if (apiVersion !== API_VERSION) throw source.mistake(['apiVersion'], `must be ${API_VERSION}`)
+  const { uid, resourceVersion, generation, creationTimestamp, managedFields, ...metadata } = mappingAt(source, [
+    'metadata',
+  ])
+  return { ...object, apiVersion: API_VERSION, metadata: { ...(name && { name }), ...metadata, namespace } }
+}
+
+function specOf(source: ParsedFile, { storage, strict, sizing }: Placement): Fields {
+  const { scaling, ...spec } = mappingAt(source, ['spec'])
+  const { type = 'embedded', ...backend } = mappingAt(source, ['spec', 'backend'])
   if (type !== 'embedded')
-    throw mistake(['spec', 'backend', 'type'], 'must be embedded', 'other backends need a Kobe that runs in a cluster')
-  return value
+    throw source.mistake(
+      ['spec', 'backend', 'type'],
+      'must be embedded',
+      'other backends need a Kobe that runs in a cluster',
+    )
+  const embedded = { storage, ...mappingAt(source, ['spec', 'backend', 'embedded']), ...(strict && { strict }) }
+  return {
+    ...spec,
+    ...(sizing ?? { scaling }),
+    backend: { ...backend, type, embedded },
+    cluster: { version: EMBEDDED_VERSION, ...mappingAt(source, ['spec', 'cluster']) },
+  }
+}
+
+/** A pool retries after an error, but nobody corrects a file meanwhile, so the first one counts. */
+function failureOf(pool: ClusterPool): string | undefined {
+  const { metadata, status } = pool
+  if (status === undefined || status.observedGeneration !== metadata.generation) return undefined
+  const stalled = findCondition(status.conditions, ConditionType.Stalled)
+  if (stalled?.status === 'True') return stalled.message
+  // An unreadable chart is a mistake. A BootstrapConfig of the file may only be missing from the operator's cache.
+  const unreadable = whyTemplateUnknown(pool)
+  if (unreadable !== undefined && fieldNamedIn(unreadable, pool)[1] === 'addons') return unreadable
+  return status.failures.findLast(
+    ({ reason, specHash }) => reason === Reason.CreateFailed && specHash === status.currentSpecHash,
+  )?.message
+}
+
+/** Only chooses the line to show: that of the field, addon or bootstrap which the message names. */
+function fieldNamedIn(message: string, { spec }: ClusterPool): FieldPath {
+  const words = message.split(/[\s:;,"]+/)
+  const parts = (['addons', 'bootstraps'] as const).flatMap((list) =>
+    spec[list].map(({ name }, index) => ({ label: `${list.slice(0, -1)} ${name}`, path: ['spec', list, index] })),
+  )
+  const paths = words.map((word, at) =>
+    word.startsWith('spec.')
+      ? fieldPathOf(word)
+      : parts.find(({ label }) => label === `${word} ${words[at + 1]}`)?.path,
+  )
+  return paths.find(Boolean) ?? ['spec']
 }

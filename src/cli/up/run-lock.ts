@@ -8,9 +8,11 @@ import type { ScreenFacts } from './screen.ts'
 
 interface StartReport {
   readonly facts: ScreenFacts
+  /** From `comparableOptions`. */
+  readonly options: Readonly<Record<string, unknown>>
   /** The lines of the warnings during the start. */
   readonly notes: readonly string[]
-  /** Why the default pool had no member to lease at that time. */
+  /** Why the default pool was not ready as requested at that time. */
   readonly problem: string | undefined
 }
 

@@ -1,6 +1,7 @@
 /** The serving phase of `kobe up`: seed, warm up, print the summary, wait for Ctrl-C. */
 
 import { rmSync } from 'node:fs'
+import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import type { HostHandle } from '../../backends/embedded/host-process.ts'
 import { writePrivate } from '../../client/save-file.ts'
 import { processEnv } from '../../config.ts'
@@ -12,12 +13,12 @@ import type { OpenBackends } from '../../operator/start/backends.ts'
 import { endOf } from '../../operator/tls/authority/authority.ts'
 import { refreshTls } from '../../operator/tls/tls-refresh.ts'
 import type { Storage } from './host.ts'
-import { readChosenPool } from './pool-file.ts'
+import type { PoolFile } from './pool-file.ts'
 import { printNextSteps, printSummary, type ScreenFacts, shellSetup } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
 import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
-import { EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
+import { comparableOptions, EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
 export interface RunningServices {
@@ -28,6 +29,7 @@ export interface RunningServices {
   readonly operator: RunningOperator
   readonly backends: OpenBackends
   readonly loginLinks: LoginLinks
+  readonly poolFile: PoolFile | undefined
 }
 
 export async function seedAndServe(up: UpContext, served: RunningServices): Promise<void> {
@@ -40,12 +42,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
       dir.clientFile,
       `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca }, null, 2)}\n`,
     )
-  if (options.poolFile !== undefined || options.strict)
-    await (await readChosenPool(options, { namespace: options.namespace, storage: served.storage })).apply(client)
-  const seedsPool = options.firstPool && options.poolFile === undefined && isNewHost(served)
-  if (seedsPool) {
-    await ensureFirstPool(client, { namespace: options.namespace, storage: served.storage, version: EMBEDDED_VERSION })
-  }
+  const seedsPool = await seedPool(up, served)
   writeClientFile(tls.initial.ca)
   rememberChoices(up, served)
   const stopRecording = recordNodeWork(up, operator)
@@ -67,6 +64,25 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
   rmSync(dir.clientFile, { force: true })
   // A stop must also work when the host is gone or the disk is full.
   await recordLeases(up).catch((err: unknown) => up.log.warn({ err }, 'the bound leases cannot be recorded'))
+}
+
+/** Returns whether there is at least one pool to wait for. */
+async function seedPool(
+  { options: { namespace, strict, firstPool } }: UpContext,
+  served: RunningServices,
+): Promise<boolean> {
+  const { client, storage, poolFile } = served
+  const { pools } = served.operator.caches
+  if (poolFile !== undefined) {
+    pools.record(await poolFile.apply(client))
+    return true
+  }
+  if (!strict && !(firstPool && isNewHost(served))) return false
+  await ensureFirstPool(client, { namespace, storage, strict, version: EMBEDDED_VERSION })
+  // The user may have edited the pool, so nothing else of it changes.
+  const body = { spec: { backend: { embedded: { strict } } } }
+  if (strict) pools.record(await client.patch(CLUSTER_POOLS, { name: FIRST_POOL, namespace }, { type: 'merge', body }))
+  return true
 }
 
 async function announceAndWait(
@@ -100,7 +116,12 @@ async function announceAndWait(
     }
     printSummary(context.output, facts, context.terminal && served.loginLinks.issue(token))
     printNextSteps(context.output, facts)
-    up.lock.markStarted({ facts, notes: up.notes, problem: defaultPoolProblem(pools) })
+    up.lock.markStarted({
+      facts,
+      notes: up.notes,
+      problem: defaultPoolProblem(pools, options.strict),
+      options: comparableOptions(options),
+    })
   }
   await untilStopped(up, operator)
 }
@@ -150,17 +171,20 @@ async function warmUp(served: RunningServices, { context, diskFull, options }: U
     const { hasDemoStarted } = await import('./demo-nodes.ts')
     await waitWhile("starting the demo's workloads", async () => !(await hasDemoStarted(client)), DEMO_POLL_MS)
   }
-  await waitWarm(caches.pools, signal, { atLeast: seedsPool ? 1 : 0 }, (latest) => {
+  const requested = served.poolFile ?? (options.strict ? { name: FIRST_POOL } : undefined)
+  await waitWarm(caches, signal, { atLeast: seedsPool ? 1 : 0, requested }, (latest) => {
     pools = latest
     if (pools.length === 0) return
     context.output.progress(pools.map((pool) => `pool ${pool.name}: ${pool.ready} of ${pool.target} ready`).join(', '))
   })
   context.output.progressDone()
   diskFull.throwIfAborted()
-  return { pools, isWarm: !timeout.aborted }
+  return { pools, isWarm: !timeout.aborted && pools.every(({ name, blocked }) => !blocked || name !== requested?.name) }
 }
 
-function defaultPoolProblem(pools: readonly PoolSummary[]): string | undefined {
+function defaultPoolProblem(pools: readonly PoolSummary[], strict = false): string | undefined {
+  const unmet = pools.find(({ mistake, isOutdated }) => mistake !== undefined || (strict && isOutdated))
+  if (unmet !== undefined) return unmet.mistake ?? `pool ${unmet.name} still has members that may not be strict`
   const pool = pools.find(({ name }) => name === FIRST_POOL)
   const isEmpty = pool !== undefined && pool.target > 0 && pool.ready + pool.leased === 0
   return isEmpty ? `pool ${pool.name}: ${pool.details}` : undefined

@@ -1,5 +1,7 @@
 /** Options and shared state of `kobe up`. */
 
+import { hash } from 'node:crypto'
+import { readFileSync, statSync } from 'node:fs'
 import type { LogLevel } from '../../config.ts'
 import type { Log } from '../../kube/log.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
@@ -63,6 +65,21 @@ export function servingFlags({
     if (value === undefined) return []
     return value === true ? flagOf(name) : `${flagOf(name)}=${value}`
   })
+}
+
+/** The options by their flags, with a digest in place of the pool file, so that a later start can tell what differs. */
+export function comparableOptions({
+  stateDir,
+  firstPool,
+  keepExpiredMs,
+  poolFile,
+  ...others
+}: UpOptions): Record<string, unknown> {
+  // A pipe can be read only once, so its content is never known to be the same.
+  const isFile = poolFile !== undefined && statSync(poolFile, { throwIfNoEntry: false })?.isFile()
+  const content = isFile ? hash('sha256', readFileSync(poolFile)) : poolFile && process.pid
+  const options = { ...others, noPool: !firstPool, keepExpired: keepExpiredMs, poolFile: content }
+  return Object.fromEntries(Object.entries(options).map(([name, value]) => [flagOf(name), value]))
 }
 
 export const DEFAULT_HTTPS_PORT = 7443

@@ -25,13 +25,16 @@ import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { settleOperations } from './node-work.ts'
+import { readPoolFile } from './pool-file.ts'
+import { choosePorts } from './ports.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { requireEmbeddedHost, requireSameGivenHost } from './same-host.ts'
 import { ensureNamespace } from './seed.ts'
 import { seedAndServe } from './serve.ts'
 import { readSettings, type UpSettings } from './settings.ts'
+import { printingSetupWarnings } from './setup-warnings.ts'
 import { startSimulation } from './simulate.ts'
-import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, servingFlags, type UpContext, type UpOptions } from './up-options.ts'
+import { servingFlags, type UpContext, type UpOptions } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
 export async function runUp(options: UpOptions, given: CommandContext): Promise<void> {
@@ -86,7 +89,8 @@ async function startParts(
   await requireEmbeddedHost(given, settings)
   noteDroppedFlags(given, settings)
 
-  const { log, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
+  const { log: fileLog, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
+  const log = printingSetupWarnings(fileLog, output)
   const tlsContext = createTlsContext(clock, (message) => {
     log.warn({}, message)
     output.note(message)
@@ -95,6 +99,10 @@ async function startParts(
   const tls = await openFileTls(options, dir.tls, tlsContext)
 
   const storage = storageOf(options, settings, dir)
+  const poolFile =
+    options.poolFile === undefined
+      ? undefined
+      : await readPoolFile(options.poolFile, { namespace, storage, strict: options.strict })
   output.progress('starting the host API')
   const host = await startHostFor(given, settings, storage)
   onStop(async () => {
@@ -127,10 +135,7 @@ async function startParts(
   const unfinished = await settleOperations(client, options)
   if (unfinished.length > 0) output.note(unfinished)
 
-  const ports = {
-    httpsPort: options.httpsPort || settings.httpsPort || (options.httpsPort ?? DEFAULT_HTTPS_PORT),
-    httpPort: options.httpPort || settings.httpPort || (options.httpPort ?? DEFAULT_HTTP_PORT),
-  }
+  const ports = await choosePorts(given, settings, client)
   const loginLinks = createLoginLinks(clock)
   const operator = await startOperator(
     omitUndefined({
@@ -164,7 +169,7 @@ async function startParts(
   onStop(() => simulation?.stop())
   await seedAndServe(
     { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal },
-    { host, settings, storage, client, operator, backends, loginLinks },
+    { host, settings, storage, client, operator, backends, loginLinks, poolFile },
   )
 }
 

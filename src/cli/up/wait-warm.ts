@@ -1,8 +1,11 @@
 /** Waits until the pools report that they are warm. */
+
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import type { Informer } from '../../kube/cache/informer.ts'
+import type { RunningOperator } from '../../operator/operator.ts'
+import type { PoolFile } from './pool-file.ts'
 
 export interface PoolSummary {
   readonly name: string
@@ -13,6 +16,38 @@ export interface PoolSummary {
   readonly details: string
   /** True if the pool is being deleted, stalled, failing or full of quarantined members, so waiting for it is pointless. */
   readonly blocked: boolean
+  /** Only for the pool that the options describe: a lease could still get a member of an earlier template. */
+  readonly isOutdated?: boolean
+  /** Only for that pool: what is wrong with its file. */
+  readonly mistake?: string
+}
+
+/** The pool of `--pool-file` or `--strict`. */
+type RequestedPool = Pick<PoolFile, 'name'> & Partial<PoolFile>
+
+type Caches = Pick<RunningOperator['caches'], 'pools' | 'instances' | 'bootstraps'>
+
+/** Counts only the members of the requested template. The pool's own counts lag, and include older members. */
+function summarizeRequested(
+  pool: ClusterPool,
+  caches: Caches,
+  { mistakeIn, missingBootstrap }: RequestedPool,
+): PoolSummary {
+  const { metadata, status } = pool
+  const summary = summarize(pool)
+  if (status === undefined || status.observedGeneration !== metadata.generation)
+    return { ...summary, ready: 0, blocked: metadata.deletionTimestamp !== undefined, isOutdated: true }
+  // A script may apply its BootstrapConfigs after the start.
+  const missing = missingBootstrap?.(pool, caches.bootstraps.list())
+  if (missing !== undefined) return { ...summary, details: missing.message, blocked: true }
+  const error = mistakeIn?.(pool)
+  const mistake = error && `${error.message}: ${error.why}`
+  if (mistake !== undefined) return { ...summary, details: mistake, blocked: true, mistake }
+  const free = caches.instances
+    .list()
+    .filter((one) => one.spec.poolRef?.name === metadata.name && one.status?.phase === InstancePhase.Ready)
+  const current = free.filter((one) => one.status?.specHash === status.currentSpecHash).length
+  return { ...summary, ready: Math.min(summary.ready, current), isOutdated: current < free.length }
 }
 
 export function summarize(pool: ClusterPool): PoolSummary {
@@ -44,31 +79,36 @@ function problemOf({ metadata, status }: ClusterPool): string | undefined {
   return status?.phase === 'Failing' ? `failing: ${status.lastFailureReason ?? 'see `kobe explain pool`'}` : undefined
 }
 
-export const isSettled = ({ ready, leased, target, blocked }: PoolSummary): boolean =>
-  blocked || ready + leased >= target
+export const isSettled = ({ ready, leased, target, blocked, isOutdated }: PoolSummary): boolean =>
+  blocked || (ready + leased >= target && !isOutdated)
 
 /** Resolves when Ready plus Leased members reach the target in every pool that is not blocked, or on abort. */
 export function waitWarm(
-  pools: Informer<ClusterPool>,
+  caches: Caches,
   signal: AbortSignal,
-  /** The minimum number of pools, because the cache may not contain a new pool yet. */
-  { atLeast }: { readonly atLeast: number },
+  /** `atLeast` is the minimum number of pools, because the cache may not contain a new pool yet. */
+  { atLeast, requested }: { readonly atLeast: number; readonly requested: RequestedPool | undefined },
   onChange: (pools: readonly PoolSummary[]) => void,
 ): Promise<void> {
+  const { pools, instances } = caches
   return new Promise((resolve) => {
-    let unsubscribe = (): void => undefined
+    const subscriptions: (() => void)[] = []
     const finish = () => {
-      unsubscribe()
+      for (const unsubscribe of subscriptions) unsubscribe()
       signal.removeEventListener('abort', finish)
       resolve()
     }
     const check = () => {
-      const summaries = pools.list().map(summarize)
+      const summaries = pools
+        .list()
+        .map((pool) =>
+          pool.metadata.name === requested?.name ? summarizeRequested(pool, caches, requested) : summarize(pool),
+        )
       onChange(summaries)
       if (signal.aborted || (summaries.length >= atLeast && summaries.every(isSettled))) finish()
     }
     signal.addEventListener('abort', finish, { once: true })
-    unsubscribe = pools.on(check)
+    subscriptions.push(pools.on(check), instances.on(check))
     check()
   })
 }

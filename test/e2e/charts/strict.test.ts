@@ -83,7 +83,7 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
   })
 
   test.each([
-    ['nodes: 2', 'node: 2', /bad\.yaml is not a valid pool.*embedded\.node/s],
+    ['nodes: 2', 'node: 2', /bad\.yaml, line \d+: spec\.backend\.embedded\.node is not a field/],
     ['type: embedded', 'type: k3s', /must be embedded/],
     ['cpu: 4', 'cpu: four', /"four", which is not a positive quantity/],
   ])('a pool file with a mistake in `%s` runs nothing', async (right, wrong, message) => {

@@ -1,9 +1,12 @@
 /** A script that starts Kobe, uses it and stops it. The tests share one state directory, and run in order. */
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { pipeline } from 'node:stream'
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'
 import { shell, shellOk } from '../../support/harness/shell.ts'
 import { eventually, NODE, ROOT, start } from '../../support/run.ts'
@@ -58,5 +61,51 @@ describe('kobe up --detach', { timeout: 240_000 }, () => {
     const serving = () => readdirSync(members).filter((name) => existsSync(join(members, name, 'ready.json')))
     expect(await shellOk(kobe, UP)).toContain('Kobe is ready')
     expect(serving()).not.toEqual([])
+  })
+
+  test('options that the running Kobe lacks are named, and the exit code stays', async () => {
+    const { code, stderr } = await shell(kobe, `${UP} --strict --demo nodes --state-dir .kobe`)
+    expect([code, stderr]).toEqual([0, expect.stringContaining('cannot apply --strict, --demo;')])
+  })
+
+  test('--strict keeps the edits of the pool, and returns when only strict members are free', async () => {
+    const ref = { name: 'ci-small', namespace: 'kobe-system' }
+    const host = createKubeClient({ kubeconfigPath: kobe.hostKubeconfig })
+    onTestFinished(() => host.close())
+    const spec = { size: 3, cluster: { version: 'v1.35.2' } }
+    await host.patch(CLUSTER_POOLS, ref, { type: 'merge', body: { spec } })
+    await shellOk(kobe, `kobe wait pool ci-small --for ready=3; kobe down; ${UP} --strict`)
+    const free = (await host.list(CLUSTER_INSTANCES)).items.filter(({ status }) => status?.phase === 'Ready')
+    expect(new Set(free.map(({ status }) => status?.createdWith?.backend?.embedded?.strict))).toEqual(new Set([true]))
+    expect(await host.get(CLUSTER_POOLS, ref)).toMatchObject({ spec })
+  })
+
+  const httpsPort = (): number => JSON.parse(readFileSync(join(kobe.stateDir, 'settings.json'), 'utf8')).httpsPort
+
+  test('port 0 gives way to another program, and names the leases that need a new kubeconfig', async () => {
+    const { id } = await kobe.json<{ id: string }>('lease', 'ci-small', '--kubeconfig', 'lease.yaml')
+    await kobe.cliOk('down')
+    const taken = createServer().listen(httpsPort(), '127.0.0.1')
+    await once(taken, 'listening')
+    const { code, stderr } = await shell(kobe, UP).finally(() => taken.close())
+    expect([code, stderr]).toEqual([0, expect.stringMatching(new RegExp(`is taken.*no longer work.*${id}`, 's'))])
+    await kobe.cliOk('wait', 'lease', id, '--kubeconfig', 'lease.yaml')
+    expect(readFileSync(join(kobe.dir, 'lease.yaml'), 'utf8')).toContain(`:${httpsPort()}/connect`)
+  })
+
+  test('the doctor tries the public URL', async () => {
+    let isForwarded = false
+    const proxy = createServer((socket) => {
+      if (isForwarded) pipeline(socket, connect(httpsPort(), '127.0.0.1'), socket, () => undefined)
+      else socket.destroy()
+    }).listen(0, '127.0.0.1')
+    onTestFinished(() => {
+      proxy.close()
+    })
+    await once(proxy, 'listening')
+    await shellOk(kobe, `kobe down; ${UP} --public-url https://127.0.0.1:${(proxy.address() as AddressInfo).port}`)
+    expect(await kobe.cli('doctor')).toMatchObject({ code: 14, stdout: expect.stringMatching(/warning .*public URL/) })
+    isForwarded = true
+    expect(await kobe.cliOk('doctor')).toMatch(/ok .*public URL/)
   })
 })

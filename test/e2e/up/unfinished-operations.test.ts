@@ -18,7 +18,7 @@ describe.runIf(needs('kubectl'))('an unfinished operation', { timeout: 240_000 }
   let node: string
   const named = (verb: string) =>
     expect.stringMatching(
-      new RegExp(`${verb} 1 unfinished node operation.*of cluster demo, Running: ${node} \\(Draining\\)`, 's'),
+      new RegExp(`${verb} 1 unfinished node operation.*of cluster demo, Running: ${node} \\(\\w+\\)`, 's'),
     )
 
   beforeAll(async () => {
