@@ -1980,6 +1980,7 @@ async function readReport(lease, query, signal) {
 			...LIMITS
 		};
 		const { status, body } = await exchange(targetOf(access), request);
+		if (status >= 500) return new KobeError("unreachable", `the cluster answered with status ${status}`);
 		return status === 200 && isReport(body) ? body : void 0;
 	} catch (error) {
 		if (error instanceof KobeError) return error;
@@ -1989,11 +1990,22 @@ async function readReport(lease, query, signal) {
 }
 const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
 const describe = ({ subject, reason, message }) => `${subject}: ${reason}: ${message}`;
-const POD_CANNOT_START = "a pod could not start, which fails a job on a strict cluster";
-async function reportSimulation(lease, { fail, warn, inform }, signal) {
+async function isStrictCluster(lease, signal) {
+	const report = await readReport(lease, "", signal);
+	return report instanceof KobeError ? void 0 : report?.strict === true;
+}
+const STRICT_FAILURES = {
+	podCannotStart: "a pod could not start, which fails a job on a strict cluster",
+	noVerdict: "not every pod was checked, which fails a job on a strict cluster"
+};
+async function reportSimulation(lease, levels, { isStrict, signal }) {
 	const report = await readReport(lease, "?final", signal);
-	if (report instanceof KobeError) warn(`the cluster's warnings could not be read: ${report.message}`);
-	if (report === void 0 || report instanceof KobeError) return false;
+	if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`);
+	if (report === void 0 || report instanceof KobeError) return isStrict ? "noVerdict" : void 0;
+	if (printReport(report, levels)) return "podCannotStart";
+	return report.strict && report.isIncomplete ? "noVerdict" : void 0;
+}
+function printReport(report, { fail, warn, inform }) {
 	const { notice, strict, isIncomplete, passed, jobs, tests } = report;
 	if (notice !== void 0) warn(notice);
 	const waiting = strict ? report.waiting : [];
@@ -2671,7 +2683,8 @@ async function lease(runner, given, signal) {
 	save({
 		...settings,
 		id,
-		bound
+		bound,
+		isStrict: await isStrictCluster(bound, signal) ?? isOn(runner, "strict")
 	});
 	const kubeconfig = join(folder, "kubeconfig");
 	writePrivate(kubeconfig, bound.kubeconfig);
@@ -2843,8 +2856,9 @@ async function finish(runner, folder, held) {
 		warn: say("warning"),
 		inform: say("info")
 	};
-	const hasFailed = loss === void 0 && held.bound !== void 0 && await reportSimulation(held.bound, levels);
-	const status = hasFailed && runner.input("job-status") !== "cancelled" ? "failure" : runner.input("job-status");
+	const { bound, isStrict } = held;
+	const failure = loss === void 0 && bound !== void 0 && await reportSimulation(bound, levels, { isStrict });
+	const status = failure && runner.input("job-status") !== "cancelled" ? "failure" : runner.input("job-status");
 	const isKept = loss === void 0 && await afterFailure(runner, api, folder, {
 		...held,
 		status
@@ -2852,7 +2866,7 @@ async function finish(runner, folder, held) {
 	rmSync(join(folder, HELD));
 	if (!isKept) await release(runner, api, held.id);
 	if (loss !== void 0) throw new KobeError("ended", "the cluster was lost while the job ran", { why: loss });
-	if (hasFailed) throw new KobeError("stalled", POD_CANNOT_START);
+	if (failure) throw new KobeError("stalled", STRICT_FAILURES[failure]);
 }
 async function release(runner, api, id) {
 	try {

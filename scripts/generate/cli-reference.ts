@@ -21,7 +21,7 @@ const GROUPS: readonly Group[] = [
   {
     title: 'Server commands',
     file: 'server.md',
-    names: ['up', 'down', 'backup', 'open', 'doctor', 'operator', 'sync'],
+    names: ['up', 'down', 'backup', 'open', 'doctor', 'operator', 'sync', 'demo'],
   },
   LEASES,
   { title: 'Pool commands', file: 'pool.md', names: ['status', 'pools', 'explain', 'plan', 'quarantine'] },

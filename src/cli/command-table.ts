@@ -3,6 +3,11 @@ import type { CommandEntry } from './define-command.ts'
 
 export const COMMANDS: readonly CommandEntry[] = [
   {
+    name: 'demo',
+    summary: 'Watch Kobe roll a leased pool and the nodes of a simulated cluster',
+    load: async () => (await import('./commands/demo.ts')).demoCommand,
+  },
+  {
     name: 'up',
     summary: 'Run Kobe on this machine, with a first pool',
     load: async () => (await import('./commands/up.ts')).upCommand,

@@ -17,7 +17,7 @@ import { printSummary, type ScreenFacts } from './screen.ts'
 import { settingsIfReadable } from './settings.ts'
 import { comparableOptions, type UpOptions } from './up-options.ts'
 
-const LAUNCHER = join(import.meta.dirname, '..', '..', '..', 'bin', 'kobe.js')
+export const LAUNCHER = join(import.meta.dirname, '..', '..', '..', 'bin', 'kobe.js')
 const POLL_MS = 25
 /** Longer than the limits that `kobe up` has for its host, its caches and its pools together. */
 const START_TIMEOUT_MS = 180_000

@@ -63,6 +63,8 @@ export function printSummary(output: Output, facts: ScreenFacts, loginPath: stri
   )
   output.line()
   output.line(pageLine(facts.httpUrl, loginPath))
+  if (facts.demo === undefined)
+    output.line('To watch a pool and nodes roll, run `kobe demo`, or `npm run demo` in a clone.')
   output.line()
 }
 
