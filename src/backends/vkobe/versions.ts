@@ -16,6 +16,8 @@ export const RELEASES: Readonly<Record<string, Release>> = {
   '1.34': { kubernetes: 'v1.34.3', etcd: '3.6.5-0' },
   '1.35': { kubernetes: 'v1.35.0', etcd: '3.6.6-0' },
   '1.36': { kubernetes: 'v1.36.3', etcd: '3.6.8-0' },
+  // Pools that name a patch release of 1.37 already run this etcd.
+  '1.37': { kubernetes: 'v1.37.3', etcd: '3.6.8-0' },
 }
 
 const OLDEST_MINOR = 31
