@@ -62,13 +62,20 @@ function complete(root: string): void {
     }
   }
   const files = join(root, 'busybox')
-  unpackBusybox(join(root, 'bin', 'busybox'), files)
+  unpackBusybox(placeBusybox(root), files)
   mkdirSync(join(root, 'images'))
   const [busybox, pause] = ['busybox', 'pause'].map((name) => join(root, 'images', `${name}.tar`)) as [string, string]
   packImage({ files, archive: busybox, name: 'docker.io/library/busybox:1.35', config: { Cmd: ['sh'] } })
   const config = { Entrypoint: ['sleep', 'infinity'], User: '65535:65535' }
   packImage({ files, archive: pause, name: 'registry.k8s.io/pause:3.10', config })
   rmSync(files, { recursive: true })
+}
+
+/** Debian 12 packs it as bin/busybox, where the tests look for it. Ubuntu 24.04 packs it below usr. */
+export function placeBusybox(root: string): string {
+  const program = join(root, 'bin', 'busybox')
+  if (!existsSync(program)) cpSync(join(root, 'usr', 'bin', 'busybox'), program)
+  return program
 }
 
 /** A file system of nothing but busybox. */
