@@ -1,4 +1,4 @@
-# The Kobe operator and CLI. BASE needs Node.js 24, npm and a shell, and for charts as addons also Helm or wget.
+# The Kobe operator and CLI. BASE needs Node.js 24, npm, a shell and tar.
 ARG BASE=node:24-alpine
 
 FROM ${BASE} AS build
@@ -10,17 +10,11 @@ COPY . .
 RUN node scripts/build.ts
 
 FROM ${BASE} AS runtime
-# The version that the tests use.
+# The version that the tests use. `none` leaves Helm out, and with it charts as addons.
 ARG HELM_VERSION=4.1.4
-RUN if ! command -v helm && command -v wget; then \
-      platform="linux-$(node -p 'process.arch.replace("x64", "amd64")')" \
-   && archive="helm-v${HELM_VERSION}-${platform}.tar.gz" \
-   && cd /tmp \
-   && wget -q "https://get.helm.sh/${archive}" "https://get.helm.sh/${archive}.sha256sum" \
-   && sha256sum -c "${archive}.sha256sum" \
-   && tar -xzf "${archive}" \
-   && cp "${platform}/helm" /usr/local/bin/helm; \
-    fi
+ARG HELM_MIRROR=https://get.helm.sh
+COPY scripts/image/fetch-helm.ts /tmp/fetch-helm.mts
+RUN command -v helm || NODE_USE_ENV_PROXY=1 node /tmp/fetch-helm.mts "${HELM_VERSION}" "${HELM_MIRROR}" /usr/local/bin
 COPY package.json LICENSE NOTICE /opt/kobe/
 COPY bin /opt/kobe/bin
 COPY --from=build /build/dist /opt/kobe/dist

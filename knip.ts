@@ -25,7 +25,7 @@ export default {
     'scripts/tests/{reporter,setup}.ts',
     // These run as processes of their own.
     '{scripts,test}/**/{record,record-*,*.fixture,dies-at-write,server-process}.ts',
-    'scripts/cluster/balancer.ts',
+    'scripts/{cluster/balancer,image/fetch-helm}.ts',
     'test/smoke/*.fixture.mjs',
     'test/**/fake-kobe/{host,operator}.ts',
   ],
