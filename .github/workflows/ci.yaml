@@ -23,6 +23,28 @@ jobs:
           cache: test
       - run: npm test -- --oldest-node --no-skips
 
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      # With Node.js 20, the clone has to download its own.
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - run: brew install kubernetes-cli
+      - run: npm test
+      - run: npm run demo
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: docker build --tag kobe .
+      - run: docker run --rm kobe with-lease --local -- helm list
+
   # The runners have cgroup v2, so these jobs skip the files that need the stand-in for k3s, and say so in their last line.
   shard:
     needs: test
