@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { KOBE_VERSION } from '../../src/version.ts'
+import { TUTORIAL_STATE } from '../support/harness/kobe.ts'
 import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/harness/manual.ts'
 import { ROOT } from '../support/run.ts'
 
@@ -13,6 +14,7 @@ const pages = (...patterns: string[]) => globSync(patterns, { cwd: ROOT })
 const RUN_WHOLE: Readonly<Record<string, string>> = {
   'back-up-and-restore.md': 'test/e2e/docs/backup.test.ts',
   'test-a-chart.md': 'test/e2e/charts/strict.test.ts',
+  'runbook-rollout-stopped.md': 'test/e2e/docs/runbook.test.ts',
   'charts.md': 'test/e2e/charts/strict.test.ts',
   'check-a-cluster.md': 'test/e2e/nodes/check.test.ts',
   'patch-nodes.md': 'test/e2e/cli/maintain.test.ts',
@@ -40,11 +42,7 @@ const REAL_NODES = ['test/release/nodes/workers.test.ts', 'test/support/harness/
 const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.test.ts']
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
-  'README.md': [
-    'test/release/install/archive.test.ts',
-    'test/e2e/nodes/check.test.ts',
-    'test/e2e/cli/maintain.test.ts',
-  ],
+  'README.md': ['test/e2e/nodes/check.test.ts', 'test/e2e/cli/maintain.test.ts'],
   'install-with-npm.md': ['test/release/install/package.test.ts'],
   'helm.md': HELM,
   'uninstall.md': HELM,
@@ -114,6 +112,36 @@ test('every link leads to a file and a heading that exist', () => {
       .map(([, link]) => `${page}: ${link}`),
   )
   expect(broken).toEqual([])
+})
+
+const PURGE = /kobe down\b.*--purge.*/g
+const START = /^(?:npx )?kobe up\b.*/gm
+
+test('a message or an alert links only to pages that exist, and never to a tutorial or a purge', () => {
+  const sources = pages('{src,action}/**/*.{ts,tsx}', 'deploy/**/*.{yaml,txt,json,tpl}').filter(
+    (file) => !/\.test\.|generated/.test(file),
+  )
+  const withoutComments = (file: string) => readFromRoot(file).replace(/^\s*(\/\/|\/?\*).*/gm, '')
+  const cited = sources.flatMap((file) => withoutComments(file).match(/\bdocs\/[\w/-]+\.md/g) ?? [])
+  // An alert links to its section of this page, which says where to go on.
+  const onward = proseOf('docs/reference/alerts.md').match(/(?<=\]\()[\w./-]+\.md/g) ?? []
+  const linked = new Set([...cited, ...onward.map((link) => join('docs/reference', link))])
+  expect(linked).toContain('docs/guides/runbook-rollout-stopped.md')
+  const isUnsafe = (text: string) => text.match(PURGE) !== null || text.includes(TUTORIAL_STATE)
+  expect([...linked].filter((page) => isUnsafe(readFromRoot(page)))).toEqual([])
+})
+
+test('a guide that starts or purges Kobe is a tutorial, which cannot reach the state or the endpoint of its reader', () => {
+  const setUp = `unset KOBE_ENDPOINT KOBE_TARGET KOBE_TOKEN\nexport KOBE_STATE_DIR=${TUTORIAL_STATE}\n`
+  // Starting the reader's own Kobe is the task of a restore.
+  for (const page of pages('README.md', 'docs/guides/*.md').filter((one) => !one.endsWith('back-up-and-restore.md'))) {
+    const text = readFromRoot(page)
+    for (const start of text.match(START) ?? []) {
+      expect(text, page).toContain(setUp + start)
+      expect(start, page).toContain('--http-port 0 --https-port 0')
+    }
+    for (const purge of text.match(PURGE) ?? []) expect(purge, page).toContain(`--state-dir ${TUTORIAL_STATE}`)
+  }
 })
 
 test('the index lists every page', () => {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ctPath, helm3Path } from '../../../scripts/assets/install-tools.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
 import { followGuide } from '../../support/harness/follow-guide.ts'
-import { createTestKobe } from '../../support/harness/kobe.ts'
+import { createTestKobe, TUTORIAL_STATE } from '../../support/harness/kobe.ts'
 import { type Block, blocksOf } from '../../support/harness/manual.ts'
 import { shell, TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
@@ -29,12 +29,15 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     return { code, output: stdout }
   }
   const follow = (blocks: readonly Block[]) =>
-    followGuide(blocks, { cwd: project.dir, env: { ...project.env, PATH }, timeoutMs: 240_000 })
+    followGuide(blocks, {
+      cwd: project.dir,
+      env: { ...project.env, PATH, KOBE_STATE_DIR: TUTORIAL_STATE },
+      timeoutMs: 240_000,
+    })
 
   beforeAll(async () => {
     await installPackage(project.dir)
-    const freePorts = '[ "$1" = up ] && set -- "$@" --http-port 0 --https-port 0'
-    save('bin/kobe', `#!/bin/sh\n${freePorts}\nexec "${NODE}" "${project.dir}/node_modules/kobe/bin/kobe.js" "$@"\n`)
+    save('bin/kobe', `#!/bin/sh\nexec "${NODE}" "${project.dir}/node_modules/kobe/bin/kobe.js" "$@"\n`)
   }, 600_000)
   afterAll(() => project.dispose())
 

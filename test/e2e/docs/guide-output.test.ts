@@ -23,8 +23,7 @@ describe.runIf(needs('kubectl', 'openssh')).each(RUN_IN_ORDER)('%s', { timeout: 
 
   beforeAll(() => {
     kobe = createTestKobe()
-    const freePorts = '[ "$1" = up ] && set -- "$@" --http-port 0 --https-port 0'
-    const program = ['#!/bin/sh', freePorts, `exec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`].join('\n')
+    const program = ['#!/bin/sh', `exec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`].join('\n')
     mkdirSync(join(kobe.dir, 'bin'))
     writeFileSync(join(kobe.dir, 'bin/kobe'), program, { mode: 0o755 })
     writeFileSync(join(kobe.dir, 'exports'), `export PATH='${kobe.dir}/bin:${TOOL_PATH}'`)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { installPackage } from '../../support/harness/built-package.ts'
 import { followGuide } from '../../support/harness/follow-guide.ts'
-import { createTestKobe } from '../../support/harness/kobe.ts'
+import { createTestKobe, TUTORIAL_STATE } from '../../support/harness/kobe.ts'
 import { blocksOf } from '../../support/harness/manual.ts'
 import { TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
@@ -14,14 +14,11 @@ test.runIf(needs('kubectl'))('both programs print what the guide shows', async (
   const kobe = createTestKobe()
   onTestFinished(() => kobe.dispose())
   const program = await installPackage(kobe.dir)
-  const freePorts = '[ "$1" = up ] && set -- "$@" --http-port 0 --https-port 0'
   mkdirSync(join(kobe.dir, 'node_modules', '.bin'))
-  writeFileSync(
-    join(kobe.dir, 'node_modules', '.bin', 'kobe'),
-    `#!/bin/sh\n${freePorts}\nexec "${NODE}" "${program}" "$@"\n`,
-    { mode: 0o755 },
-  )
-  const env = { ...kobe.env, PATH: TOOL_PATH, npm_config_offline: 'true' }
+  writeFileSync(join(kobe.dir, 'node_modules', '.bin', 'kobe'), `#!/bin/sh\nexec "${NODE}" "${program}" "$@"\n`, {
+    mode: 0o755,
+  })
+  const env = { ...kobe.env, PATH: TOOL_PATH, KOBE_STATE_DIR: TUTORIAL_STATE, npm_config_offline: 'true' }
   await followGuide(blocksOf('docs/guides/libraries.md'), { cwd: kobe.dir, env, timeoutMs: 150_000 })
-  expect(existsSync(kobe.stateDir)).toBe(false)
+  expect(existsSync(join(kobe.dir, TUTORIAL_STATE))).toBe(false)
 })

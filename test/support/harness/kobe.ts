@@ -1,5 +1,5 @@
 /** A private Kobe for one test: `kobe up` in a temporary folder, on free ports, with its CLI. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually, NODE, ok, type Result, ROOT, type Running, run, start } from '../run.ts'
@@ -35,6 +35,9 @@ export interface TestKobeOptions {
   /** Whether a real host needs a controller manager, for work that the embedded one does by itself. */
   readonly realControllers?: boolean
 }
+
+/** The state folder of every tutorial in the manual. */
+export const TUTORIAL_STATE = '.kobe-tutorial'
 
 /** Longer than `kobe up` itself waits for its pools to become warm. */
 const READY_MS = 120_000
@@ -83,6 +86,8 @@ export function createTestKobe({
     log: () => readFileSync(join(stateDir, 'operator.log'), 'utf8'),
     async dispose() {
       await run(node, [bin, 'down', '--purge'], { cwd: dir, env })
+      if (existsSync(join(dir, TUTORIAL_STATE)))
+        await run(node, [bin, 'down', '--purge', '--state-dir', TUTORIAL_STATE], { cwd: dir, env })
       await pair?.stop()
       rmSync(dir, { recursive: true, force: true })
     },

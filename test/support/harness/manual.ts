@@ -29,7 +29,6 @@ export const RUN_IN_ORDER = [
     'hooks',
     'automatic-mode',
     'keep-services-up',
-    'runbook-rollout-stopped',
   ].map((name) => `docs/guides/${name}.md`),
   'docs/reference/simulated-nodes.md',
 ]
