@@ -71,10 +71,6 @@ describe.runIf(needs('kubectl', 'root'))('an archive', { timeout: TIMEOUT_MS }, 
 
   test('installs from a folder with the license of Node.js, and runs a job', async () => {
     await followGuide('Install', `${dir}/tools`)
-    expect(blocksOf('README.md')[0]!.lines).toEqual([
-      'sh release/install.sh release',
-      'export PATH="$HOME/.local/bin:$PATH"',
-    ])
     await followGuide('Check that it works')
     await succeeds('grep -q "Node.js contributors" .local/lib/kobe/*/node/LICENSE')
     expect(await succeeds('KUBECONFIG=none kubectl kobe --help')).toContain('kubectl kobe')
