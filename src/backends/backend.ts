@@ -112,8 +112,6 @@ export interface BackendCapabilities {
   /** Readiness gate types that this backend can ever satisfy. */
   readonly gates: ReadonlySet<string>
   readonly runsBootstrapJobs: boolean
-  /** No program runs in a member, so nothing there creates what an addon lacks. */
-  readonly simulatesPods?: boolean
   /** Hint for how many members may be Creating at once. */
   readonly maxConcurrentCreates: number
   /** Completes "backend x has no snapshots ...", if a setting of the operator would give it some. */

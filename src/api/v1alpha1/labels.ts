@@ -49,6 +49,8 @@ export const Label = {
 } as const
 
 export const Annotation = {
+  /** Pools of `--pool-file`: `true`. A manifest that lacks its namespace or CRD fails at once, because nothing else will create them. */
+  selfContained: `${GROUP}/self-contained`,
   /** Leases made through the HTTP API: entry of the admission record that they belong to. */
   admission: `${GROUP}/admission`,
   /** ManagedClusters: who registered it through the HTTP API, as `<policy>/<identity>`. */

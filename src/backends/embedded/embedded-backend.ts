@@ -136,7 +136,6 @@ function capabilities(spec: BackendSpec, options: EmbeddedBackendOptions): Backe
     supportsVerifiedDestroy: true,
     gates: gatesFor(simulatedNodesOf(spec, options) > 0 ? 'workloads' : 'api'),
     runsBootstrapJobs: false,
-    simulatesPods: true,
     maxConcurrentCreates: shared ? maxConcurrentSharedCreates : startsPerCore * availableParallelism(),
   }
 }

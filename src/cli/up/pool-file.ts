@@ -2,6 +2,7 @@
 import type { DraftObject, KubeObject } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { API_VERSION, BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
@@ -37,7 +38,9 @@ export interface PoolFile {
 export async function readPoolFile(path: string, placement: Placement): Promise<PoolFile> {
   const documents = await readManifests(readUserFile(path, { flag: '--pool-file' }))
   const source = onlyPool(documents)
-  const pool = { ...objectOf(source, placement, FIRST_POOL), spec: specOf(source, placement) }
+  const head = objectOf(source, placement, FIRST_POOL)
+  const annotations = { [Annotation.selfContained]: 'true', ...mappingAt(source, ['metadata', 'annotations']) }
+  const pool = { ...head, metadata: { ...head.metadata, annotations }, spec: specOf(source, placement) }
   const bootstraps = documents.filter((one) => one !== source).map((one) => [objectOf(one, placement), one] as const)
   return {
     name: refOf(pool).name,

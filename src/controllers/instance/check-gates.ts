@@ -1,4 +1,6 @@
 /** Runs the addons, readiness gates and bootstraps of one member, and checks its workloads. */
+
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { GateEvidence, WorkloadsEvidence } from '../../core/instance/observed.ts'
 import { requiredGates } from '../../core/instance/required-gates.ts'
 import { installsOf } from '../../core/instance/snapshot.ts'
@@ -30,6 +32,7 @@ export async function checkGates(pass: InstancePass, { target, backend }: Served
         ? template.bootstrapConfigs.find(({ metadata }) => metadata.name === name)
         : deps.caches.bootstraps.get(target.namespace, name),
     })),
+    isSelfContained: pool.state === 'found' && pool.pool.metadata.annotations?.[Annotation.selfContained] === 'true',
     capabilities: backend.capabilities(target.backend),
     lossOf: instance.status?.golden && backend.snapshots?.lossOf,
     onWarning: (message) => pass.warnings(observed, message),

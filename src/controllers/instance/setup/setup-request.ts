@@ -29,6 +29,8 @@ export interface SetupRequest {
   /** The gates in order. An empty list checks nothing; the caller must supply the backend's defaults. */
   readonly readinessGates: readonly ReadinessGate[]
   readonly bootstraps: readonly BootstrapRequest[]
+  /** Nothing but the setup writes to the member, so there is no use in waiting for a namespace or a kind. */
+  readonly isSelfContained?: boolean
   readonly capabilities: BackendCapabilities
   /** Set for a golden member, whose setup warns of what its snapshot will not hold. */
   readonly lossOf?: Snapshots['lossOf'] | undefined

@@ -1,12 +1,12 @@
 /** Applies one object to a member with server-side apply, or with create and merge patch if the server does not support that. */
 import type { DraftObject, KubeObject, ResourceType } from '../../../../api/resource.ts'
-import type { BackendCapabilities } from '../../../../backends/backend.ts'
 import { isBuiltinGroup } from '../../../../base/builtin-group.ts'
 import type { WriteOptions } from '../../../../kube/client/client.ts'
 import { refOf } from '../../../../kube/client/request-path.ts'
 import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
 import type { Guest } from '../guest.ts'
 import type { SetupContext } from '../setup-context.ts'
+import type { SetupRequest } from '../setup-request.ts'
 import { DONE, failed, type StepResult, waiting } from '../step-result.ts'
 import { attributed } from '../workloads.ts'
 import type { ManifestObject } from './parse-manifest.ts'
@@ -23,7 +23,7 @@ export async function applyObject(
 ): Promise<StepResult> {
   const { apiVersion, kind, position } = manifest
   const type = await guest.kinds.find(apiVersion, kind)
-  if (type === undefined) return unknownKind(manifest, `${owner}: ${position}`, request.capabilities)
+  if (type === undefined) return unknownKind(manifest, `${owner}: ${position}`, request)
   const object = attributed(placed(manifest, type, namespace), type, addon)
   const where = `${owner}: ${position} (${kind} ${nameOf(object)})`
   try {
@@ -35,7 +35,7 @@ export async function applyObject(
     if (apiVersion === 'v1' && kind === 'Secret') guest.secrets.add(nameOf(object))
     return DONE
   } catch (error) {
-    if (isKubeError(error)) return refused(error, where, request.capabilities)
+    if (isKubeError(error)) return refused(error, where, request)
     throw error
   }
 }
@@ -43,12 +43,12 @@ export async function applyObject(
 function unknownKind(
   { apiVersion, kind }: ManifestObject,
   where: string,
-  { simulatesPods }: BackendCapabilities,
+  { isSelfContained }: SetupRequest,
 ): StepResult {
   const missing = `${where}: the cluster has no kind ${kind} in ${apiVersion}`
   // No CRD can add a kind to such a group.
   if (isBuiltinGroup(apiVersion.replace(/\/?[^/]*$/, ''))) return failed(`${missing}; correct kind or apiVersion`)
-  if (simulatesPods) return failed(`${missing}; add its CRD before it`)
+  if (isSelfContained) return failed(`${missing}; add its CRD before it`)
   return waiting(`${where}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
 }
 
@@ -115,8 +115,8 @@ function isUntyped({ details }: KubeError): boolean {
 }
 
 /** An invalid object fails permanently. Any other error may be temporary, such as a namespace that an operator will create. */
-function refused(error: KubeError, where: string, { simulatesPods }: BackendCapabilities): StepResult {
-  if (simulatesPods && error.code === 'NotFound' && error.details.kind === 'namespaces')
+function refused(error: KubeError, where: string, { isSelfContained }: SetupRequest): StepResult {
+  if (isSelfContained && error.code === 'NotFound' && error.details.kind === 'namespaces')
     return failed(`${where}: its namespace does not exist; add the Namespace before it`)
   if (error.code !== 'Invalid' && error.code !== 'BadRequest') return waiting(`${where}: ${error.message}`)
   const causes = (error.details.causes ?? []).map(({ field, message }) => [field, message].filter(Boolean).join(': '))
