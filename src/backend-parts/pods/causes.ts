@@ -22,7 +22,7 @@ const PULL_FAILURES = new Set([
   'InvalidImageName',
   'ImageInspectError',
 ])
-const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerError'])
+const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError'])
 const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
 /** A pod is Pending while its sidecars start, and their probes fail until they have. */
 const NO_SANDBOX_EVENTS = new Set(['FailedScheduling', 'Unhealthy', 'BackOff'])

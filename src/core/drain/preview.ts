@@ -108,7 +108,7 @@ function isChanging(pod: TrimmedPod, now: number): boolean {
   if (isDeleting(pod)) return true
   if (hasReadyCondition(pod) || isFinished(pod)) return false
   const fails = containerStatusesOf(pod).some(
-    ({ state, lastState }) => lastState?.terminated ?? /BackOff|Err/.test(state?.waiting?.reason ?? ''),
+    ({ state, lastState }) => lastState?.terminated ?? /BackOff|Err|Invalid/.test(state?.waiting?.reason ?? ''),
   )
   const since =
     pod.status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp

@@ -25,7 +25,7 @@ export const isOver = ({ state }: Pick<JobProgress, 'state'>): boolean => state 
 const STUCK_AFTER_MS = 60_000
 /** The Job controller may be down, and then enforces no deadline. */
 const DEADLINE_LAG_MS = 60_000
-const CANNOT_START = /ImagePull|ImageName|NeverPull|CreateContainer/
+const CANNOT_START = /ImagePull|ImageName|NeverPull|ImageInspect|CreateContainer|RunContainer/
 /** A node's message has room for 500 characters, and names the Job as well. */
 const LOG_LENGTH = 300
 
