@@ -1,4 +1,6 @@
 /** A few lines on what is wrong in a cluster. A custom resource can have any shape, so no field is trusted to have its type. */
+
+import { causesOf, type PodCause } from '../api/pod-causes.ts'
 import { isRecord } from '../base/is-record.ts'
 import type { Collected } from './collect.ts'
 
@@ -32,17 +34,18 @@ export function summarize({
         const isUntouched = withStatus.includes(kind) && Object.keys(fields(object['status'])).length === 0
         const why =
           troubleOf(kind, object) ?? (isUntouched ? 'it has no status; is its controller running?' : undefined)
-        return why ? { kind, metadata: fields(object['metadata']), why } : []
+        return why ? { kind, metadata: fields(object['metadata']), status: fields(object['status']), why } : []
       }),
     )
   const shown = troubled.slice(0, MOST_OBJECTS)
-  const lines = shown.map(({ kind, metadata, why }) => {
+  const lines = shown.map(({ kind, metadata, status, why }) => {
     const event = events.find((one) => isAbout(one, metadata))
     const cause =
       event === undefined || why.includes(String(event['message']).replace(/^Error: /, ''))
         ? []
         : [event['reason'], event['message']]
-    return texts(': ', 'not ready', `${kind} ${nameOf(metadata)}`, why, ...(lastWords(why, metadata, logs) ?? cause))
+    const words = kind === 'pods' ? lastWords(status, metadata, logs) : undefined
+    return texts(': ', 'not ready', `${kind} ${nameOf(metadata)}`, why, ...(words ?? cause))
   })
   const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : []
   // A correct pod often waits a moment for its claim.
@@ -61,12 +64,11 @@ export function summarize({
 const isAbout = (event: Fields, { uid }: Fields): boolean =>
   uid !== undefined && fields(event['involvedObject'])['uid'] === uid
 
-/** Returns the last line in the log of the container that `why` says has exited. */
-function lastWords(why: string, { namespace, name }: Fields, logs: Collected['logs']): string[] | undefined {
-  const log = logs.find(
-    (one) => one.namespace === namespace && one.pod === name && why.startsWith(`container ${one.container}:`),
-  )
-  const line = why.includes('exit code') ? log?.text.trim().split('\n').at(-1) : undefined
+/** Returns the last line in the log of the pod's container that has exited. */
+function lastWords(status: Fields, { namespace, name }: Fields, logs: Collected['logs']): string[] | undefined {
+  const { container, exit } = stoppedContainer(status) ?? {}
+  const log = logs.find((one) => one.namespace === namespace && one.pod === name && one.container === container?.name)
+  const line = exit?.exitCode ? log?.text.trim().split('\n').at(-1) : undefined
   return line ? ['its log ends with', line] : undefined
 }
 
@@ -80,18 +82,15 @@ function troubleOf(kind: string, { metadata, spec, status }: Fields): string | u
   return Number(ready) < Number(wanted) ? `${ready} of ${wanted} ready` : undefined
 }
 
+/** The first container that waits or has failed. The API server has validated a pod, so its status has the usual shape. */
+const stoppedContainer = (status: Fields): PodCause | undefined =>
+  causesOf({ status }).find(({ container, reason, kind }) => container && reason && kind !== 'Completed')
+
 function podTrouble(status: Fields): string | undefined {
   if (status['phase'] === 'Succeeded') return undefined
-  const stopped = [...each(status['initContainerStatuses']), ...each(status['containerStatuses'])].flatMap(
-    ({ name, state, lastState }) => {
-      const { reason, message, exitCode } = fields(fields(state)['waiting'] ?? fields(state)['terminated'])
-      const code = exitCode ?? fields(fields(lastState)['terminated'])['exitCode']
-      return reason && exitCode !== 0
-        ? texts(': ', `container ${name}`, reason, code ? `exit code ${code}` : message)
-        : []
-    },
-  )
-  return stopped[0] ?? statusTrouble(status)
+  const { container, reason, message, exit } = stoppedContainer(status) ?? {}
+  if (container === undefined) return statusTrouble(status)
+  return texts(': ', `container ${container.name}`, reason, exit?.exitCode ? `exit code ${exit.exitCode}` : message)
 }
 
 function statusTrouble({ conditions, state, phase = state, message }: Fields): string | undefined {

@@ -35,7 +35,7 @@ export interface TrimmedPod extends KubeObject {
 type Trimmed<T, Lists, Item> = { readonly [K in keyof T]?: K extends Lists ? readonly Item[] : T[K] }
 
 /** Init containers come first. */
-export const containerStatusesOf = ({ status }: TrimmedPod): Partial<ContainerStatus>[] => [
+export const containerStatusesOf = ({ status }: Pick<TrimmedPod, 'status'>): Partial<ContainerStatus>[] => [
   ...(status?.initContainerStatuses ?? []),
   ...(status?.containerStatuses ?? []),
 ]

@@ -4,6 +4,7 @@ import type { KubeEvent } from '../../api/builtin/core.ts'
 import type { Container, ContainerStatus, Pod } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { causesOf, hasNoNode, type PodCause } from '../../api/pod-causes.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { MemberProblem } from '../../backends/backend.ts'
@@ -15,14 +16,6 @@ export const held = (reason: Reason, message: string): MemberProblem => ({ state
 export const retrying = (reason: Reason, message: string): MemberProblem => ({ state: 'Provisioning', reason, message })
 export const failed = (reason: Reason, message: string): MemberProblem => ({ state: 'Failed', reason, message })
 
-const PULL_FAILURES = new Set([
-  'ErrImagePull',
-  'ImagePullBackOff',
-  'ErrImageNeverPull',
-  'InvalidImageName',
-  'ImageInspectError',
-])
-const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError'])
 const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
 /** A pod is Pending while its sidecars start, and their probes fail until they have. */
 const NO_SANDBOX_EVENTS = new Set(['FailedScheduling', 'Unhealthy', 'BackOff'])
@@ -33,22 +26,8 @@ export const isReady = (pod: Pod): boolean => pod.metadata.deletionTimestamp ===
 
 /** What the status of a pod shows to be wrong with it. */
 export function podCause(pod: Pod): MemberProblem | undefined {
-  const { metadata, status = {} } = pod
-  const scheduled = findCondition(status.conditions, 'PodScheduled')
-  if (scheduled?.status === 'False') {
-    // The rest is about preemption and dynamic resources, which nobody asked for.
-    const why = scheduled.message?.split(/\.? (?:no new claims|preemption:)/)[0] ?? scheduled.reason
-    const fix = 'Add capacity, or change spec.resources or spec.cluster.placement'
-    return held(Reason.Unschedulable, `no room on the host for pod ${metadata.name}: ${why}. ${fix}`)
-  }
-  if (status.phase === 'Failed' && status.reason !== undefined) {
-    return retrying(Reason.HostRefused, `the host ended pod ${metadata.name} (${status.reason}): ${status.message}`)
-  }
-  const unready = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].filter(
-    ({ ready }) => !ready,
-  )
-  if (unready.length === 0) return nodeCause(pod)
-  return unready.map((container) => waitingCause(pod, container) ?? exitCause(pod, container)).find(Boolean)
+  const causes = causesOf(pod).filter(({ kind }) => kind !== 'Ended' || pod.status?.phase === 'Failed')
+  return causes.length === 0 ? nodeCause(pod) : causes.map((cause) => problemOf(pod, cause)).find(Boolean)
 }
 
 /** The node controller marks the pods of a lost node unready, and leaves the rest of their status as it was. */
@@ -87,13 +66,18 @@ export function removalCause(pod: Pod | undefined, events: readonly KubeEvent[])
   return last?.reason === 'NodeNotReady' ? 'its host node is not ready' : undefined
 }
 
-function waitingCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {
-  const { reason, message } = container.state?.waiting ?? {}
-  if (reason === undefined) return undefined
-  if (START_FAILURES.has(reason)) {
-    return retrying(Reason.HostRefused, `the host cannot start pod ${pod.metadata.name}: ${message}`)
+function problemOf(pod: Pod, cause: PodCause): MemberProblem | undefined {
+  const { kind, reason, message, container = {} } = cause
+  const { name } = pod.metadata
+  if (hasNoNode(cause)) {
+    // The rest is about preemption and dynamic resources, which nobody asked for.
+    const why = message?.split(/\.? (?:no new claims|preemption:)/)[0] ?? reason
+    const fix = 'Add capacity, or change spec.resources or spec.cluster.placement'
+    return held(Reason.Unschedulable, `no room on the host for pod ${name}: ${why}. ${fix}`)
   }
-  if (!PULL_FAILURES.has(reason)) return undefined
+  if (kind === 'Ended') return retrying(Reason.HostRefused, `the host ended pod ${name} (${reason}): ${message}`)
+  if (kind === 'CannotStart') return retrying(Reason.HostRefused, `the host cannot start pod ${name}: ${message}`)
+  if (kind !== 'ImagePull') return exitCause(pod, cause)
   // The kubelet alternates between the error and a back-off that wraps it; both give the same sentence.
   const why =
     message?.replace(/^.*ErrImagePull: /, '').replace(/^.*failed to resolve reference "[^"]*": /, '') ?? reason
@@ -101,8 +85,7 @@ function waitingCause(pod: Pod, container: ContainerStatus): MemberProblem | und
   return retrying(Reason.ImagePullFailed, `cannot pull image ${specOf(pod, container)?.image}: ${why}. ${fix}`)
 }
 
-function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {
-  const exit = container.state?.terminated ?? container.lastState?.terminated
+function exitCause(pod: Pod, { container = {}, exit }: PodCause): MemberProblem | undefined {
   if (exit === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined
   const subject = subjectOf(pod, container)
   const limit = specOf(pod, container)?.resources?.limits?.memory
@@ -113,7 +96,7 @@ function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefi
         : `${subject} was killed for exceeding its memory limit of ${limit}. Raise spec.resources.limits.memory`
     return retrying(Reason.OOMKilled, message)
   }
-  const exits = container.restartCount + (container.state?.running === undefined ? 1 : 0)
+  const exits = (container.restartCount ?? 0) + (container.state?.running === undefined ? 1 : 0)
   if (exits < 2) return undefined
   const line = lastLogLine(exit.message)
   const code = `${exit.exitCode}${killHint(exit.exitCode, line, limit)}`
@@ -139,10 +122,10 @@ function logText({ metadata: { name, namespace } }: Pod, exitCode: number, line:
   return exitCode === 0 ? `kubectl -n ${namespace} logs ${name} --previous shows why` : 'its log is empty'
 }
 
-const subjectOf = ({ metadata, spec }: Pod, { name }: ContainerStatus): string =>
+const subjectOf = ({ metadata, spec }: Pod, { name }: Partial<ContainerStatus>): string =>
   `${spec.containers.length > 1 ? `container ${name} of ` : ''}pod ${metadata.name}`
 
-const specOf = ({ spec }: Pod, { name }: ContainerStatus): Container | undefined =>
+const specOf = ({ spec }: Pod, { name }: Partial<ContainerStatus>): Container | undefined =>
   [...(spec.initContainers ?? []), ...spec.containers].find((container) => container.name === name)
 
 /** What only Events tell about a pod whose containers have not been created. `events`: newest first. */

@@ -3,7 +3,7 @@
  * pod starts, Velero checks the location, it works on the request, and the request ends. Pure.
  */
 import type { ContainerState, Pod } from '../../api/builtin/pod.ts'
-import { findCondition } from '../../api/v1alpha1/conditions.ts'
+import { causesOf, isFailure } from '../../api/pod-causes.ts'
 import { lastLogLine } from '../../core/instance/last-log-line.ts'
 import type { StorageLocation, VeleroRequest } from './model.ts'
 
@@ -50,16 +50,12 @@ export function veleroFailure(phase: string, errors: readonly string[]): string 
 
 function podStep({ metadata, status = {} }: Pod): RunStep {
   const subject = `Velero's pod ${metadata.namespace}/${metadata.name}`
-  const states = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].map(
-    ({ state }) => state,
-  )
+  const causes = causesOf({ status })
   if (status.phase === 'Failed' || status.phase === 'Succeeded') {
-    const exit = states.find((state) => state?.terminated?.exitCode)?.terminated
+    const exit = causes.find(isFailure)?.exit
     return { kind: 'Fail', message: `${subject} ended: ${status.message ?? describeExit(exit)}` }
   }
-  const cause =
-    states.find((state) => state?.waiting?.message)?.waiting?.message ??
-    findCondition(status.conditions, 'PodScheduled')?.message
+  const cause = causes.find(({ message }) => message)?.message
   return { kind: 'Wait', message: cause ? `${subject} cannot start: ${cause}` : `${subject} is starting` }
 }
 

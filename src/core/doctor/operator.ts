@@ -4,6 +4,7 @@ import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import type { Service } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { causesOf, hasNoNode } from '../../api/pod-causes.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
@@ -54,14 +55,13 @@ export function judgeReplicas(pods: readonly Pod[], deployment?: Deployment): Ve
   return orOk(problems, `${plural(live.length, 'replica is', 'replicas are')} Ready`)
 }
 
-function whyUnready({ status }: Pod): string {
-  const scheduled = findCondition(status?.conditions, 'PodScheduled')
-  if (scheduled?.status === 'False') return `it cannot be scheduled: ${scheduled.message}`
-  const { state = {}, lastState = {} } = status?.containerStatuses?.[0] ?? {}
-  if (state.running) return 'it runs, but its readiness probe fails'
-  const exit = state.terminated ?? lastState.terminated
+function whyUnready(pod: Pod): string {
+  const [cause] = causesOf(pod)
+  const { container, exit, reason = 'it has not started', message } = cause ?? {}
+  if (cause && hasNoNode(cause)) return `it cannot be scheduled: ${message}`
+  if ((container ?? pod.status?.containerStatuses?.[0])?.state?.running) return 'it runs, but its readiness probe fails'
   if (exit) return `it exited with ${exit.exitCode} (${exit.reason}): ${lastLogLine(exit.message) || 'no output'}`
-  return [state.waiting?.reason ?? 'it has not started', state.waiting?.message].filter(Boolean).join(': ')
+  return [reason, message].filter(Boolean).join(': ')
 }
 
 export function judgeService({ spec, status }: Service): Verdict[] {

@@ -1,8 +1,9 @@
 /** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
 
-import { containerStatusesOf, isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { causesOf, isFailure } from '../../api/pod-causes.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -107,9 +108,7 @@ const STARTING_MS = 300_000
 function isChanging(pod: TrimmedPod, now: number): boolean {
   if (isDeleting(pod)) return true
   if (hasReadyCondition(pod) || isFinished(pod)) return false
-  const fails = containerStatusesOf(pod).some(
-    ({ state, lastState }) => lastState?.terminated ?? /BackOff|Err|Invalid/.test(state?.waiting?.reason ?? ''),
-  )
+  const fails = causesOf(pod).some((cause) => cause.exit ?? isFailure(cause))
   const since =
     pod.status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp
   return !fails && now - (parseTimestamp(since) ?? now) < STARTING_MS

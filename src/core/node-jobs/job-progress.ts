@@ -1,6 +1,7 @@
 /** What the state of a Job on a node means. Its pod knows first, and knows why; the Job remembers when the pod is gone. */
 import type { Job } from '../../api/builtin/batch.ts'
 import { type ContainerState, isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
+import { causesOf, preventsStart } from '../../api/pod-causes.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { podOfJob, whyNotRunning } from './node-pod.ts'
 
@@ -25,7 +26,6 @@ export const isOver = ({ state }: Pick<JobProgress, 'state'>): boolean => state 
 const STUCK_AFTER_MS = 60_000
 /** The Job controller may be down, and then enforces no deadline. */
 const DEADLINE_LAG_MS = 60_000
-const CANNOT_START = /ImagePull|ImageName|NeverPull|ImageInspect|CreateContainer|RunContainer/
 /** A node's message has room for 500 characters, and names the Job as well. */
 const LOG_LENGTH = 300
 
@@ -73,10 +73,10 @@ function ended(
   }
 }
 
-function unfinished({ title, pod, container: { running, waiting }, timeoutSeconds, ageMs }: Seen): JobProgress {
+function unfinished({ title, pod, container: { running }, timeoutSeconds, ageMs }: Seen): JobProgress {
   if (ageMs > timeoutSeconds * 1000 + DEADLINE_LAG_MS) return timedOut(timeoutSeconds, title)
   if (running !== undefined) return { state: 'Running', message: `is running ${title}` }
-  const isStuck = CANNOT_START.test(waiting?.reason ?? '') && ageMs > Math.min(STUCK_AFTER_MS, timeoutSeconds * 500)
+  const isStuck = causesOf(pod ?? {}).some(preventsStart) && ageMs > Math.min(STUCK_AFTER_MS, timeoutSeconds * 500)
   return { state: isStuck ? 'Stuck' : 'Pending', message: `has not started ${title}: ${whyNotRunning(pod)}` }
 }
 

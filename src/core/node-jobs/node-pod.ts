@@ -1,5 +1,6 @@
 /** What the pods that Kobe runs on nodes have in common. */
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { causesOf } from '../../api/pod-causes.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
@@ -49,7 +50,6 @@ export const podOfJob = (job: KubeObject, pods: readonly TrimmedPod[]): TrimmedP
 /** Why the container of a pod does not run, in the kubelet's words. */
 export function whyNotRunning(pod: TrimmedPod | undefined): string {
   if (pod === undefined) return 'it has no pod'
-  const { reason = 'its pod is starting', message } =
-    pod.status?.containerStatuses?.[0]?.state?.waiting ?? pod.status ?? {}
+  const { reason = 'its pod is starting', message } = causesOf(pod)[0] ?? {}
   return message === undefined ? reason : `${reason}: ${message}`
 }

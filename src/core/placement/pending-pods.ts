@@ -1,6 +1,7 @@
 /** Pods for which the scheduler has found no node. */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
+import { causesOf } from '../../api/pod-causes.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { findPlace } from './find-place.ts'
 import type { Judgement, SchedulingFacts } from './model.ts'
@@ -10,9 +11,8 @@ import { snapshotOf } from './snapshot.ts'
 /** Undefined unless the scheduler has tried the pod and failed. A scheduling gate is not a failure. */
 export function schedulingFailureOf(pod: TrimmedPod): string | undefined {
   if (pod.spec?.nodeName || isFinished(pod) || isDeleting(pod)) return undefined
-  const condition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
-  if (condition?.status !== 'False' || condition.reason === 'SchedulingGated') return undefined
-  return condition.message ?? condition.reason ?? 'Unschedulable'
+  const [cause] = causesOf(pod)
+  return cause?.kind === 'Unschedulable' ? (cause.message ?? cause.reason ?? cause.kind) : undefined
 }
 
 /** Whether a pod that has no node would find one. */

@@ -57,8 +57,8 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'a crash loop counts only during its back-off',
       'availability/pod-health',
-      'exitCode === 0 || (ready && !isRecovering(container, now)) ?',
-      'true ?',
+      'return exit &&',
+      'return undefined &&',
       'nodes-crashing',
     ],
     [

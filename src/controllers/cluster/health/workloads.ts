@@ -11,7 +11,8 @@
  */
 
 import type { DaemonSet, Deployment, StatefulSet } from '../../../api/builtin/apps.ts'
-import { containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { causesOf } from '../../../api/pod-causes.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { ownerName } from '../../../core/drain/pod.ts'
@@ -87,7 +88,7 @@ function isInTrouble(pod: TrimmedPod, serving: ReadonlySet<string>): boolean {
   if (metadata.labels?.[Label.managedBy] === OPERATOR_NAME) return false
   if (spec?.nodeName !== undefined && !serving.has(spec.nodeName)) return false
   if (status?.phase === 'Pending') return true
-  return containerStatusesOf(pod).some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
+  return causesOf(pod).some(({ kind, container }) => kind === 'Crashed' && container?.state?.waiting)
 }
 
 interface Trouble {

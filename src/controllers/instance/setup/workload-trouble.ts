@@ -1,8 +1,9 @@
 /** Why the pods of a workload do not come up, as a clause for the message of a gate or a bootstrap. */
 
 import { EVENTS } from '../../../api/builtin/core.ts'
-import { type ContainerStatus, containerStatusesOf, PODS, type Pod } from '../../../api/builtin/pod.ts'
+import { PODS, type Pod } from '../../../api/builtin/pod.ts'
 import type { LabelSelector } from '../../../api/label-selector.ts'
+import { causesOf, isFailure, type PodCause } from '../../../api/pod-causes.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { lastLogLine } from '../../../core/instance/last-log-line.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -21,8 +22,6 @@ interface Workload extends KubeObject {
 const PODS_INSPECTED = 20
 const EVENTS_INSPECTED = 50
 const MAX_MESSAGE_LENGTH = 300
-const NORMAL_WAITS: ReadonlySet<string> = new Set(['ContainerCreating', 'PodInitializing'])
-
 export const because = (message: string, cause: string | undefined): string =>
   cause ? `${message}: ${cause.slice(0, MAX_MESSAGE_LENGTH)}` : message
 
@@ -59,34 +58,21 @@ async function lastWarning(client: KubeClient, { namespace = '', uid }: KubeObje
   return { reason, message: message?.slice(0, MAX_MESSAGE_LENGTH) }
 }
 
+const causeOf = (pod: Pod): PodCause | undefined => causesOf(pod).find((one) => !one.container || isFailure(one))
+
 function reasonOf(pod: Pod): string {
-  const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
-  if (scheduled?.status === 'False') return scheduled.reason ?? 'Unschedulable'
-  const reasons = containerStatusesOf(pod).map(({ state }) => (state?.waiting ?? state?.terminated)?.reason)
-  const known = reasons.find((reason) => reason && reason !== 'Completed' && !NORMAL_WAITS.has(reason))
-  return pod.status?.reason ?? known ?? 'Error'
+  const cause = causeOf(pod)
+  return cause?.reason ?? (cause?.kind === 'Unschedulable' ? cause.kind : 'Error')
 }
 
 const isReady = ({ status }: Pod): boolean => status?.containerStatuses?.every(({ ready }) => ready) ?? false
 
-export function podTrouble({ status = {} }: Pod): string | undefined {
-  const scheduled = status.conditions?.find(({ type }) => type === 'PodScheduled')
-  if (scheduled?.status === 'False') return scheduled.message
-  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
-  return (
-    status.message ??
-    containers
-      .filter(({ ready }) => !ready)
-      .map(containerTrouble)
-      .find(Boolean)
+export function podTrouble(pod: Pod): string | undefined {
+  const { container, exit, reason = '', message } = causeOf(pod) ?? {}
+  if (container === undefined) return message
+  if (!exit?.exitCode) return because(reason, message)
+  return because(
+    `container ${container.name} exited with code ${exit.exitCode} (${exit.reason})`,
+    lastLogLine(exit.message),
   )
-}
-
-function containerTrouble({ name, state, lastState }: ContainerStatus): string | undefined {
-  const exit = state?.terminated ?? lastState?.terminated
-  if (exit !== undefined && exit.exitCode !== 0) {
-    return because(`container ${name} exited with code ${exit.exitCode} (${exit.reason})`, lastLogLine(exit.message))
-  }
-  const { reason, message } = state?.waiting ?? {}
-  return reason === undefined || NORMAL_WAITS.has(reason) ? undefined : because(reason, message)
 }

@@ -2,28 +2,13 @@
 
 import { type ContainerStatus, containerStatusesOf, isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
+import { causesOf, isFailure, type PodCause } from '../../../api/pod-causes.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 
 /** A pod that the scheduler has not tried yet counts too. One with a scheduling gate does not, because it is not asking for a node. */
 export const lacksNode = (pod: TrimmedPod): boolean =>
-  !pod.spec?.nodeName &&
-  !isFinished(pod) &&
-  !isDeleting(pod) &&
-  !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulingGated')
-
-/** Reasons for which the kubelet keeps retrying a container. A pod that is only slow to become Ready has none of them. */
-const FAILURES: ReadonlySet<unknown> = new Set([
-  'CrashLoopBackOff',
-  'ErrImagePull',
-  'ImagePullBackOff',
-  'ErrImageNeverPull',
-  'InvalidImageName',
-  'ImageInspectError',
-  'CreateContainerConfigError',
-  'CreateContainerError',
-  'RunContainerError',
-])
+  !pod.spec?.nodeName && !isFinished(pod) && !isDeleting(pod) && causesOf(pod)[0]?.kind !== 'Gated'
 
 /** A container without a readiness probe is Ready between two crashes, so it must run this long to count as recovered. */
 const RECOVERY_MS = 30_000
@@ -48,19 +33,15 @@ export const isFlapping = (pod: TrimmedPod, now: number): boolean =>
     return hasCrashedBefore(container) && restartCount >= (state?.running ? 2 : 1) && now - startedAt <= FLAPPING_MS
   })
 
-/** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */
-function containerFailure(container: Container, now: number): string | undefined {
-  const { ready, state, lastState } = container
-  if (FAILURES.has(state?.waiting?.reason)) return state?.waiting?.reason
-  const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {}
-  if (exitCode === NODE_RESTARTED && state?.running !== undefined) return undefined
-  return exitCode === 0 || (ready && !isRecovering(container, now)) ? undefined : `exit code ${exitCode}`
-}
+const isBackFromBoot = ({ exit, container }: PodCause): boolean =>
+  exit?.exitCode === NODE_RESTARTED && container?.state?.running !== undefined
 
-export const failureOf = (pod: TrimmedPod, now: number): string | undefined =>
-  containerStatusesOf(pod)
-    .map((container) => containerFailure(container, now))
-    .find((failure) => failure !== undefined)
+export function failureOf(pod: TrimmedPod, now: number): string | undefined {
+  const cause = causesOf(pod).find((one) => isFailure(one) && !isBackFromBoot(one))
+  if (cause?.container?.state?.waiting) return cause.reason
+  const exit = cause?.exit ?? containerStatusesOf(pod).find((one) => isRecovering(one, now))?.lastState?.terminated
+  return exit && `exit code ${exit.exitCode}`
+}
 
 export const isUnready = (pod: TrimmedPod, now: number): boolean =>
   Boolean(pod.spec?.nodeName) &&

@@ -1,0 +1,80 @@
+/** Why a pod is not running. Callers add their own wording, advice and time limits. */
+import { type ContainerState, type ContainerStatus, containerStatusesOf, type TrimmedPod } from './builtin/pod.ts'
+
+export interface PodCause {
+  /**
+   * Of the pod: `Gated` by a scheduling gate, `Unschedulable`, or `Ended` by its node.
+   * Of a container: `ImagePull`, `CannotStart` and `Crashed` are failures. It is `Starting` until it runs, `NotReady` while it runs, and
+   * `Completed` once it has exited with 0.
+   */
+  readonly kind:
+    | 'Gated'
+    | 'Unschedulable'
+    | 'Ended'
+    | 'ImagePull'
+    | 'CannotStart'
+    | 'Crashed'
+    | 'Starting'
+    | 'NotReady'
+    | 'Completed'
+  /** The code and the text of the scheduler or the kubelet. */
+  readonly reason?: string | undefined
+  readonly message?: string | undefined
+  readonly container?: Partial<ContainerStatus>
+  /** How the container's latest run ended. */
+  readonly exit?: ContainerState['terminated']
+}
+
+/** The kubelet has many more reasons for waiting, and each of them is an error in starting the container. */
+const WAITING_REASONS: ReadonlyMap<string, PodCause['kind']> = new Map([
+  ['ContainerCreating', 'Starting'],
+  ['PodInitializing', 'Starting'],
+  ['CrashLoopBackOff', 'Crashed'],
+  ['ErrImagePull', 'ImagePull'],
+  ['ImagePullBackOff', 'ImagePull'],
+  ['ErrImageNeverPull', 'ImagePull'],
+  ['InvalidImageName', 'ImagePull'],
+  ['ImageInspectError', 'ImagePull'],
+])
+
+/** Returns the pod's own cause first, and then one for each container that is not Ready, in the order in which they start. */
+export function causesOf(pod: Pick<TrimmedPod, 'status'>): PodCause[] {
+  const { conditions, reason, message } = pod.status ?? {}
+  const scheduled = conditions?.find(({ type }) => type === 'PodScheduled')
+  if (scheduled?.status === 'False') {
+    const kind = scheduled.reason === 'SchedulingGated' ? 'Gated' : 'Unschedulable'
+    return [{ kind, reason: scheduled.reason, message: scheduled.message }]
+  }
+  const containers = containerStatusesOf(pod)
+    .filter(({ ready }) => !ready)
+    .map(containerCause)
+  return (reason ?? message) === undefined ? containers : [{ kind: 'Ended', reason, message }, ...containers]
+}
+
+function containerCause(container: Partial<ContainerStatus>): PodCause {
+  const { waiting, terminated } = container.state ?? {}
+  const exit = terminated ?? container.lastState?.terminated
+  return {
+    kind: kindOf(container, exit),
+    reason: (waiting ?? terminated)?.reason,
+    message: waiting?.message,
+    container,
+    exit,
+  }
+}
+
+/** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */
+function kindOf({ state = {} }: Partial<ContainerStatus>, exit: PodCause['exit']): PodCause['kind'] {
+  const kind = WAITING_REASONS.get(state.waiting?.reason ?? 'ContainerCreating') ?? 'CannotStart'
+  if (kind !== 'Starting') return kind
+  if (exit?.exitCode) return 'Crashed'
+  if (state.terminated) return 'Completed'
+  return state.running ? 'NotReady' : 'Starting'
+}
+
+export const hasNoNode = ({ kind }: PodCause): boolean => kind === 'Gated' || kind === 'Unschedulable'
+
+export const preventsStart = ({ kind }: PodCause): boolean => kind === 'ImagePull' || kind === 'CannotStart'
+
+/** Whether the kubelet keeps retrying the container. A pod that is only slow to become Ready has no such cause. */
+export const isFailure = (cause: PodCause): boolean => preventsStart(cause) || cause.kind === 'Crashed'
