@@ -3,6 +3,7 @@ import type { PlantedDefect } from './planted-defect.ts'
 import { breaking } from './pods-and-data-defects.ts'
 
 const RECOVERY = 'availability/recovery'
+const HEALTH = 'availability/workload-health'
 const SETS = 'availability/pod-sets'
 const KEPT = 'availability/kept-pods'
 const DAEMONS = 'availability/daemons'
@@ -10,7 +11,13 @@ const DAMAGE = 'availability/damage'
 
 export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N14', [
-    ['a missing successor holds nothing', RECOVERY, 'shortageProblem(facts, excused) ??', '', 'nodes-web-refused'],
+    [
+      'a missing successor holds nothing',
+      RECOVERY,
+      'shortageProblem(facts, acceptsNoRoom) ??',
+      '',
+      'nodes-web-refused',
+    ],
     [
       'a drained machine goes at once',
       'replace/old-node-step',
@@ -26,14 +33,8 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'nodes-web-single',
     ],
     ['the stored number falls', 'availability/records', 'Math.max(stored,', 'Math.max(0,', 'nodes-web-budget'],
-    [
-      'a scale-down is a loss',
-      'availability/workloads',
-      'Math.min(before, workload.wanted) -',
-      'before -',
-      'nodes-web-shrunk',
-    ],
-    ['a refusal is not named', RECOVERY, 'if (refusal !== undefined)', 'if (false)', 'rotation-web-refused'],
+    ['a scale-down is a loss', HEALTH, 'Math.min(before, workload.wanted) -', 'before -', 'nodes-web-shrunk'],
+    ['a refusal is not named', HEALTH, 'if (refusal !== undefined)', 'if (false)', 'rotation-web-refused'],
   ]),
   ...breaking('N15', [
     ['the last Ready pod is not kept', SETS, 'workload.wanted < 2 ?', 'true ?', 'nodes-web-slow'],
@@ -51,7 +52,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'return false ?',
       'nodes-web-pair-full',
     ],
-    ['a pinned pod is waited for', SETS, '|| waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
+    ['a pinned pod is waited for', HEALTH, '|| waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
     ['the wait counts as drain time', 'run/drain-overrides', 'momentOf(successorsReadyAt, 0)', '0', 'nodes-web-slow'],
     [
       'the new pod is not started first',

@@ -6,10 +6,8 @@ import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { podName } from '../../drain/pod.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
-import { podsGivenUp } from '../limits/local-data.ts'
 import { isRolledBack, isUndoing } from '../limits/repair.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
@@ -21,18 +19,22 @@ import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { differs } from '../state/run-facts.ts'
 import { absentDaemons, awaitedDaemonSets, lostDaemons } from './daemons.ts'
-import { isUnready, lacksNode } from './pod-health.ts'
+import { isGivenUp } from './evicted-pods.ts'
+import { lacksNode } from './pod-health.ts'
 import { bounded, merged } from './records.ts'
-import { describeShortage, shortWorkloads } from './recovery.ts'
 import { optsIn } from './start-first.ts'
-import type { Workload } from './workloads.ts'
+import {
+  describeShortage,
+  disturbedWorkloads,
+  shortfall,
+  type WorkloadHealth,
+  workloadHealth,
+} from './workload-health.ts'
 import {
   findWorkload,
   isNewRevision,
   nameWithKind,
   nodeNameOf,
-  readyPods,
-  shortfall,
   UNKNOWN_REVISION,
   unreadableWorkloads,
   workloadRecords,
@@ -49,10 +51,10 @@ function describeDamage(facts: RunFacts, { uid, name, revision, ready = 0, nodes
   }
   const workload = findWorkload(facts, uid)
   if (workload === undefined || isNewRevision(revision, workload.revision)) return undefined
-  const isGivenUp = (pod: TrimmedPod): boolean =>
-    (overridesOf(facts.observed).allowNoRoom === true && lacksNode(pod)) ||
-    podsGivenUp(facts.observed).has(podName(pod))
-  return shortfall(facts, workload, ready, isGivenUp) > 0 ? describeShortage(facts, workload, ready) : undefined
+  const health = workloadHealth(facts, workload)
+  const isExcused = (pod: TrimmedPod): boolean =>
+    (overridesOf(facts.observed).allowNoRoom === true && lacksNode(pod)) || isGivenUp(facts, pod)
+  return shortfall(health, ready, isExcused) > 0 ? describeShortage(facts, health, ready) : undefined
 }
 
 /** The records of earlier operations that still apply. */
@@ -65,12 +67,10 @@ export const remainingDamage = memoize((facts: RunFacts): Damage[] => {
   )
 })
 
-function damageTo(facts: RunFacts, workload: Workload, ready: number): Damage {
-  const { uid, name, pods } = workload
+function damageTo(facts: RunFacts, { workload, baseline: ready, broken }: WorkloadHealth): Damage {
+  const { uid, name } = workload
   const { owner, services, revision } = workloadRecords(facts.lock).get(uid) ?? {}
-  const changed = pods
-    .filter((pod) => isUnready(pod, facts.now))
-    .flatMap((pod) => facts.byName.get(nodeNameOf(pod)) ?? [])
+  const changed = broken.flatMap((pod) => facts.byName.get(nodeNameOf(pod)) ?? [])
   return omitUndefined<Damage>({
     ...{ uid, name, ready, owner, services },
     // Starting the new pod first is a revision that the operation has made itself.
@@ -92,7 +92,7 @@ export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | und
     ({ set }) => set,
   )
   const damage: Damage[] = [
-    ...shortWorkloads(facts).map(({ workload, ready }) => damageTo(facts, workload, ready)),
+    ...disturbedWorkloads(facts).flatMap((health) => (health.shortage ? damageTo(facts, health) : [])),
     ...[...daemons].map(([set, lost]) => {
       const identity = { uid: set.metadata.uid, name: nameWithKind('DaemonSet', set) }
       return {
@@ -121,7 +121,7 @@ export const isDamaged = (facts: RunFacts, { name }: ClusterNode): boolean =>
   remainingDamage(facts).some(({ uid, nodes, failingOn }) => {
     if (!(nodes ?? failingOn)?.includes(name)) return false
     const workload = findWorkload(facts, uid)
-    return workload === undefined || !readyPods(facts, workload).some((pod) => nodeNameOf(pod) === name)
+    return workload === undefined || !workloadHealth(facts, workload).ready.some((pod) => nodeNameOf(pod) === name)
   })
 
 function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefined {

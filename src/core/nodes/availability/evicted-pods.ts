@@ -7,19 +7,16 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { controllerOf, isDeleting } from '../../../api/resource.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
-import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { podName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
-import { someOf } from '../../some-of.ts'
+import { judgePod } from '../../placement/pending-pods.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
-import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { failureOf, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
-import { findWorkload, isLive, isRevised, podsByController, shortfall, storedNumber } from './workloads.ts'
+import { findWorkload, isLive, isRevised, podsByController } from './workloads.ts'
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
@@ -111,27 +108,20 @@ function isBehindForeignCordon(scheduling: SchedulingFacts, uncordoned: Readonly
   )
 }
 
-/** A workload that has its stored number is owed nothing, whatever its further pods do. */
-function mayBeOwed(facts: RunFacts, uid: string): boolean {
-  const workload = findWorkload(facts, uid)
-  return workload === undefined || workload.optsOut || shortfall(facts, workload, storedNumber(facts, workload)) > 0
-}
+const givenUp = memoize(podsGivenUp)
 
-/** A bad node image often shows only in pods that are scheduled and then crash. What was broken before does not count. */
-export function failingProblem(facts: RunFacts): Problem | undefined {
+/** Whether the operation discards the pod's volume. */
+export const isGivenUp = ({ observed }: RunFacts, pod: TrimmedPod): boolean => givenUp(observed).has(podName(pod))
+
+/** The successors that fail on their nodes. What was broken before does not count. */
+export function failingPods(facts: RunFacts): TrimmedPod[] {
   const { evicted = [] } = facts.lock
-  if (evicted.length === 0) return undefined
-  const givenUp = podsGivenUp(facts.observed)
+  if (evicted.length === 0) return []
   const failing = byController(
     facts,
-    (pod) => isUnready(pod, facts.now) && failureOf(pod, facts.now) !== undefined && !givenUp.has(podName(pod)),
+    (pod) => isUnready(pod, facts.now) && failureOf(pod, facts.now) !== undefined && !isGivenUp(facts, pod),
   )
-  const pods = evicted.flatMap(({ uid, pending = 0, unready = 0 }) =>
-    failing.has(uid) && mayBeOwed(facts, uid) ? (failing.get(uid) ?? []).slice(pending + unready) : [],
-  )
-  if (pods[0] === undefined) return undefined
-  const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0], facts.now)})`
-  return { reason: NodeReason.PodsFailing, message }
+  return evicted.flatMap(({ uid, pending = 0, unready = 0 }) => (failing.get(uid) ?? []).slice(pending + unready))
 }
 
 /**
@@ -144,23 +134,14 @@ export const excusedPods = memoize((facts: RunFacts): ReadonlySet<TrimmedPod> =>
   if (scheduling === undefined || displaced.length === 0) return new Set()
   const removes = facts.batch !== undefined && (facts.lock.type === 'Scale' || isReplace(facts.observed))
   const later = removes ? withoutNodes(scheduling, [...facts.entries.keys()]) : undefined
-  const givenUp = podsGivenUp(facts.observed)
   const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
   const foreign = new Set(cordoned.filter((name) => facts.byName.get(name)?.node?.cordon !== 'ours'))
   const isExcused = (pod: TrimmedPod): boolean =>
-    givenUp.has(podName(pod)) ||
+    isGivenUp(facts, pod) ||
     isBehindForeignCordon(scheduling, foreign, pod) ||
     (later !== undefined && waitsForRemoval(scheduling, later, pod))
   return new Set(displaced.filter(isExcused))
 })
-
-export function pendingProblem(facts: RunFacts, excused = excusedPods(facts)): Problem | undefined {
-  const pods = displacedPods(facts).filter((pod) => !excused.has(pod))
-  if (pods.length === 0) return undefined
-  const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])
-  const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${why})`
-  return { reason: NodeReason.PodsPending, message }
-}
 
 const withoutNodes = (scheduling: SchedulingFacts, names: readonly string[]): SchedulingFacts => ({
   ...scheduling,

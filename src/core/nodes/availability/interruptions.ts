@@ -14,17 +14,8 @@ import { isForced, momentOf } from '../state/run-facts.ts'
 import { surplusPods } from './evicted-pods.ts'
 import { jobDeadline } from './long-jobs.ts'
 import { majorityOf } from './pod-sets.ts'
-import {
-  findWorkload,
-  isLive,
-  isReadyPod,
-  isRevised,
-  nodesToDrain,
-  readyPods,
-  storedNumber,
-  type Workload,
-  workloadRecords,
-} from './workloads.ts'
+import { workloadHealth } from './workload-health.ts'
+import { findWorkload, isLive, isRevised, nodesToDrain, type Workload, workloadRecords } from './workloads.ts'
 
 type Interrupted = NonNullable<OperationLock['interrupted']>
 
@@ -86,8 +77,8 @@ export function currentGaps(facts: RunFacts): Gap[] {
 function missingOf(facts: RunFacts, workload: Workload): string[] {
   const { uid, wanted } = workload
   // The record of a workload may have been dropped while its gap is open.
-  const before = workloadRecords(facts.lock).has(uid) ? storedNumber(facts, workload) : 1
-  const ready = readyPods(facts, workload).length
+  const before = workloadRecords(facts.lock).has(uid) ? workloadHealth(facts, workload).baseline : 1
+  const ready = workloadHealth(facts, workload).ready.length
   if (ready >= Math.min(before, wanted)) return []
   const majority = majorityOf(facts, workload)
   return ready === 0 ? [uid] : ready < majority && before >= majority ? [`${uid}${MAJORITY}`] : []
@@ -102,7 +93,7 @@ function notAwaited(facts: RunFacts): string[] {
       workload !== undefined &&
       // Only a new revision lowers the number to 0.
       (isRevised(facts, workload) || ready === 0) &&
-      workload.pods.some((pod) => isLive(pod) && !isReadyPod(facts, pod))
+      workloadHealth(facts, workload).unready.length > 0
     return isShort ? `${workload.name} (its new revision is not Ready)` : []
   })
   const grown = surplusPods(facts).map((pod) => `${ownerName(pod)} (its additional pods have no node)`)

@@ -8,15 +8,14 @@ import { isCritical, podName } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
 import type { ClusterNode } from '../model.ts'
-import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced, isServing } from '../state/run-facts.ts'
 import { awaitedDaemonSets } from './daemons.ts'
 import { isUnready } from './pod-health.ts'
 import { isUnbudgetedStatefulSet, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
-import { causeOfShortage } from './recovery.ts'
 import { awaitingRestart, keptByDrain, startsFirst } from './start-first.ts'
+import { causeOfShortage, workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
@@ -27,7 +26,6 @@ import {
   nodeNameOf,
   podsByController,
   podsOn,
-  readyPods,
   workloadOfPod,
 } from './workloads.ts'
 
@@ -53,7 +51,7 @@ export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => 
   const candidates: TrimmedPod[] = []
   for (const workload of leavingWorkloads(facts)) {
     const restarting = awaitingRestart(facts, workload)
-    const own = readyPods(facts, workload).filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
+    const own = workloadHealth(facts, workload).ready.filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
     const isStuck =
       isUnbudgetedStatefulSet(facts, workload) && irreplaceableMembers(facts, workload).some((pod) => own.includes(pod))
     const more = restarting && '; its rollout is unfinished'
@@ -113,9 +111,8 @@ const ordinalOf = ({ metadata }: TrimmedPod): number => Number(metadata.name.spl
 /** The Ready members that a StatefulSet would not recreate, because an earlier member on another node is not Ready. */
 export function irreplaceableMembers(facts: RunFacts, workload: Workload): TrimmedPod[] {
   if (workload.kind !== 'StatefulSet' || workload.object.spec.podManagementPolicy === 'Parallel') return []
-  const broken = workload.pods.filter((pod) => isUnready(pod, facts.now))
-  if (broken.length === 0 || workload.optsOut || overridesOf(facts.observed).allowPendingPods) return []
-  return readyPods(facts, workload).filter((pod) =>
+  const { ready, broken, mayBlock } = workloadHealth(facts, workload)
+  return (mayBlock ? ready : []).filter((pod) =>
     broken.some((other) => ordinalOf(other) < ordinalOf(pod) && nodeNameOf(other) !== nodeNameOf(pod)),
   )
 }

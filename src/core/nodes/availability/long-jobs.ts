@@ -17,7 +17,7 @@ import { named, type Problem } from '../state/problem.ts'
 import { isCordonedInAdvance, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { POLL_MS, report, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
-import { pendingProblem } from './evicted-pods.ts'
+import { pendingProblem } from './recovery.ts'
 
 /** Epoch milliseconds; undefined if the operation does not postpone nodes. Neither new jobs nor a new operation extend it. */
 export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {

@@ -13,33 +13,15 @@
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
-import { isDeleting } from '../../../api/resource.ts'
 import { memoize } from '../../../base/memoize.ts'
-import { needsNewPlace } from '../../drain/filters.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { drainStart } from '../state/run-facts.ts'
-import { displacedPods, excusedPods } from './evicted-pods.ts'
-import { failureOf, isUnready } from './pod-health.ts'
+import { lastingRefusal } from './refusals.ts'
 import { ownGatekeeper, podsByService, servicesOf } from './services.ts'
+import { workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
-import {
-  availableCount,
-  budgetsCovering,
-  creationRefusal,
-  findWorkload,
-  isReadyPod,
-  lastingRefusal,
-  leavingNodes,
-  nameWithKind,
-  nodeNameOf,
-  readyPods,
-  shortfall,
-  storedNumber,
-  workloadOfPod,
-} from './workloads.ts'
+import { budgetsCovering, findWorkload, isReadyPod, nameWithKind, workloadOfPod } from './workloads.ts'
 
 export interface PodSet {
   /** `Kind namespace/name`. */
@@ -76,8 +58,7 @@ export function setsOf(facts: RunFacts, pod: TrimmedPod): PodSet[] {
 
 export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
   cached(facts, workload, () => {
-    const [ready, available] = [readyPods(facts, workload), availableCount(facts, workload)]
-    const owed = owedTo(facts, workload)
+    const { ready, available, owed } = workloadHealth(facts, workload)
     return {
       ...{ name: workload.name, ready, available, owed },
       awaited: owed > 0 ? workload : undefined,
@@ -87,8 +68,8 @@ export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
   })
 
 const budgetOfWorkload = (facts: RunFacts, workload: Workload) =>
-  readyPods(facts, workload)
-    .slice(0, 1)
+  workloadHealth(facts, workload)
+    .ready.slice(0, 1)
     .flatMap((pod) => budgetsCovering(facts, pod))[0]
 
 export const isUnbudgetedStatefulSet = (facts: RunFacts, workload: Workload): boolean =>
@@ -119,15 +100,16 @@ export const majorityOf = (facts: RunFacts, workload: Workload): number =>
 /** Members that wait for their own node count as Ready here: a majority that is pinned to one node has a gap, and blocks nothing. */
 function majorityFloor(facts: RunFacts, workload: Workload, whole: number): PodSet['floor'] {
   const majority = majorityOf(facts, workload)
-  if (majority === 0 || overridesOf(facts.observed).allowPendingPods) return undefined
-  const waiting = Math.max(0, Math.min(storedNumber(facts, workload), workload.wanted) - whole)
+  const { baseline, mayBlock } = workloadHealth(facts, workload)
+  if (majority === 0 || !mayBlock) return undefined
+  const waiting = Math.max(0, Math.min(baseline, workload.wanted) - whole)
   if (whole + waiting < majority) return undefined
   const why = `keeps the majority of ${workload.name}: repair its other members, or give it a PodDisruptionBudget`
   return { count: majority - waiting, why }
 }
 
 function refusalFloor(facts: RunFacts, workload: Workload): PodSet['floor'] {
-  const refusal = overridesOf(facts.observed).allowPendingPods ? undefined : lastingRefusal(facts, workload)
+  const refusal = workloadHealth(facts, workload).mayBlock ? lastingRefusal(facts, workload) : undefined
   if (refusal === undefined) return undefined
   return { count: 1, why: `is the last Ready pod of ${workload.name}, whose new pods are refused: ${refusal}` }
 }
@@ -158,34 +140,3 @@ const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Servi
       floor: webhook === undefined ? undefined : { count: 1, why },
     }
   })
-
-/** With `allowPendingPods`, this is how long a successor may take to be created and scheduled. */
-const SCHEDULING_MS = 30_000
-
-function owedTo(facts: RunFacts, workload: Workload): number {
-  const before = storedNumber(facts, workload)
-  const owed = before && shortfall(facts, workload, before, (pod) => cannotTakeOver(facts, pod))
-  if (owed === 0 || !overridesOf(facts.observed).allowPendingPods) return owed
-  if (workload.pods.some((pod) => isDeleting(pod) || (isUnready(pod, facts.now) && !failureOf(pod, facts.now))))
-    return owed
-  return creationRefusal(facts, workload) === undefined && facts.now < drainStart(facts) + SCHEDULING_MS ? owed : 0
-}
-
-/** Whether waiting for this pod is pointless, because it cannot become Ready while the batch's nodes are cordoned. */
-function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
-  const { allowNoRoom, allowPendingPods } = overridesOf(facts.observed)
-  const staysOnLeavingNode = leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)
-  if (staysOnLeavingNode || excusedPods(facts).has(pod)) return true
-  if (allowPendingPods && failureOf(pod, facts.now) !== undefined) return true
-  if (schedulingFailureOf(pod) === undefined || !displacedPods(facts).includes(pod)) return false
-  return allowNoRoom || allowPendingPods || waitsForBatch(facts, pod)
-}
-
-/** After a scale-down or a replacement with surge, no node comes back that the pod could wait for. */
-function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
-  if (scheduling === undefined || lock.type === 'Scale' || batch?.surge) return false
-  return (
-    judgePod(scheduling, pod).verdict !== 'Fits' &&
-    judgePod(scheduling, pod, { uncordoned: new Set(entries.keys()) }).verdict !== 'DoesNotFit'
-  )
-}

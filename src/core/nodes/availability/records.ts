@@ -27,6 +27,7 @@ import { workloadsBehind } from './pod-sets.ts'
 import { soakProblem, strandedProblem } from './recovery.ts'
 import { servicesOf } from './services.ts'
 import { newRestarts, restartActions, restartNotes } from './start-first.ts'
+import { shortfall, workloadHealth } from './workload-health.ts'
 import {
   findWorkload,
   isLive,
@@ -35,9 +36,6 @@ import {
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
-  readyPods,
-  shortfall,
-  storedNumber,
   unreadableWorkloads,
   type Workload,
   workloadRecords,
@@ -103,7 +101,7 @@ function baselineOf(facts: RunFacts, workload: Workload): WorkloadRecord | undef
     ? (record.flapping ?? 0)
     : pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now)).length
   const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
-  const ready = Math.max(stored, Math.min(readyPods(facts, workload).length, wanted - flapping))
+  const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length, wanted - flapping))
   if (ready + flapping === 0 && known === undefined) return undefined
   // Only a revision that is made after the last eviction clears the damage of a failed operation.
   const revision = workload.revision ?? record?.revision
@@ -147,9 +145,10 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
   const open = (lock.workloads ?? []).flatMap((record) =>
     record.recovered ? [] : (findWorkload(facts, record.uid) ?? []),
   )
-  const back = open.filter(
-    (one) => !hasPodsToEvict(facts, one) && shortfall(facts, one, storedNumber(facts, one)) === 0,
-  )
+  const back = open.filter((one) => {
+    const health = workloadHealth(facts, one)
+    return !hasPodsToEvict(facts, one) && shortfall(health, health.baseline) === 0
+  })
   if (back.length === 0) return { lock }
   const dueAt = momentOf(lock.recoveriesAt, 0) + Math.min(POLL_MS, (open.length - back.length) * PAUSE_PER_WORKLOAD_MS)
   if (back.length < open.length && facts.now < dueAt) return { lock, dueAt }

@@ -22,15 +22,14 @@ import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
-import { causeOfShortage } from './recovery.ts'
+import { creationRefusal } from './refusals.ts'
+import { causeOfShortage, workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
-  creationRefusal,
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
-  readyPods,
   selectsObject,
   workloadOfPod,
 } from './workloads.ts'
@@ -53,7 +52,7 @@ export function whyNotFirst(
   workload: DeploymentWorkload,
   nodes: readonly string[],
 ): string | undefined {
-  const [pod] = readyPods(facts, workload)
+  const [pod] = workloadHealth(facts, workload).ready
   if (pod === undefined) return 'it has no Ready pod'
   return (
     specObstacle(workload) ??
@@ -120,7 +119,7 @@ function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: Sta
 export function awaitingRestart(facts: RunFacts, workload: Workload): TrimmedPod[] | undefined {
   if (!optsIn(facts, workload) || isGivenUp(facts, workload)) return undefined
   const nodes = leavingNodes(facts)
-  const ready = readyPods(facts, workload)
+  const { ready } = workloadHealth(facts, workload)
   const pods = ready.filter((pod) => nodes.has(nodeNameOf(pod)))
   const record = recordOf(facts, workload)
   if (record === undefined)
@@ -194,5 +193,8 @@ export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
   const workload = workloadOfPod(facts, pod)
   if (workload === undefined || !optsIn(facts, workload)) return false
   const node = nodeNameOf(pod)
-  return readyPods(facts, workload).every((one) => nodeNameOf(one) === node) && !whyNotFirst(facts, workload, [node])
+  return (
+    workloadHealth(facts, workload).ready.every((one) => nodeNameOf(one) === node) &&
+    !whyNotFirst(facts, workload, [node])
+  )
 }

@@ -5,7 +5,6 @@ import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { labelsMatch } from '../../../api/label-selector.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
-import { quantityOf } from '../../../api/quantity.ts'
 import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource.ts'
 import type { WorkloadRecord } from '../../../api/v1alpha1/availability-status.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -144,10 +143,6 @@ export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload)
   return (record?.recovered === true || kind === 'Other') && isNewRevision(record?.revision, revision)
 }
 
-/** How many Ready pods the operation has to give back to the workload. */
-export const storedNumber = (facts: RunFacts, workload: Workload): number =>
-  isRevised(facts, workload) ? 0 : (workloadRecords(facts.lock).get(workload.uid)?.ready ?? 0)
-
 export const podsOn = ({ observed: { scheduling } }: RunFacts, node: string): TrimmedPod[] =>
   (scheduling &&
     snapshotOf(scheduling)
@@ -168,38 +163,8 @@ export function isReadyPod({ byName, entries, now }: RunFacts, pod: TrimmedPod):
   return isLive(pod) && hasReadyCondition(pod) && !isUnready(pod, now) && !isDown
 }
 
-export const readyPods = (facts: RunFacts, { pods }: Workload): TrimmedPod[] =>
-  pods.filter((pod) => isReadyPod(facts, pod))
-
-/** Ready pods that have also stayed so for `minReadySeconds`, which load balancers often need to add them. */
-export function availableCount(facts: RunFacts, workload: Workload): number {
-  const { spec, status } = workload.object ?? {}
-  const ready = readyPods(facts, workload).length
-  return spec?.minReadySeconds ? Math.min(ready, status?.availableReplicas ?? 0) : ready
-}
-
 export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): readonly DisruptionBudget[] =>
   budgetsOf(pod, scheduling?.budgets ?? [])
-
-/** The API server's reason for not creating the workload's pods, if it is known. */
-export function creationRefusal({ observed }: RunFacts, { uid, object }: Workload): string | undefined {
-  const failure = object?.status?.conditions?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
-  const event = observed.scheduling?.failedCreations?.findLast(({ involvedObject }) => involvedObject.uid === uid)
-  return (failure ?? event)?.message
-}
-
-/** Why an evicted pod of the workload would not be recreated, if its pods are being refused already. */
-export function lastingRefusal(facts: RunFacts, workload: Workload): string | undefined {
-  const refusal = workload.pods.filter(isLive).length < workload.wanted ? creationRefusal(facts, workload) : undefined
-  return refusal === undefined || isQuotaJustFull(refusal) ? undefined : refusal
-}
-
-/** An eviction frees what the successor needs, unless more is used than the quota allows. Only the message has the numbers. */
-function isQuotaJustFull(refusal: string): boolean {
-  const [, ...lists] = /exceeded quota: .* used: (\S+), limited: (\S+)/.exec(refusal) ?? []
-  const [used, limited] = lists.map((list) => list.split(',').map((entry) => quantityOf(entry.split('=')[1])))
-  return used?.every((amount, index) => amount <= (limited?.[index] ?? 0)) === true
-}
 
 /** The nodes of the batch that are still to be drained, Ready or not. */
 export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
@@ -244,19 +209,4 @@ export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined
       !forbidden && /^(deployments|statefulsets|replicasets|services|\w+webhookconfigurations)$/.test(resource),
   )
   return failed && { reason: NodeReason.NoData, message: `${failed.resource} could not be listed: ${failed.message}` }
-}
-
-/** How many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
-export function shortfall(
-  facts: RunFacts,
-  workload: Workload,
-  before: number,
-  isExcused: (pod: TrimmedPod) => boolean = () => false,
-): number {
-  if (workload.optsOut) return 0
-  const live = workload.pods.filter(isLive)
-  const excused = live.filter((pod) => !isReadyPod(facts, pod) && isExcused(pod)).length
-  // A StatefulSet creates no further member while an earlier one is not Ready.
-  const queued = workload.kind === 'StatefulSet' && excused > 0 ? Math.max(0, workload.wanted - live.length) : 0
-  return Math.max(0, Math.min(before, workload.wanted) - availableCount(facts, workload) - excused - queued)
 }

@@ -10,14 +10,15 @@ import { isDamaged } from '../availability/damage.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
 import { isUnready, lacksNode } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
+import { lastingRefusal } from '../availability/refusals.ts'
 import { gatekeepers, podsByService } from '../availability/services.ts'
 import { startsFirst } from '../availability/start-first.ts'
+import { workloadHealth } from '../availability/workload-health.ts'
 import {
   allWorkloads,
   budgetsCovering,
   isLive,
   isReadyPod,
-  lastingRefusal,
   nodeNameOf,
   podsByController,
 } from '../availability/workloads.ts'
@@ -110,7 +111,7 @@ function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   if (findings === undefined) return undefined
   findings.mending ??= new Set(
     allWorkloads(facts).flatMap((workload) => {
-      const broken = workload.kind === 'StatefulSet' ? workload.pods.filter((pod) => isUnready(pod, facts.now)) : []
+      const broken = workload.kind === 'StatefulSet' ? workloadHealth(facts, workload).broken : []
       return broken.length > 0 && majorityOf(facts, workload) > 0 ? broken.map(nodeNameOf) : []
     }),
   )

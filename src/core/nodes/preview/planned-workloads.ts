@@ -14,18 +14,18 @@ import { MOST_NAMED } from '../availability/interruptions.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
 import { isFlapping } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
+import { lastingRefusal } from '../availability/refusals.ts'
 import { optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
+import { workloadHealth } from '../availability/workload-health.ts'
 import type { Workload } from '../availability/workloads.ts'
 import {
   allWorkloads,
   budgetsCovering,
   findWorkload,
   isReadyPod,
-  lastingRefusal,
   nameWithKind,
   podsByController,
   podsOn,
-  readyPods,
   workloadOfPod,
 } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
@@ -130,7 +130,7 @@ function forecast(
   return [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
     ([workload, own]) => {
       if (workload === undefined) return []
-      const ready = readyPods(facts, workload)
+      const { ready } = workloadHealth(facts, workload)
       const moved = new Set(own.map(({ pod }) => pod))
       if (ready.length === 0 || !ready.every((pod) => moved.has(podName(pod))))
         return { gap: lostMajority(facts, workload, own) }
@@ -156,7 +156,7 @@ const PINNED: Cause = {
 
 function lostMajority(facts: RunFacts, workload: Workload, own: readonly PodPlacement[]): ForeseenGap | undefined {
   const majority = majorityOf(facts, workload)
-  const ready = majority && readyPods(facts, workload).length
+  const ready = majority && workloadHealth(facts, workload).ready.length
   const isLost = ready > majority && ready - own.filter(hasNoOtherNode).length < majority
   return isLost ? { ...gapOf(workload.name, PINNED), loses: 'Majority' } : undefined
 }
@@ -177,7 +177,7 @@ function isKeptForGood(facts: RunFacts, ready: readonly TrimmedPod[]): boolean {
 }
 
 function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause | undefined {
-  const ready = readyPods(facts, workload)
+  const { ready } = workloadHealth(facts, workload)
   if (isKeptForGood(facts, ready)) return undefined
   if (workload.wanted === 1) {
     const first = workload.kind === 'Deployment' ? `, or annotate it with ${Annotation.startFirst}=true` : ''
@@ -196,7 +196,8 @@ function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap
     .filter((pod) => !needsNewPlace(pod) && isReadyPod(facts, pod))
     .flatMap((pod) => {
       const workload = workloadOfPod(facts, pod)
-      const isAlone = workload && readyPods(facts, workload).every((one) => one.spec?.nodeName === pod.spec?.nodeName)
+      const isAlone =
+        workload && workloadHealth(facts, workload).ready.every((one) => one.spec?.nodeName === pod.spec?.nodeName)
       return isAlone ? gapOf(workload.name, why) : []
     })
 }
@@ -235,7 +236,7 @@ export function alreadyShort(facts: RunFacts): string[] {
   const workloads = allWorkloads(facts).map((one) => ({
     name: one.name,
     all: one.wanted,
-    ready: readyPods(facts, one),
+    ready: workloadHealth(facts, one).ready,
   }))
   return [...workloads, ...daemonPods(facts)]
     .filter(({ all, ready }) => ready.length < all)

@@ -5,8 +5,9 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
-import { displacedPods, pendingProblem } from '../availability/evicted-pods.ts'
+import { displacedPods } from '../availability/evicted-pods.ts'
 import { awaitJobs } from '../availability/long-jobs.ts'
+import { pendingProblem } from '../availability/recovery.ts'
 import { type BatchSelection, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import { hasDisrupted } from '../limits/repair.ts'

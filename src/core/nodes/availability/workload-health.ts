@@ -1,0 +1,171 @@
+/**
+ * How a workload compares with its state before the operation. The drain, the choice of a batch, the plan and the result read this value,
+ * and do not count pods themselves.
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { plural } from '../../../base/plural.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { podName } from '../../drain/pod.ts'
+import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { someOf } from '../../some-of.ts'
+import { overridesOf } from '../state/overrides.ts'
+import type { Problem } from '../state/problem.ts'
+import { drainStart, type RunFacts } from '../state/run-facts.ts'
+import { displacedPods, excusedPods, isGivenUp } from './evicted-pods.ts'
+import { failureOf, isUnready } from './pod-health.ts'
+import { creationRefusal } from './refusals.ts'
+import {
+  findWorkload,
+  isLive,
+  isReadyPod,
+  isRevised,
+  leavingNodes,
+  nodeNameOf,
+  type Workload,
+  workloadRecords,
+} from './workloads.ts'
+
+interface PodsByState {
+  readonly workload: Workload
+  readonly ready: readonly TrimmedPod[]
+  /** How many of those have stayed Ready for `minReadySeconds`, which load balancers often need to add them. */
+  readonly available: number
+  /** Pods that are starting, fail or have no node. */
+  readonly unready: readonly TrimmedPod[]
+  /** Those of them that have a node. */
+  readonly broken: readonly TrimmedPod[]
+  readonly stopping: readonly TrimmedPod[]
+  /** How many of the pods that it wants do not exist. */
+  readonly uncreated: number
+}
+
+export interface WorkloadHealth extends PodsByState {
+  /** How many Ready pods the operation has to give back to it. */
+  readonly baseline: number
+  /** Set while it is below its baseline for a reason that holds the operation. */
+  readonly shortage: Shortage | undefined
+  /** Evicted pods whose successors can become Ready while the batch is cordoned. A drain waits only for these. */
+  readonly owed: number
+  /** Whether its pods may block a node: it has not opted out, and the operation has no override. */
+  readonly mayBlock: boolean
+}
+
+interface Shortage {
+  /** Nothing is wrong except that pods have no node. */
+  readonly isForRoom: boolean
+}
+
+const healthIn = memoize((facts: RunFacts) =>
+  memoize((workload: Workload): WorkloadHealth => {
+    const pods = podsByState(facts, workload)
+    const baseline = isRevised(facts, workload) ? 0 : (workloadRecords(facts.lock).get(workload.uid)?.ready ?? 0)
+    return {
+      ...pods,
+      baseline,
+      shortage: shortageOf(facts, pods, baseline),
+      owed: owedTo(facts, pods, baseline),
+      mayBlock: !workload.optsOut && !overridesOf(facts.observed).allowPendingPods,
+    }
+  }),
+)
+
+export const workloadHealth = (facts: RunFacts, workload: Workload): WorkloadHealth => healthIn(facts)(workload)
+
+/** The workloads that the operation has evicted from, and that still exist. */
+export const disturbedWorkloads = (facts: RunFacts): WorkloadHealth[] =>
+  (facts.lock.workloads ?? []).flatMap(({ uid }) => findWorkload(facts, uid) ?? []).map(healthIn(facts))
+
+function podsByState(facts: RunFacts, workload: Workload): PodsByState {
+  const { pods, wanted, object } = workload
+  const live = pods.filter(isLive)
+  const { ready = [], unready = [] } = Object.groupBy(live, (pod) => (isReadyPod(facts, pod) ? 'ready' : 'unready'))
+  return {
+    ...{ workload, ready, unready },
+    available: object?.spec.minReadySeconds
+      ? Math.min(ready.length, object.status?.availableReplicas ?? 0)
+      : ready.length,
+    broken: unready.filter((pod) => isUnready(pod, facts.now)),
+    stopping: pods.filter(isDeleting),
+    uncreated: Math.max(0, wanted - live.length),
+  }
+}
+
+/** How many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
+export function shortfall(
+  { workload, available, unready, uncreated }: PodsByState,
+  before: number,
+  isExcused: (pod: TrimmedPod) => boolean = () => false,
+): number {
+  const lacking = Math.min(before, workload.wanted) - available
+  if (workload.optsOut || lacking <= 0) return 0
+  const excused = unready.filter(isExcused).length
+  // A StatefulSet creates no further member while an earlier one is not Ready.
+  const queued = workload.kind === 'StatefulSet' && excused > 0 ? uncreated : 0
+  return Math.max(0, lacking - excused - queued)
+}
+
+function shortageOf(facts: RunFacts, pods: PodsByState, baseline: number): Shortage | undefined {
+  const isExcused = (pod: TrimmedPod): boolean => excusedPods(facts).has(pod) || isGivenUp(facts, pod)
+  if (shortfall(pods, baseline, isExcused) === 0) return undefined
+  return { isForRoom: shortfall(pods, baseline, (pod) => isExcused(pod) || displacedPods(facts).includes(pod)) === 0 }
+}
+
+function owedTo(facts: RunFacts, pods: PodsByState, baseline: number): number {
+  const owed = shortfall(pods, baseline, (pod) => cannotTakeOver(facts, pod))
+  if (owed === 0 || !overridesOf(facts.observed).allowPendingPods) return owed
+  if (pods.stopping.length > 0 || pods.broken.some((pod) => !failureOf(pod, facts.now))) return owed
+  return creationRefusal(facts, pods.workload) === undefined && facts.now < drainStart(facts) + SCHEDULING_MS ? owed : 0
+}
+
+/** With `allowPendingPods`, this is how long a successor may take to be created and scheduled. */
+const SCHEDULING_MS = 30_000
+
+/** Whether waiting for this pod is pointless, because it cannot become Ready while the batch's nodes are cordoned. */
+function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
+  const { allowNoRoom, allowPendingPods } = overridesOf(facts.observed)
+  const staysOnLeavingNode = leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)
+  if (staysOnLeavingNode || excusedPods(facts).has(pod)) return true
+  if (allowPendingPods && failureOf(pod, facts.now) !== undefined) return true
+  if (schedulingFailureOf(pod) === undefined || !displacedPods(facts).includes(pod)) return false
+  return allowNoRoom || allowPendingPods || waitsForBatch(facts, pod)
+}
+
+/** After a scale-down or a replacement with surge, no node comes back that the pod could wait for. */
+function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
+  if (scheduling === undefined || lock.type === 'Scale' || batch?.surge) return false
+  return (
+    judgePod(scheduling, pod).verdict !== 'Fits' &&
+    judgePod(scheduling, pod, { uncordoned: new Set(entries.keys()) }).verdict !== 'DoesNotFit'
+  )
+}
+
+export function describeShortage(
+  facts: RunFacts,
+  { workload, ready, baseline }: WorkloadHealth,
+  before = baseline,
+): string {
+  const count = `${ready.length} of ${plural(Math.min(before, workload.wanted), 'pod')}`
+  return `${workload.name} has ${count} Ready (${causeOfShortage(facts, workload).message})`
+}
+
+/** Why the workload's successors are not Ready. */
+export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
+  const { ready, available, unready, uncreated } = workloadHealth(facts, workload)
+  const notReady = (message: string): Problem => ({ reason: NodeReason.PodsNotReady, message })
+  if (available < Math.min(ready.length, workload.wanted)) return notReady('its minReadySeconds have not passed')
+  const refusal = unready.length === 0 || uncreated > 0 ? creationRefusal(facts, workload) : undefined
+  if (refusal !== undefined) return notReady(`its pods cannot be created: ${refusal}`)
+  for (const pod of unready) {
+    const [unschedulable, failure] = [schedulingFailureOf(pod), failureOf(pod, facts.now)]
+    if (unschedulable)
+      return { reason: NodeReason.PodsPending, message: `${podName(pod)} has no node: ${unschedulable}` }
+    if (failure) return { reason: NodeReason.PodsFailing, message: `${podName(pod)} fails: ${failure}` }
+  }
+  return notReady(
+    unready.length === 0 ? 'a successor has yet to be created' : `not Ready: ${someOf(unready.map(podName))}`,
+  )
+}
