@@ -1693,6 +1693,61 @@ function containersOf({ metadata, ...rest }) {
 		container
 	}));
 }
+// src/api/resource.ts
+const kindsOf = (group, version = "v1") => (kind, plural, namespaced = true) => ({
+	group,
+	version,
+	plural,
+	kind,
+	namespaced
+});
+// src/api/builtin/pod.ts
+const containerStatusesOf = ({ status }) => [...status?.initContainerStatuses ?? [], ...status?.containerStatuses ?? []];
+kindsOf("")("Pod", "pods");
+// src/api/pod-causes.ts
+const WAITING_REASONS = new Map([
+	["ContainerCreating", "Starting"],
+	["PodInitializing", "Starting"],
+	["CrashLoopBackOff", "Crashed"],
+	["ErrImagePull", "ImagePull"],
+	["ImagePullBackOff", "ImagePull"],
+	["ErrImageNeverPull", "ImagePull"],
+	["InvalidImageName", "ImagePull"],
+	["ImageInspectError", "ImagePull"]
+]);
+function causesOf(pod) {
+	const { conditions, reason, message } = pod.status ?? {};
+	const scheduled = conditions?.find(({ type }) => type === "PodScheduled");
+	if (scheduled?.status === "False") return [{
+		kind: scheduled.reason === "SchedulingGated" ? "Gated" : "Unschedulable",
+		reason: scheduled.reason,
+		message: scheduled.message
+	}];
+	const containers = containerStatusesOf(pod).filter(({ ready }) => !ready).map(containerCause);
+	return (reason ?? message) === void 0 ? containers : [{
+		kind: "Ended",
+		reason,
+		message
+	}, ...containers];
+}
+function containerCause(container) {
+	const { waiting, terminated } = container.state ?? {};
+	const exit = terminated ?? container.lastState?.terminated;
+	return {
+		kind: kindOf(container, exit),
+		reason: (waiting ?? terminated)?.reason,
+		message: waiting?.message,
+		container,
+		exit
+	};
+}
+function kindOf({ state = {} }, exit) {
+	const kind = WAITING_REASONS.get(state.waiting?.reason ?? "ContainerCreating") ?? "CannotStart";
+	if (kind !== "Starting") return kind;
+	if (exit?.exitCode) return "Crashed";
+	if (state.terminated) return "Completed";
+	return state.running ? "NotReady" : "Starting";
+}
 // src/diagnostics/summary.ts
 init_is_record();
 const MOST_OBJECTS = 10;
@@ -1711,14 +1766,16 @@ function summarize({ resources, logs = [], withStatus = [] }) {
 		return why ? {
 			kind,
 			metadata: fields(object["metadata"]),
+			status: fields(object["status"]),
 			why
 		} : [];
 	}));
 	const shown = troubled.slice(0, MOST_OBJECTS);
-	const lines = shown.map(({ kind, metadata, why }) => {
+	const lines = shown.map(({ kind, metadata, status, why }) => {
 		const event = events.find((one) => isAbout(one, metadata));
 		const cause = event === void 0 || why.includes(String(event["message"]).replace(/^Error: /, "")) ? [] : [event["reason"], event["message"]];
-		return texts(": ", "not ready", `${kind} ${nameOf(metadata)}`, why, ...lastWords(why, metadata, logs) ?? cause);
+		const words = kind === "pods" ? lastWords(status, metadata, logs) : void 0;
+		return texts(": ", "not ready", `${kind} ${nameOf(metadata)}`, why, ...words ?? cause);
 	});
 	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
 	const isPlacedSince = (event) => event["reason"] === "FailedScheduling" && each(resources["pods"]).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)["nodeName"]);
@@ -1730,9 +1787,10 @@ function summarize({ resources, logs = [], withStatus = [] }) {
 	].map((line) => line.replace(/\s+/g, " ").slice(0, LONGEST_LINE));
 }
 const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;
-function lastWords(why, { namespace, name }, logs) {
-	const log = logs.find((one) => one.namespace === namespace && one.pod === name && why.startsWith(`container ${one.container}:`));
-	const line = why.includes("exit code") ? log?.text.trim().split("\n").at(-1) : void 0;
+function lastWords(status, { namespace, name }, logs) {
+	const { container, exit } = stoppedContainer(status) ?? {};
+	const log = logs.find((one) => one.namespace === namespace && one.pod === name && one.container === container?.name);
+	const line = exit?.exitCode ? log?.text.trim().split("\n").at(-1) : void 0;
 	return line ? ["its log ends with", line] : void 0;
 }
 function troubleOf(kind, { metadata, spec, status }) {
@@ -1748,13 +1806,12 @@ function troubleOf(kind, { metadata, spec, status }) {
 	const wanted = fields(spec)["replicas"] ?? desiredNumberScheduled;
 	return Number(ready) < Number(wanted) ? `${ready} of ${wanted} ready` : void 0;
 }
+const stoppedContainer = (status) => causesOf({ status }).find(({ container, reason, kind }) => container && reason && kind !== "Completed");
 function podTrouble(status) {
 	if (status["phase"] === "Succeeded") return void 0;
-	return [...each(status["initContainerStatuses"]), ...each(status["containerStatuses"])].flatMap(({ name, state, lastState }) => {
-		const { reason, message, exitCode } = fields(fields(state)["waiting"] ?? fields(state)["terminated"]);
-		const code = exitCode ?? fields(fields(lastState)["terminated"])["exitCode"];
-		return reason && exitCode !== 0 ? texts(": ", `container ${name}`, reason, code ? `exit code ${code}` : message) : [];
-	})[0] ?? statusTrouble(status);
+	const { container, reason, message, exit } = stoppedContainer(status) ?? {};
+	if (container === void 0) return statusTrouble(status);
+	return texts(": ", `container ${container.name}`, reason, exit?.exitCode ? `exit code ${exit.exitCode}` : message);
 }
 function statusTrouble({ conditions, state, phase = state, message }) {
 	const stateOf = ({ type, status }) => texts("=", type, status);

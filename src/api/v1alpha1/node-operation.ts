@@ -22,6 +22,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from './node-phases.ts'
+import { HoldSchema, ResultSchema } from './operation-result.ts'
 import { OverridesSchema } from './overrides.ts'
 import { REPLACE_FIELDS } from './replace-fields.ts'
 
@@ -241,6 +242,7 @@ const OperationNodeSchema = object('A node that is in progress, failed or skippe
   step: choice(NODE_STEPS, 'Its current step.'),
   since: timestamp('When it entered that step.'),
   message: optional(text('What it waits for, or why it failed.', { maxLength: 512 })),
+  summary: optional(text('The progress of its drain, without the pods and causes.', { maxLength: 512 })),
 })
 
 const CountsSchema = object('Node counts by progress.', {
@@ -272,6 +274,8 @@ const NodeOperationStatusSchema = object('Progress of the operation.', {
   ),
   eta: optional(timestamp('Estimated completion time.')),
   message: optional(text('Human-readable status.', { maxLength: 4096 })),
+  hold: optional(HoldSchema),
+  result: optional(ResultSchema),
   conditions: optional(ConditionsSchema),
 })
 

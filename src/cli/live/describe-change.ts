@@ -1,13 +1,7 @@
 /** Turns the updates of an operation into log lines. Each change is printed once. */
 import { elapsed } from './elapsed.ts'
-import {
-  isInFlight,
-  type OperationNodeView,
-  type OperationView,
-  progressText,
-  shownNodes,
-  waitText,
-} from './operation-view.ts'
+import { holdKind, shortWaitText, waitText } from './older-servers.ts'
+import { isInFlight, type OperationNodeView, type OperationView, progressText, shownNodes } from './operation-view.ts'
 import { leftText } from './render-operation.ts'
 
 /** What was last printed about a node. */
@@ -43,12 +37,6 @@ export function createChangeLog(): ChangeLog {
   }
 }
 
-/** A pause, freeze or wait needs a line of its own, because no node line explains it. */
-function beginsHold(message: string, previous = ''): boolean {
-  const hold = /^(paused|frozen|waiting:|waiting for long jobs)/.exec(message)?.[0]
-  return hold !== undefined && !previous.startsWith(hold)
-}
-
 function phaseLines(before: OperationView | undefined, after: OperationView, now: number): string[] {
   const { cluster, type, name, phase, message = '', cancelRequested } = after
   const lines: string[] = []
@@ -57,7 +45,8 @@ function phaseLines(before: OperationView | undefined, after: OperationView, now
   if (before?.phase !== phase)
     lines.push([`${cluster}: ${type} ${name} is ${phase}`, progress].filter(Boolean).join(', '))
   else if (before.progress?.done !== after.progress?.done && progress !== '') lines.push(`${cluster}: ${progress}`)
-  if (beginsHold(message, before?.message)) lines.push(`${cluster}: ${message}`)
+  // A hold needs a line of its own, because no node line explains it.
+  if (![undefined, holdKind(before)].includes(holdKind(after))) lines.push(`${cluster}: ${message}`)
   if (cancelRequested && before?.cancelRequested === false)
     lines.push(`${cluster}: cancel requested: it ends after the nodes in flight`)
   return lines
@@ -68,7 +57,7 @@ function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: 
   const before = told.get(name)
   const isNews = before?.step !== step
   // Most drains end before their next line is due, and only a slow one needs its pods and causes.
-  const waitingFor = isNews ? waitText(node).replace(/(?<=still to go) after .*/s, '') : waitText(node)
+  const waitingFor = isNews ? shortWaitText(node) : waitText(node)
   const isDue = before !== undefined && waitingFor !== before.waitingFor && now - before.at >= REPEAT_MS
   if (!(isNews || isDue)) return []
   told.set(name, { step, waitingFor, at: now })

@@ -6,7 +6,12 @@ type Operation = Answer<'getOperation'>
 export type OperationNodeView = Operation['nodes'][number]
 export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase' | 'ended' | 'cancelRequested'> & {
   readonly nodes: readonly OperationNodeView[]
-} & Partial<Pick<Operation, 'state' | 'message' | 'startedAt' | 'endedAt' | 'progress' | 'eta' | 'lastError'>>
+} & Partial<
+    Pick<
+      Operation,
+      'state' | 'message' | 'startedAt' | 'endedAt' | 'progress' | 'eta' | 'lastError' | 'hold' | 'result'
+    >
+  >
 
 /** A note, and when it was received (epoch milliseconds). */
 export type TimedNote = Answer<'planRollout'>['notes'][number] & { readonly at?: number }
@@ -17,12 +22,6 @@ export const isInFlight = ({ step }: { readonly step: string }): boolean => step
 /** An operation that succeeded or was cancelled keeps its last batch in its status. Only unfinished nodes are shown then. */
 export function shownNodes({ phase, nodes }: Pick<OperationView, 'phase' | 'nodes'>): readonly OperationNodeView[] {
   return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter((node) => !isInFlight(node)) : nodes
-}
-
-/** Returns what a node waits for, without the node's name. */
-export function waitText({ name, waitingFor = '' }: OperationNodeView): string {
-  const prefix = `node ${name}: `
-  return waitingFor.startsWith(prefix) ? waitingFor.slice(prefix.length) : waitingFor
 }
 
 /** `3/8 done, 2 in flight, 1 failed`; empty while nothing is known of any node. */

@@ -1,13 +1,13 @@
 /** Renders an operation as a screen: a header, a line for each node in flight, recent notes and a footer. */
 import { clockTime, elapsed, since } from './elapsed.ts'
 import { aligned, type Line, type Piece, piece, type Tone } from './line.ts'
+import { holdKind, waitText } from './older-servers.ts'
 import {
   type OperationNodeView,
   type OperationView,
   progressText,
   shownNodes,
   type TimedNote,
-  waitText,
 } from './operation-view.ts'
 
 export interface ScreenView {
@@ -61,7 +61,7 @@ function header({ operation }: ScreenView, now: number, columns: number): Line[]
     piece(`${type} ${name}  `),
     piece(`${phase}${asked}`, PHASE_TONES[phase] ?? 'plain'),
   ]
-  const paused = message?.startsWith('paused') === true
+  const paused = holdKind(operation) === 'Paused'
   return [
     title,
     [

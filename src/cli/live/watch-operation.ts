@@ -5,6 +5,7 @@ import type { CommandContext } from '../define-command.ts'
 import { interruptCode } from '../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../user-error.ts'
 import type { ExpectedMs } from './node-pace.ts'
+import { hasRemarks } from './older-servers.ts'
 import { createPresenter } from './presenter.ts'
 
 export interface Watched {
@@ -66,10 +67,10 @@ const leftOutError = (operation: OperationView): UserError =>
     exitCode: EXIT.operationFailed,
   })
 
-/** The counts do not say which nodes were removed or left out, nor what was interrupted. A rollout's first sentence is only its count. */
+/** The counts do not say which nodes were removed or left out, nor what was interrupted. */
 export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
   if (ended?.phase !== 'Succeeded' || format === 'json' || format === 'yaml') return
-  if (ended.type === 'Scale' || ended.type === 'Upgrade' || ended.message?.includes('. ')) output.line(ended.message)
+  if (ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)) output.line(ended.message)
 }
 
 /** How to watch it again, and how to end it. */
@@ -101,7 +102,7 @@ function judged(operation: OperationView): ExitCode {
   const again = howToResume(operation)
   if (phase === 'Failed') {
     throw new UserError(`${type} ${name} of ${cluster} failed`, {
-      why: message?.startsWith(lastError ?? '') ? message : (lastError ?? message),
+      why: lastError ?? message,
       fix: `\`kobe node explain ${name}\` and docs/guides/runbook-rollout-stopped.md say more; then ${again}`,
       exitCode: EXIT.operationFailed,
     })

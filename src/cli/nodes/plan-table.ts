@@ -97,12 +97,15 @@ function printFindings({ output }: CommandContext, { batches }: RolloutPlan): vo
 }
 
 function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPlan): void {
-  // A group's reason may be that of a single node, whose siblings are done.
-  const isOfGroup = (why: string | undefined): why is string =>
-    why !== undefined && !leftOut.some(({ message }) => why.includes(message))
+  // A group's reason may be that of a single node, whose siblings are done. Older servers do not name a node's group.
+  const isOfGroup = (name: string, why: string | undefined): why is string =>
+    why !== undefined &&
+    !leftOut.some(({ group, message }) => (group === undefined ? why.includes(message) : group === name))
   const rows = [
     ...leftOut.map(({ node, reason, message }) => [node, reason, message]),
-    ...groups.flatMap(({ name, skipped }) => (isOfGroup(skipped) ? [[`all of ${name}`, 'skipped', skipped]] : [])),
+    ...groups.flatMap(({ name, skipped }) =>
+      isOfGroup(name, skipped) ? [[`all of ${name}`, 'skipped', skipped]] : [],
+    ),
   ]
   output.section(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
 }

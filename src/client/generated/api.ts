@@ -3919,6 +3919,10 @@ export interface Operations {
          */
         node: string
         /**
+         * Name of its group.
+         */
+        group?: string
+        /**
          * Stable code.
          */
         reason: string
@@ -4353,6 +4357,10 @@ export interface Operations {
          * Name of the node.
          */
         node: string
+        /**
+         * Name of its group.
+         */
+        group?: string
         /**
          * Stable code.
          */
@@ -5270,6 +5278,61 @@ export interface Operations {
        */
       message?: string
       /**
+       * Set while the operation takes no further node down.
+       */
+      hold?: {
+        /**
+         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         */
+        kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+        /**
+         * What it waits for.
+         */
+        cause: string
+        /**
+         * When a hold of this kind began.
+         */
+        since: string
+      }
+      /**
+       * Set when the operation ends. Each list has at most 50 entries.
+       */
+      result?: {
+        /**
+         * The outcome alone. If `message` differs, there is more to know.
+         */
+        summary: string
+        /**
+         * Nodes that it left out.
+         *
+         * @maxItems 50
+         *
+         * Items: One node.
+         */
+        leftOut?: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * Why.
+           */
+          message: string
+        }[]
+        /**
+         * Jobs and other pods that it ended while they ran.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        endedJobs?: string[]
+      }
+      /**
        * When it was requested (RFC 3339).
        */
       createdAt?: string
@@ -5357,6 +5420,10 @@ export interface Operations {
          * What it waits for, or why it failed.
          */
         waitingFor?: string
+        /**
+         * The progress of its drain, without the pods and causes.
+         */
+        summary?: string
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -5831,6 +5898,10 @@ export interface Operations {
          * Name of the node.
          */
         node: string
+        /**
+         * Name of its group.
+         */
+        group?: string
         /**
          * Stable code.
          */
@@ -6630,6 +6701,61 @@ export interface Operations {
          */
         message?: string
         /**
+         * Set while the operation takes no further node down.
+         */
+        hold?: {
+          /**
+           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           */
+          kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+          /**
+           * What it waits for.
+           */
+          cause: string
+          /**
+           * When a hold of this kind began.
+           */
+          since: string
+        }
+        /**
+         * Set when the operation ends. Each list has at most 50 entries.
+         */
+        result?: {
+          /**
+           * The outcome alone. If `message` differs, there is more to know.
+           */
+          summary: string
+          /**
+           * Nodes that it left out.
+           *
+           * @maxItems 50
+           *
+           * Items: One node.
+           */
+          leftOut?: {
+            /**
+             * Name of the node.
+             */
+            name: string
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * Why.
+             */
+            message: string
+          }[]
+          /**
+           * Jobs and other pods that it ended while they ran.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          endedJobs?: string[]
+        }
+        /**
          * When it was requested (RFC 3339).
          */
         createdAt?: string
@@ -6717,6 +6843,10 @@ export interface Operations {
            * What it waits for, or why it failed.
            */
           waitingFor?: string
+          /**
+           * The progress of its drain, without the pods and causes.
+           */
+          summary?: string
           /**
            * Estimated remaining time in milliseconds, if known.
            */
@@ -7136,6 +7266,61 @@ export interface Operations {
        */
       message?: string
       /**
+       * Set while the operation takes no further node down.
+       */
+      hold?: {
+        /**
+         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         */
+        kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+        /**
+         * What it waits for.
+         */
+        cause: string
+        /**
+         * When a hold of this kind began.
+         */
+        since: string
+      }
+      /**
+       * Set when the operation ends. Each list has at most 50 entries.
+       */
+      result?: {
+        /**
+         * The outcome alone. If `message` differs, there is more to know.
+         */
+        summary: string
+        /**
+         * Nodes that it left out.
+         *
+         * @maxItems 50
+         *
+         * Items: One node.
+         */
+        leftOut?: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * Why.
+           */
+          message: string
+        }[]
+        /**
+         * Jobs and other pods that it ended while they ran.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        endedJobs?: string[]
+      }
+      /**
        * When it was requested (RFC 3339).
        */
       createdAt?: string
@@ -7223,6 +7408,10 @@ export interface Operations {
          * What it waits for, or why it failed.
          */
         waitingFor?: string
+        /**
+         * The progress of its drain, without the pods and causes.
+         */
+        summary?: string
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -7455,6 +7644,61 @@ export interface Operations {
        */
       message?: string
       /**
+       * Set while the operation takes no further node down.
+       */
+      hold?: {
+        /**
+         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         */
+        kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+        /**
+         * What it waits for.
+         */
+        cause: string
+        /**
+         * When a hold of this kind began.
+         */
+        since: string
+      }
+      /**
+       * Set when the operation ends. Each list has at most 50 entries.
+       */
+      result?: {
+        /**
+         * The outcome alone. If `message` differs, there is more to know.
+         */
+        summary: string
+        /**
+         * Nodes that it left out.
+         *
+         * @maxItems 50
+         *
+         * Items: One node.
+         */
+        leftOut?: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * Why.
+           */
+          message: string
+        }[]
+        /**
+         * Jobs and other pods that it ended while they ran.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        endedJobs?: string[]
+      }
+      /**
        * When it was requested (RFC 3339).
        */
       createdAt?: string
@@ -7542,6 +7786,10 @@ export interface Operations {
          * What it waits for, or why it failed.
          */
         waitingFor?: string
+        /**
+         * The progress of its drain, without the pods and causes.
+         */
+        summary?: string
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -7772,6 +8020,61 @@ export interface Operations {
          */
         message?: string
         /**
+         * Set while the operation takes no further node down.
+         */
+        hold?: {
+          /**
+           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           */
+          kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+          /**
+           * What it waits for.
+           */
+          cause: string
+          /**
+           * When a hold of this kind began.
+           */
+          since: string
+        }
+        /**
+         * Set when the operation ends. Each list has at most 50 entries.
+         */
+        result?: {
+          /**
+           * The outcome alone. If `message` differs, there is more to know.
+           */
+          summary: string
+          /**
+           * Nodes that it left out.
+           *
+           * @maxItems 50
+           *
+           * Items: One node.
+           */
+          leftOut?: {
+            /**
+             * Name of the node.
+             */
+            name: string
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * Why.
+             */
+            message: string
+          }[]
+          /**
+           * Jobs and other pods that it ended while they ran.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          endedJobs?: string[]
+        }
+        /**
          * When it was requested (RFC 3339).
          */
         createdAt?: string
@@ -7859,6 +8162,10 @@ export interface Operations {
            * What it waits for, or why it failed.
            */
           waitingFor?: string
+          /**
+           * The progress of its drain, without the pods and causes.
+           */
+          summary?: string
           /**
            * Estimated remaining time in milliseconds, if known.
            */
@@ -8109,6 +8416,61 @@ export interface Operations {
        */
       message?: string
       /**
+       * Set while the operation takes no further node down.
+       */
+      hold?: {
+        /**
+         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         */
+        kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+        /**
+         * What it waits for.
+         */
+        cause: string
+        /**
+         * When a hold of this kind began.
+         */
+        since: string
+      }
+      /**
+       * Set when the operation ends. Each list has at most 50 entries.
+       */
+      result?: {
+        /**
+         * The outcome alone. If `message` differs, there is more to know.
+         */
+        summary: string
+        /**
+         * Nodes that it left out.
+         *
+         * @maxItems 50
+         *
+         * Items: One node.
+         */
+        leftOut?: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * Why.
+           */
+          message: string
+        }[]
+        /**
+         * Jobs and other pods that it ended while they ran.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        endedJobs?: string[]
+      }
+      /**
        * When it was requested (RFC 3339).
        */
       createdAt?: string
@@ -8196,6 +8558,10 @@ export interface Operations {
          * What it waits for, or why it failed.
          */
         waitingFor?: string
+        /**
+         * The progress of its drain, without the pods and causes.
+         */
+        summary?: string
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -9322,6 +9688,61 @@ export interface Operations {
          */
         message?: string
         /**
+         * Set while the operation takes no further node down.
+         */
+        hold?: {
+          /**
+           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           */
+          kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+          /**
+           * What it waits for.
+           */
+          cause: string
+          /**
+           * When a hold of this kind began.
+           */
+          since: string
+        }
+        /**
+         * Set when the operation ends. Each list has at most 50 entries.
+         */
+        result?: {
+          /**
+           * The outcome alone. If `message` differs, there is more to know.
+           */
+          summary: string
+          /**
+           * Nodes that it left out.
+           *
+           * @maxItems 50
+           *
+           * Items: One node.
+           */
+          leftOut?: {
+            /**
+             * Name of the node.
+             */
+            name: string
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * Why.
+             */
+            message: string
+          }[]
+          /**
+           * Jobs and other pods that it ended while they ran.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          endedJobs?: string[]
+        }
+        /**
          * When it was requested (RFC 3339).
          */
         createdAt?: string
@@ -9409,6 +9830,10 @@ export interface Operations {
            * What it waits for, or why it failed.
            */
           waitingFor?: string
+          /**
+           * The progress of its drain, without the pods and causes.
+           */
+          summary?: string
           /**
            * Estimated remaining time in milliseconds, if known.
            */

@@ -204,6 +204,8 @@ export interface DrainPlan {
   readonly returned: readonly string[]
   /** A sentence with the numbers: node, pods, budgets, last answers. */
   readonly message: string
+  /** The message without the node, and the count alone. */
+  readonly progress: { readonly details: string; readonly summary: string }
   /** Present while InProgress. */
   readonly requeueAfterMs?: number
   readonly deadline: number

@@ -135,12 +135,12 @@ function summarize(situation: DrainState, outcome: DrainOutcome): Omit<DrainPlan
   const { observed, judged, left, deadline, now } = situation
   const blockers = outcome === 'Drained' ? [] : blockersOf(observed, judged)
   const seconds = Math.max(0, Math.round((now - observed.startedAt) / 1000))
-  const message =
-    outcome === 'Drained'
-      ? `node ${observed.node.name}: drained in ${seconds} s`
-      : `node ${observed.node.name}: ${left.length} of ${observed.pods.length} pods still to go after ${seconds} s: ${describeBlockers(blockers)}`
+  const summary = `${left.length} of ${observed.pods.length} pods still to go`
+  const details =
+    outcome === 'Drained' ? `drained in ${seconds} s` : `${summary} after ${seconds} s: ${describeBlockers(blockers)}`
+  const message = `node ${observed.node.name}: ${details}`
   const returned = judged
     .filter(({ verdict }) => verdict.kind === 'skip' && verdict.why === 'Returned')
     .map(({ pod }) => podName(pod))
-  return { outcome, blockers, returned, message, deadline }
+  return { outcome, blockers, returned, message, progress: { details, summary }, deadline }
 }

@@ -9,7 +9,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import type { BlockCause } from '../drain/model.ts'
+import type { BlockCause, DrainPlan } from '../drain/model.ts'
 import type { JobProgress } from '../node-jobs/job-progress.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
 import type {
@@ -87,6 +87,7 @@ export interface NodeFacts {
 export interface DrainFacts {
   readonly outcome: 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
   readonly message: string
+  readonly progress?: DrainPlan['progress']
   readonly requeueAfterMs?: number
   /** What its next pass would send. */
   readonly actions?: readonly unknown[]

@@ -91,6 +91,7 @@ export const RolloutPlanView = object('A read-only preview of a rollout.', {
     'Outdated or stopped nodes that would be skipped.',
     object('One node.', {
       node: text('Name of the node.'),
+      group: optional(text('Name of its group.')),
       reason: text('Stable code.'),
       message: text('A sentence.'),
     }),

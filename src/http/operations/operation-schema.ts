@@ -4,6 +4,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
+import { HoldSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
 import {
   AllowLastWorker,
   MaxUnavailable,
@@ -47,6 +48,7 @@ const OperationNodeView = object('A node that is in progress, failed or skipped.
   step: choice(NODE_STEPS, 'Its current step.'),
   since: text('When it entered that step (RFC 3339).'),
   waitingFor: optional(text('What it waits for, or why it failed.')),
+  summary: optional(text('The progress of its drain, without the pods and causes.')),
   estimateMs: optional(count('Estimated remaining time in milliseconds, if known.')),
 })
 
@@ -71,6 +73,8 @@ export const OperationView = object("An operation on a cluster's nodes.", {
   state: optional(choice(CLUSTER_STATES, "The cluster's state during the operation.")),
   reason: optional(text('Stable reason code for its current state.')),
   message: optional(text('Human-readable status.')),
+  hold: optional(HoldSchema),
+  result: optional(ResultSchema),
   createdAt: optional(text('When it was requested (RFC 3339).')),
   startedAt: optional(text('When it acquired the cluster (RFC 3339).')),
   endedAt: optional(text('When it ended (RFC 3339).')),

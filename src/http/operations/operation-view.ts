@@ -24,6 +24,8 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     state: status.state,
     reason: reasonOf(operation),
     message: status.message,
+    hold: status.hold,
+    result: status.result,
     createdAt: metadata.creationTimestamp,
     startedAt: status.startedAt,
     endedAt: status.finishedAt,
@@ -63,11 +65,12 @@ function etaView(eta: string | undefined, now: number): Pick<OperationView, 'eta
   return eta === undefined || at === undefined ? {} : { eta, etaMs: Math.max(0, at - now) }
 }
 
-const nodeView = ({ name, group, step, since, message }: OperationNode): OperationView['nodes'][number] =>
+const nodeView = ({ name, group, step, since, message, summary }: OperationNode): OperationView['nodes'][number] =>
   omitUndefined({
     name,
     group,
     step,
     since,
     waitingFor: message,
+    summary,
   })

@@ -586,6 +586,10 @@ spec:
                         description: What it waits for, or why it failed.
                         maxLength: 512
                         type: string
+                      summary:
+                        description: The progress of its drain, without the pods and causes.
+                        maxLength: 512
+                        type: string
                     required:
                       - name
                       - group
@@ -599,6 +603,76 @@ spec:
                   description: Human-readable status.
                   maxLength: 4096
                   type: string
+                hold:
+                  description: Set while the operation takes no further node down.
+                  type: object
+                  properties:
+                    kind:
+                      type: string
+                      enum:
+                        - Waiting
+                        - WaitingForJobs
+                        - Paused
+                        - Frozen
+                      description: "`Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it."
+                    cause:
+                      description: What it waits for.
+                      maxLength: 4096
+                      type: string
+                    since:
+                      description: When a hold of this kind began.
+                      format: date-time
+                      type: string
+                  required:
+                    - kind
+                    - cause
+                    - since
+                result:
+                  description: Set when the operation ends. Each list has at most 50 entries.
+                  type: object
+                  properties:
+                    summary:
+                      description: The outcome alone. If `message` differs, there is more to know.
+                      maxLength: 4096
+                      type: string
+                    leftOut:
+                      description: Nodes that it left out.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: One node.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          reason:
+                            description: Stable code.
+                            minLength: 1
+                            type: string
+                          message:
+                            description: Why.
+                            maxLength: 512
+                            type: string
+                        required:
+                          - name
+                          - reason
+                          - message
+                    endedJobs:
+                      description: Jobs and other pods that it ended while they ran.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: Its kind, namespace and name.
+                        minLength: 1
+                        maxLength: 400
+                        type: string
+                  required:
+                    - summary
                 conditions:
                   description: Current conditions, keyed by type.
                   x-kubernetes-list-type: map

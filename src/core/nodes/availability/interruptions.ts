@@ -45,6 +45,10 @@ function interruptedExcept({ lock, observed }: RunFacts, isSpared: (pod: Trimmed
 export const unfinishedJobs = (facts: RunFacts): Interrupted =>
   interruptedExcept(facts, ({ status }) => status?.phase === 'Succeeded')
 
+export const endedJobs = (facts: RunFacts): string[] => [
+  ...new Set(interruptedExcept(facts, isLive).map(({ name }) => name)),
+]
+
 const secondsOf = ({ since, seconds }: Gap, now: number): number =>
   seconds + Math.max(0, Math.floor((now - momentOf(since, now)) / 1000))
 
@@ -114,7 +118,7 @@ export function describeInterruptions(facts: RunFacts): string[] {
   return Object.entries({
     'Without a Ready pod': gaps(false),
     'Without a majority': gaps(true),
-    'Ended while running': [...new Set(interruptedExcept(facts, isLive).map(({ name }) => name))],
+    'Ended while running': endedJobs(facts),
     'Not waited for': notAwaited(facts),
   }).flatMap(([title, names]) => (names.length === 0 ? [] : `${title}: ${someOf(names, MOST_NAMED)}`))
 }

@@ -15,7 +15,7 @@ import { setLock } from '../state/held-cluster.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { isCordonedInAdvance, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
-import { POLL_MS, report, type Step } from '../state/step.ts'
+import { holding, POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { pendingProblem } from './recovery.ts'
 
@@ -91,7 +91,7 @@ export function awaitJobs(
       : { actions: cordons, reason: NodeReason.Uncordoning, message: 'uncordoning nodes that still run long jobs' }
   const { holdSince, ...lock } = facts.lock
   return {
-    ...report(problem.reason, `waiting for long jobs: ${problem.message}`),
+    ...holding('WaitingForJobs', problem, 'Info'),
     actions: holdSince === undefined ? cordons : [setLock(facts.observed.cluster, lock)],
 
     wakeAt: [facts.now + POLL_MS],

@@ -19,7 +19,7 @@ import { fitStatus } from '../state/outcome.ts'
 import { overrideNotes, overrideRefusal } from '../state/overrides.ts'
 import { missingData, type Problem } from '../state/problem.ts'
 import { nodeDeadline, runFacts } from '../state/run-facts.ts'
-import { note, POLL_MS, report, type Step } from '../state/step.ts'
+import { holding, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { storedRequest } from '../targets/rotate-request.ts'
@@ -111,7 +111,7 @@ export function cannotCheckYet(observed: NodesObserved): string | undefined {
 }
 
 export const waitForData = (why: string, now: number): Step => ({
-  ...report(NodeReason.NoData, `waiting: ${why}`, 'Warning'),
+  ...holding('Waiting', { reason: NodeReason.NoData, message: why }, 'Warning'),
   wakeAt: [now + POLL_MS],
 })
 

@@ -9,7 +9,7 @@ import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { note, POLL_MS, type Step } from '../state/step.ts'
+import { holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 
 const terminates = (observed: NodesObserved): boolean => observed.operation.spec.type === 'Scale' || isReplace(observed)
@@ -74,13 +74,12 @@ export function protectData({ observed, byName, now }: RunFacts, step: Step): St
   const { actions = [], notes = [], wakeAt = [] } = step
   const [problem] = actions.flatMap((action) => problemOf(action) ?? [])
   if (problem === undefined) return step
-  const message = `paused: ${problem.message}`
+  const paused = holding('Paused', problem)
   return {
     ...step,
+    ...paused,
     actions: actions.filter((action) => problemOf(action) === undefined),
-    notes: [...notes, note(problem.reason, message, 'Warning')],
-    reason: problem.reason,
-    message,
+    notes: [...notes, note(problem.reason, paused.message, 'Warning')],
     wakeAt: [...wakeAt, now + POLL_MS],
   }
 }

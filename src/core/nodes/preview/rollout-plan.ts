@@ -32,7 +32,7 @@ import type {
 } from '../state/cluster-insight.ts'
 import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { notInService } from '../state/ledger.ts'
-import { missingData, type Problem } from '../state/problem.ts'
+import { allOf, missingData, type Problem } from '../state/problem.ts'
 import { restartReason } from '../state/restart.ts'
 import { differs, isStopped, type RunFacts, reasonsToUpdate, runFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
@@ -74,10 +74,15 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
   return omitUndefined({
     cluster: observed.cluster.metadata.name,
     state: stateOf(observed.cluster),
-    refused: refused.length === 0 ? undefined : joined(refused),
+    refused: refused.length === 0 ? undefined : allOf(refused),
     groups: orderedGroups(facts).map((group) => plannedGroup(facts, work, group)),
     batches,
-    leftOut: work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message })),
+    leftOut: work.leftOut.map(({ name, reason, message }) => ({
+      node: name,
+      group: facts.byName.get(name)?.group ?? '',
+      reason,
+      message,
+    })),
     totalNodes: batches.reduce((sum, { nodes }) => sum + nodes.length, 0),
     estimateMs: batches.reduce((sum, { estimateMs }) => sum + estimateMs, 0),
     estimateBasis: pace.basis,
@@ -144,11 +149,6 @@ function settingsRefusals(
   if (request.settings === undefined) return refuseStored(asked, problems, !isReplace(asked))
   return settingsProblems(observed, { rollout: !isReplace(asked), nodeGroups: spec.nodeGroups, problems })
 }
-
-const joined = (problems: readonly Problem[]): { reason: string; message: string } => ({
-  reason: problems[0]?.reason ?? NodeReason.StateRefused,
-  message: [...new Set(problems.map(({ message }) => message))].join('; '),
-})
 
 interface PlannedBatches {
   readonly batches: readonly PlannedBatch[]

@@ -26,7 +26,7 @@ import { baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from '
 import { end } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { batchDeadline, differs, isProviderLost, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
-import { note, POLL_MS, type Step } from '../state/step.ts'
+import { holding, note, POLL_MS, type Step } from '../state/step.ts'
 import type { StepView } from '../state/step-view.ts'
 import { launchProblem, othersInGroup, type Supply, supplyOf } from './new-machines.ts'
 import { isStaying, oldNodeStep } from './old-node-step.ts'
@@ -39,10 +39,8 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   const hold = holdOf(facts, batch, steps, supply)
   const views = steps.map((view) => restrain(facts, view, hold))
   const failure = facts.lock.freeze === undefined ? failureOf(facts, views, supply, hold) : undefined
-  const message = hold?.message ?? supply.waits ?? summary(views)
   const step = {
-    reason: hold?.reason ?? NodeReason.BatchClaimed,
-    message,
+    ...(hold ?? { reason: NodeReason.BatchClaimed, message: supply.waits ?? summary(views) }),
     nodes: views.map(nodeOf),
     notes: views.filter(({ done }) => !done).flatMap(noteOf),
   }
@@ -58,7 +56,7 @@ const isOverdue = (facts: RunFacts): boolean => facts.now >= batchDeadline(facts
 
 function withoutData(facts: RunFacts, problem: Problem): Step {
   const { observed, lock, now } = facts
-  const step = { reason: problem.reason, message: `paused: ${problem.message}`, wakeAt: [now + POLL_MS] }
+  const step = { ...holding('Paused', problem), wakeAt: [now + POLL_MS] }
   if (isCancelled(observed) && isProviderLost(facts))
     return end(facts, cancellation(observed, `while ${problem.message}`))
   if (lock.freeze === undefined)
@@ -67,7 +65,7 @@ function withoutData(facts: RunFacts, problem: Problem): Step {
 }
 
 /** Why no node may take another step towards its termination. */
-function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], supply: Supply): Problem | undefined {
+function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], supply: Supply): Step | undefined {
   if (!views.some(({ beforeStop }) => beforeStop)) return undefined
   if (batch.surge && supply.waits !== undefined) return { reason: NodeReason.Provisioning, message: supply.waits }
   // A replacement that is still booting takes the place of its predecessor in the budget.
@@ -78,7 +76,7 @@ function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], suppl
     ...preflight(facts, [...views.flatMap(({ member }) => member ?? []), ...booting]),
     ...belowSize(facts, batch.group, others.length - booting.length + views.length),
   ]
-  return problem && { ...problem, message: `paused: ${problem.message}` }
+  return problem && holding('Paused', problem)
 }
 
 /** Machines that a scaling group lacks are unavailable too. */

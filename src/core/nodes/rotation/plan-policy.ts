@@ -20,7 +20,7 @@ import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { hasEnded, isAutomatic } from '../state/operation.ts'
 import { describeUnreported } from '../state/out-of-date.ts'
 import { missingData, type Problem } from '../state/problem.ts'
-import { note } from '../state/step.ts'
+import { describeHold, note } from '../state/step.ts'
 import { type OperationOptions, renderOperation } from '../targets/rotate-request.ts'
 import { type Attempts, attemptName, backoffHold, futileHold, trackAttempt } from './attempts.ts'
 import { type Drift, describeDrift, findDrift, obstacle } from './drift.ts'
@@ -163,7 +163,7 @@ function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
 
 function occupied({ cluster, freezes, operations }: RotationObserved): Problem | undefined {
   const frozen = freezeReason(cluster, freezes)
-  if (frozen !== undefined) return { reason: NodeReason.Frozen, message: `frozen: ${frozen}` }
+  if (frozen !== undefined) return { reason: NodeReason.Frozen, message: describeHold('Frozen', frozen) }
   const running = lockOf(cluster) ?? operations.find((operation) => !hasEnded(operation))?.metadata
   return running && { reason: NodeReason.Operating, message: `operation ${running.name} is running` }
 }

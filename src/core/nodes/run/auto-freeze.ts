@@ -13,7 +13,7 @@ import { freezeName } from '../state/freeze.ts'
 import { setLock } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
-import { report, type Step } from '../state/step.ts'
+import { holding, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 
 /** Phase Frozen waits this long for the batch to uncordon its nodes. An unreachable cluster must not delay the alert further. */
@@ -43,8 +43,9 @@ export function planAutoFreeze(
   if (!exists) return resume(facts)
   const showAt = momentOf(freeze.at, facts.now) + CLEANUP_MS
   if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
-  const message = `frozen: ${freeze.message}. To continue, fix the cause and run \`kobe node unfreeze ${cluster.metadata.name}\``
-  return { ...cleanup, ...report(reason, message, 'Warning'), phase: OperationPhase.Frozen }
+  const step = holding('Frozen', { reason, message: freeze.message })
+  const message = `${step.message}. To continue, fix the cause and run \`kobe node unfreeze ${cluster.metadata.name}\``
+  return { ...cleanup, ...step, ...report(reason, message, 'Warning'), phase: OperationPhase.Frozen }
 }
 
 function resume({ lock, observed, now }: RunFacts): Step {

@@ -59,7 +59,14 @@ export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<O
   const message =
     change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
   const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
-  return omitUndefined({ name: entry.name, group: member?.group ?? 'unknown', step: shown, message })
+  const { details, summary } = member?.drain?.progress ?? {}
+  return omitUndefined({
+    name: entry.name,
+    group: member?.group ?? 'unknown',
+    step: shown,
+    message,
+    summary: waits === details ? summary : undefined,
+  })
 }
 
 export function summary(views: readonly StepView[]): string {

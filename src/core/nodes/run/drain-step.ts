@@ -82,7 +82,7 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
         step: 'Draining',
         beforeStop: true,
         action,
-        waits: (kept ?? drain)?.message,
+        waits: kept?.message ?? drain?.progress?.details ?? drain?.message,
         forPods: kept !== undefined,
       })
     }

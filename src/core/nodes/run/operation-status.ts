@@ -10,6 +10,7 @@ import type {
   OperationNode,
 } from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import type { OperationHold } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
 import { workOf } from '../batches/pick-batch.ts'
@@ -43,9 +44,18 @@ export function operationStatus({ operation, step, now, facts }: StatusInput): N
     finishedAt: ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined,
     nodes: nodes.length === 0 ? undefined : nodes,
     message: fitStatus(step.message),
+    hold: holdOf(step, before.hold, now),
+    result: step.result,
     conditions: conditionsOf(operation, step, { phase, now }),
   })
 }
+
+const holdOf = ({ hold }: Step, before: OperationHold | undefined, now: number): OperationHold | undefined =>
+  hold && {
+    ...hold,
+    cause: fitStatus(hold.cause),
+    since: before?.kind === hold.kind ? before.since : formatTimestamp(now),
+  }
 
 const activePhase = (facts: RunFacts | undefined): OperationPhase =>
   facts === undefined ? OperationPhase.Pending : OperationPhase.Running

@@ -26,9 +26,10 @@ import { lateReboot } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
 import { fitStatus } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
+import { allOf } from '../state/problem.ts'
 import { isRestart } from '../state/restart.ts'
 import { batchDeadline, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
-import { note, POLL_MS, type Step } from '../state/step.ts'
+import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, type StepView } from '../state/step-view.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
@@ -65,7 +66,7 @@ function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView
   const [cause] = preflight(facts, membersOf(steps))
   return cause === undefined
     ? view
-    : failed(view, { ...cause, message: `paused: ${cause.message}; ${failure.message}` })
+    : failed(view, { ...cause, message: describeHold('Paused', `${cause.message}; ${failure.message}`) })
 }
 
 const membersOf = (views: readonly StepView[]): ClusterNode[] => views.flatMap(({ member }) => member ?? [])
@@ -191,13 +192,14 @@ function takeSteps(facts: RunFacts, batch: Batch, views: readonly StepView[]): S
   return {
     actions,
     notes: [
-      ...hold.map(({ reason, message }) => note(reason, `paused: ${message}`, 'Warning')),
+      ...hold.map(({ reason, message }) => note(reason, describeHold('Paused', message), 'Warning')),
       ...nodes.flatMap(noteOf),
       ...nodes.flatMap(returnedPodsNote),
       ...membersOf(nodes).flatMap((member) => uncheckedNotes(facts, member)),
     ],
-    reason: hold[0]?.reason ?? NodeReason.BatchClaimed,
-    message: hold.length > 0 ? `paused: ${hold.map(({ message }) => message).join('; ')}` : summary(nodes),
+    ...(hold.length > 0
+      ? holding('Paused', allOf(hold))
+      : { reason: NodeReason.BatchClaimed, message: summary(nodes) }),
     nodes: nodes.map(nodeOf),
     wakeAt: [batchDeadline(facts), facts.now + POLL_MS],
   }
@@ -226,7 +228,7 @@ function gated(facts: RunFacts, hold: readonly Problem[], views: readonly StepVi
 const costOf = ({ member }: StepView): number => (member !== undefined && isServing(member) ? 1 : 0)
 
 function whyNot(facts: RunFacts, hold: readonly Problem[], view: StepView, stops: number): string | undefined {
-  if (hold.length > 0) return `paused: ${hold[0]?.message ?? ''}`
+  if (hold[0] !== undefined) return describeHold('Paused', hold[0].message)
   return takesNodeDown(view.action) && costOf(view) > 0 ? overBudget(facts, view, stops) : undefined
 }
 

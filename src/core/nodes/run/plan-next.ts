@@ -31,7 +31,7 @@ import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { describeUnreported, restorable } from '../state/out-of-date.ts'
 import { end, fail, succeed } from '../state/outcome.ts'
-import { named, type Problem } from '../state/problem.ts'
+import { allOf, named, type Problem } from '../state/problem.ts'
 import { isRestart } from '../state/restart.ts'
 import {
   differs,
@@ -42,7 +42,7 @@ import {
   PROVIDER_PATIENCE_MS,
   type RunFacts,
 } from '../state/run-facts.ts'
-import { aboutNode, foreignCordonNotes, note, POLL_MS, report, type Step } from '../state/step.ts'
+import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { isScaleUp } from '../targets/scale-target.ts'
@@ -137,7 +137,7 @@ function begin(facts: RunFacts, procedure: Procedure, pick: BatchSelection): Ste
 
 function soaking(facts: RunFacts): Step | undefined {
   const problem = soakProblem(facts)
-  return problem && report(problem.reason, `waiting: ${problem.message}`)
+  return problem && holding('Waiting', problem, 'Info')
 }
 
 /** Providers need a moment to find out which nodes request a restart. Starting before that would break the order of the groups. */
@@ -209,15 +209,14 @@ export function frozen(
   freezes: readonly { readonly reason: string }[],
   notes: NonNullable<Step['notes']>,
 ): Step {
-  const message = `frozen: ${freezes.map(({ reason }) => reason).join('; ')}`
+  const step = holding('Frozen', { reason: NodeReason.Frozen, message: freezes.map(({ reason }) => reason).join('; ') })
   const { holdSince, ...rest } = facts.lock
   return omitUndefined({
+    ...step,
     // Time does not run while frozen.
     actions: holdSince === undefined ? undefined : [setLock(facts.observed.cluster, rest)],
     phase: OperationPhase.Frozen,
-    notes: [...notes, note(NodeReason.Frozen, message)],
-    reason: NodeReason.Frozen,
-    message,
+    notes: [...notes, note(step.reason, step.message)],
   })
 }
 
@@ -238,11 +237,10 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, [])
   const { cluster } = facts.observed
-  const message = problems.map((problem) => problem.message).join('; ')
-  const reason = problems[0]?.reason ?? NodeReason.NoData
+  const { reason, message } = allOf(problems)
   const since = facts.lock.holdSince
   // Every healthy rollout waits for pods to start.
-  const base = report(reason, `waiting: ${message}`, reason === NodeReason.PodsNotReady ? 'Info' : 'Warning')
+  const base = holding('Waiting', { reason, message }, reason === NodeReason.PodsNotReady ? 'Info' : 'Warning')
   if (reason === NodeReason.Baking) return { ...base, wakeAt: [facts.now + POLL_MS] }
   if (since === undefined) {
     const lock = { ...facts.lock, holdSince: formatTimestamp(facts.now) }

@@ -15,7 +15,7 @@ import { isCancelled } from '../state/cancellation.ts'
 import { end, fail, succeed } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { hasMachine, isRunning, isStopped, nodeDeadline, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
-import { POLL_MS, report, type Step } from '../state/step.ts'
+import { holding, POLL_MS, report, type Step } from '../state/step.ts'
 import { describeFailure } from './machine-step.ts'
 import { freezesOf } from './plan-next.ts'
 
@@ -102,7 +102,11 @@ function proceed(facts: RunFacts, open: readonly ClusterNode[], message: string,
   const wakeAt = [now + POLL_MS, until]
   const freezes = freezesOf(facts).map(({ reason }) => reason)
   if (freezes.length > 0)
-    return { phase: OperationPhase.Frozen, reason: NodeReason.Frozen, message: `frozen: ${freezes.join('; ')}`, wakeAt }
+    return {
+      phase: OperationPhase.Frozen,
+      ...holding('Frozen', { reason: NodeReason.Frozen, message: freezes.join('; ') }),
+      wakeAt,
+    }
   const { reason, action, actsOn } = courseOf(lock)
   // Otherwise a scaling group would replace every machine.
   const shrink = action === 'TerminateMachine' && observed.capabilities.scalingGroups ? { shrinkTo: 0 } : {}

@@ -18,29 +18,22 @@ import { damageAfter } from '../availability/damage.ts'
 import { describeInterruptions } from '../availability/interruptions.ts'
 import { jobWaitsAfter } from '../availability/long-jobs.ts'
 import { bounded } from '../availability/records.ts'
-import { nameWithKind } from '../availability/workloads.ts'
-import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { workOf } from '../batches/pick-batch.ts'
-import { unreadyHint } from '../batches/preflight.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
-import { excludingDaemons } from '../neighbours/guards.ts'
 import { unmarkOldNodes } from '../neighbours/node-labels.ts'
 import { type NodeAction, releaseNode } from '../state/action.ts'
 import { endState } from '../state/cluster-state.ts'
-import { runsCommands } from '../state/command.ts'
 import { setCluster, stateOf } from '../state/held-cluster.ts'
 import { owedHooks } from '../state/hooks.ts'
-import { describeLedger, type Ledger, settledLedger } from '../state/ledger.ts'
+import { type Ledger, settledLedger } from '../state/ledger.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
-import { isAutomatic } from '../state/operation.ts'
-import { missingData, named } from '../state/problem.ts'
-import { restartIdOf } from '../state/restart.ts'
-import { isProviderLost, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
+import { missingData } from '../state/problem.ts'
+import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
-import { unlistedMachines } from './plan-next.ts'
-import { failedNodesAfter, unrepairedNodes, upgradeAfter } from './unrepaired.ts'
+import { errorAfter, finalMessage, isDeleted, lastError, remainingFailure, resultOf } from './result.ts'
+import { failedNodesAfter, upgradeAfter } from './unrepaired.ts'
 
 /** Cordons first, then taints and guards: two writes to one node would conflict. */
 export function releaseActions(facts: RunFacts): NodeAction[] {
@@ -108,43 +101,10 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
         ? NodeReason.EarlierFailureRemains
         : (reason as NodeReason),
     message: finalMessage(facts, outcome),
+    result: resultOf(facts, outcome),
     nodes: unfinishedNodes(facts),
   }
 }
-
-/** Describes unrepaired nodes. They stay in `lastError`, and keep an alert open, even if this operation did not fail. */
-function remainingFailure(facts: RunFacts): string[] {
-  const nodes = unrepairedNodes(facts)
-  return nodes.length === 0 ? [] : [`not repaired since an earlier operation failed: ${named(nodes)}`]
-}
-
-function finalMessage(facts: RunFacts, outcome: Outcome): string {
-  const restartId = runsCommands(facts) ? undefined : restartIdOf(facts)
-  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
-  const isResumable =
-    restartId !== undefined &&
-    !isAutomatic(facts.observed.operation) &&
-    outcome.phase !== 'Succeeded' &&
-    facts.lock.done !== undefined
-  return [
-    outcome.phase === 'Failed' ? undefined : outcome.message,
-    lastError(facts, outcome),
-    ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
-    ...describeInterruptions(facts),
-    ...list(
-      'Not recovered yet, which holds the next operation',
-      short.map(({ name }) => name),
-    ),
-    ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
-    ...list('Deleted during the rollout', facts.lock.gone ?? []),
-    isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
-  ]
-    .filter((part) => part !== undefined)
-    .join('. ')
-}
-
-const stillDown = ({ observed }: RunFacts): string[] =>
-  observed.members.filter((member) => !isServing(member)).map(({ name }) => name)
 
 /** An ended operation lists only nodes that failed or were skipped, never a step in progress. */
 function unfinishedNodes({ lock, batch, byName }: RunFacts): NonNullable<Step['nodes']> {
@@ -227,81 +187,3 @@ function endOf(facts: RunFacts, lock: OperationLock, outcome: Outcome): ReturnTy
 /** Whether the operation ended before any work, over its settings. The cluster then keeps its state and last error. */
 const isGivenBack = ({ reason }: Outcome): boolean =>
   reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
-
-const isDeleted = ({ observed }: RunFacts): boolean => observed.cluster.metadata.deletionTimestamp !== undefined
-
-const MAX_ERROR = 8_000
-
-/** An earlier failure stays until its nodes are repaired, but must not hide what this operation leaves behind. */
-function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefined): string | undefined {
-  const own = lastError(facts, outcome)
-  if (earlier === undefined || outcome.phase === 'Failed' || remainingFailure(facts).length === 0) return own
-  return own === undefined || earlier.includes(own) ? earlier : `${own}. Earlier: ${earlier}`.slice(0, MAX_ERROR)
-}
-
-/** The failure, the skipped nodes and those that need attention; undefined if there are none. */
-function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
-  const parts = [
-    ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
-    ...list('left out', leftOut(facts, outcome)),
-    ...list('blocked too', alsoBlocked(facts, outcome)),
-    ...list(
-      isDeleted(facts) ? 'left to you' : 'left for the next rotation',
-      isReplace(facts.observed) ? describeLedger(facts.observed) : [],
-    ),
-    ...list('needs attention', [...leftBehind(facts), ...excludedNodes(facts)]),
-  ]
-  return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
-}
-
-const list = (title: string, parts: readonly string[]): string[] =>
-  parts.length === 0 ? [] : [`${title}: ${parts.join('; ')}`]
-
-function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
-  if (phase === 'Cancelled' || phase === 'Superseded') return []
-  const unlisted = facts.lock.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
-  return [
-    ...workOf(facts).leftOut.map(({ name, message }) => `${name}: ${message}`),
-    ...unlisted.map(({ name }) => `${name}: the provider does not list its machine`),
-  ]
-}
-
-/** For a restart that began with a dead worker, and never got to the others. */
-function failedRepairHint(facts: RunFacts): string {
-  const dead = [...facts.entries.keys()]
-    .flatMap((name) => facts.byName.get(name) ?? [])
-    .filter((one) => !isServing(one))
-  const isFirst = facts.lock.repairs === (facts.lock.batches ?? 0) + 1 && !isReplace(facts.observed)
-  return isFirst && dead.length > 0 ? unreadyHint(facts, dead) : ''
-}
-
-const excludedNodes = (facts: RunFacts): string[] =>
-  facts.observed.members.flatMap((member) =>
-    excludingDaemons(facts, member).map(
-      (set) =>
-        `${member.name}: it takes pods, but stays out of the load balancers until ${nameWithKind('DaemonSet', set)} is Ready on it`,
-    ),
-  )
-
-function alsoBlocked(facts: RunFacts, { phase, message }: Outcome): string[] {
-  if (phase !== 'Failed') return []
-  const undrainable = undrainableNodes(facts)
-  return workOf(facts)
-    .queue.flatMap(({ candidates }) => candidates)
-    .filter(({ name }) => undrainable.has(name) && !facts.entries.has(name))
-    .map(({ name }) => `${name}: ${undrainable.get(name)}`)
-    .filter((line) => !message.includes(line))
-}
-
-/** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */
-function leftBehind(facts: RunFacts): string[] {
-  return facts.observed.members.flatMap((member) => {
-    const { node, name } = member
-    const entry = facts.entries.get(name)
-    const held = node !== undefined && isHeld(node)
-    if (!held && !(entry !== undefined && isStopped(member))) return []
-    const state = member.machine?.state ?? 'unknown'
-    const cordon = held ? ', cordoned by this run' : ''
-    return [`${name}: machine ${state}${node?.ready === true ? ', Ready' : ''}${cordon}`]
-  })
-}

@@ -33,7 +33,7 @@ import { setLock } from '../state/held-cluster.ts'
 import { fail, succeed } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { batchDeadline, isServing, type RunFacts } from '../state/run-facts.ts'
-import { POLL_MS, report, type Step } from '../state/step.ts'
+import { describeHold, holding, POLL_MS, type Step } from '../state/step.ts'
 import { failStep, type NextStep, type StepView, withoutSkipping } from '../state/step-view.ts'
 import { nodeTimeoutOf } from '../state/timeouts.ts'
 import { isOverdue, storeScale } from '../targets/scale-progress.ts'
@@ -124,18 +124,22 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
 }
 
 function blockerOf(facts: RunFacts, scale: ScaleTarget, isDrained: boolean): Problem | undefined {
-  const freezes = freezesOf(facts).map(({ reason }) => ({ reason: NodeReason.Frozen, message: `frozen: ${reason}` }))
+  const freezes = freezesOf(facts).map(({ reason }) => ({
+    reason: NodeReason.Frozen,
+    message: describeHold('Frozen', reason),
+  }))
   const [blocker] = [...freezes, ...removalBlockers(facts, scale)]
   const takesRoom = isDrained && leavingMembers(facts, scale).some(isServing)
   return blocker ?? (takesRoom ? strandedProblem(facts) : undefined)
 }
 
-function paused(facts: RunFacts, views: readonly StepView[], { reason, message: why }: Problem): Step {
-  const message = `paused: ${why}`
+function paused(facts: RunFacts, views: readonly StepView[], problem: Problem): Step {
+  const step = holding('Paused', problem, 'Warning')
+  const { reason, message } = step
   const waiting = views.map((view) => ({ ...withoutAction(view), waits: message }))
   return {
     ...progress(facts, reason, waiting),
-    ...report(reason, message, 'Warning'),
+    ...step,
     phase: reason === NodeReason.Frozen ? OperationPhase.Frozen : OperationPhase.Running,
   }
 }

@@ -149,6 +149,7 @@ export interface PlannedGroup {
 /** A node that differs, or is stopped, and is not rolled. */
 interface LeftOutNode {
   readonly node: string
+  readonly group: string
   readonly reason: string
   readonly message: string
 }

@@ -28,3 +28,9 @@ export const named = (items: readonly (string | { readonly name: string })[]): s
     items.map((item) => (typeof item === 'string' ? item : item.name)),
     NAMED,
   )
+
+/** Several problems as one, with the reason of the first. */
+export const allOf = (problems: readonly Problem[]): Problem => ({
+  reason: problems[0]?.reason ?? NodeReason.NoData,
+  message: [...new Set(problems.map(({ message }) => message))].join('; '),
+})

@@ -2,10 +2,12 @@
 import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { OperationHold, OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Note } from '../../plan.ts'
 import type { NodeFacts } from '../model.ts'
 import type { NodeAction } from './action.ts'
+import type { Problem } from './problem.ts'
 
 export interface Step {
   readonly actions?: readonly NodeAction[]
@@ -15,6 +17,8 @@ export interface Step {
   /** What is going on, for the status. */
   readonly reason: NodeReason
   readonly message: string
+  readonly hold?: Omit<OperationHold, 'since'>
+  readonly result?: OperationResult
   /** The current step of each node in the batch. */
   readonly nodes?: readonly Omit<OperationNode, 'since'>[]
   readonly wakeAt?: readonly (number | undefined)[]
@@ -32,6 +36,21 @@ export const report = (reason: NodeReason, message: string, level: Note['level']
   message,
   notes: [note(reason, message, level)],
 })
+
+const HOLD_TITLES: Readonly<Record<OperationHold['kind'], string>> = {
+  Waiting: 'waiting',
+  WaitingForJobs: 'waiting for long jobs',
+  Paused: 'paused',
+  Frozen: 'frozen',
+}
+
+export const describeHold = (kind: OperationHold['kind'], cause: string): string => `${HOLD_TITLES[kind]}: ${cause}`
+
+/** Returns a step that is held by the problem. With a level, it is a note too. */
+export function holding(kind: OperationHold['kind'], { reason, message: cause }: Problem, level?: Note['level']): Step {
+  const message = describeHold(kind, cause)
+  return { reason, message, hold: { kind, cause }, ...(level && report(reason, message, level)) }
+}
 
 export const aboutNode = (name: string, uid?: string): Note['about'] => omitUndefined({ kind: 'Node', name, uid })
 

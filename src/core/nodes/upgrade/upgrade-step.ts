@@ -20,6 +20,7 @@ import { releaseNode } from '../state/action.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
+import { describeHold } from '../state/step.ts'
 import { type NextStep, type NodeWithMachine, type StepView, withoutSkipping } from '../state/step-view.ts'
 import { isAtVersion, withLeadingV } from '../state/version.ts'
 
@@ -93,7 +94,7 @@ const afterBeginning = ({ beforeStop: _tooLate, ...preparation }: NextStep): Nex
 function paused(facts: RunFacts): NextStep | undefined {
   const batch = [...facts.entries.keys()].flatMap((name) => facts.byName.get(name) ?? [])
   const [problem] = preflight(facts, batch)
-  return problem && { step: 'Upgrading', waits: `paused: ${problem.message}` }
+  return problem && { step: 'Upgrading', waits: describeHold('Paused', problem.message) }
 }
 
 function callProvider(facts: RunFacts, entry: BatchNode, { machine, node, version }: UpgradingNode): NextStep {

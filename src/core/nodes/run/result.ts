@@ -1,0 +1,156 @@
+/** What an operation reports when it ends: its result, its message, and the `lastError` of its cluster. */
+
+import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { damageAfter } from '../availability/damage.ts'
+import { describeInterruptions, endedJobs } from '../availability/interruptions.ts'
+import { bounded } from '../availability/records.ts'
+import { nameWithKind } from '../availability/workloads.ts'
+import { undrainableNodes } from '../batches/blocked-nodes.ts'
+import { pickBatch, workOf } from '../batches/pick-batch.ts'
+import { unreadyHint } from '../batches/preflight.ts'
+import type { LeftOut } from '../limits/left-out.ts'
+import { excludingDaemons } from '../neighbours/guards.ts'
+import { runsCommands } from '../state/command.ts'
+import { describeLedger } from '../state/ledger.ts'
+import { isHeld } from '../state/node-progress.ts'
+import { isAutomatic } from '../state/operation.ts'
+import { named } from '../state/problem.ts'
+import { restartIdOf } from '../state/restart.ts'
+import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
+import { truncate } from '../state/step-view.ts'
+import { isReplace } from '../state/strategy.ts'
+import { unlistedMachines } from './plan-next.ts'
+import { unrepairedNodes } from './unrepaired.ts'
+
+export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
+  omitUndefined<OperationResult>({
+    summary: outcome.message,
+    leftOut: bounded(
+      leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
+      MAX_LISTED,
+    ),
+    endedJobs: bounded(endedJobs(facts), MAX_LISTED),
+  })
+
+/** Describes unrepaired nodes. They stay in `lastError`, and keep an alert open, even if this operation did not fail. */
+export function remainingFailure(facts: RunFacts): string[] {
+  const nodes = unrepairedNodes(facts)
+  return nodes.length === 0 ? [] : [`not repaired since an earlier operation failed: ${named(nodes)}`]
+}
+
+export function finalMessage(facts: RunFacts, outcome: Outcome): string {
+  const restartId = runsCommands(facts) ? undefined : restartIdOf(facts)
+  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
+  const isResumable =
+    restartId !== undefined &&
+    !isAutomatic(facts.observed.operation) &&
+    outcome.phase !== 'Succeeded' &&
+    facts.lock.done !== undefined
+  return [
+    outcome.phase === 'Failed' ? undefined : outcome.message,
+    lastError(facts, outcome),
+    ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
+    ...describeInterruptions(facts),
+    ...list(
+      'Not recovered yet, which holds the next operation',
+      short.map(({ name }) => name),
+    ),
+    ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
+    ...list('Deleted during the rollout', facts.lock.gone ?? []),
+    isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
+  ]
+    .filter((part) => part !== undefined)
+    .join('. ')
+}
+
+const stillDown = ({ observed }: RunFacts): string[] =>
+  observed.members.filter((member) => !isServing(member)).map(({ name }) => name)
+
+export const isDeleted = ({ observed }: RunFacts): boolean => observed.cluster.metadata.deletionTimestamp !== undefined
+
+const MAX_ERROR = 8_000
+
+/** An earlier failure stays until its nodes are repaired, but must not hide what this operation leaves behind. */
+export function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefined): string | undefined {
+  const own = lastError(facts, outcome)
+  if (earlier === undefined || outcome.phase === 'Failed' || remainingFailure(facts).length === 0) return own
+  return own === undefined || earlier.includes(own) ? earlier : `${own}. Earlier: ${earlier}`.slice(0, MAX_ERROR)
+}
+
+/** The failure, the skipped nodes and those that need attention; undefined if there are none. */
+export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
+  const parts = [
+    ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
+    ...list(
+      'left out',
+      leftOut(facts, outcome).map(({ name, message }) => `${name}: ${message}`),
+    ),
+    ...list('blocked too', alsoBlocked(facts, outcome)),
+    ...list(
+      isDeleted(facts) ? 'left to you' : 'left for the next rotation',
+      isReplace(facts.observed) ? describeLedger(facts.observed) : [],
+    ),
+    ...list('needs attention', [...leftBehind(facts), ...excludedNodes(facts)]),
+  ]
+  return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
+}
+
+const list = (title: string, parts: readonly string[]): string[] =>
+  parts.length === 0 ? [] : [`${title}: ${parts.join('; ')}`]
+
+function leftOut(facts: RunFacts, { phase }: Outcome): LeftOut[] {
+  if (phase === 'Cancelled' || phase === 'Superseded') return []
+  const unlisted = facts.lock.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
+  return [
+    ...workOf(facts).leftOut,
+    ...unlisted.map(({ name }) => ({
+      name,
+      reason: NodeReason.NoData,
+      message: 'the provider does not list its machine',
+    })),
+  ]
+}
+
+/** For a restart that began with a dead worker, and never got to the others. */
+function failedRepairHint(facts: RunFacts): string {
+  const dead = [...facts.entries.keys()]
+    .flatMap((name) => facts.byName.get(name) ?? [])
+    .filter((one) => !isServing(one))
+  const isFirst = facts.lock.repairs === (facts.lock.batches ?? 0) + 1 && !isReplace(facts.observed)
+  return isFirst && dead.length > 0 ? unreadyHint(facts, dead) : ''
+}
+
+const excludedNodes = (facts: RunFacts): string[] =>
+  facts.observed.members.flatMap((member) =>
+    excludingDaemons(facts, member).map(
+      (set) =>
+        `${member.name}: it takes pods, but stays out of the load balancers until ${nameWithKind('DaemonSet', set)} is Ready on it`,
+    ),
+  )
+
+function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
+  if (phase !== 'Failed') return []
+  const [undrainable, work] = [undrainableNodes(facts), workOf(facts)]
+  // The failure itself names the batch that could not begin.
+  const refused = reason === NodeReason.PodMustStay && !facts.batch ? pickBatch(facts, work)?.members : undefined
+  return work.queue
+    .flatMap(({ candidates }) => candidates)
+    .filter((one) => undrainable.has(one.name) && !facts.entries.has(one.name) && !refused?.includes(one))
+    .map(({ name }) => `${name}: ${undrainable.get(name)}`)
+}
+
+/** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */
+function leftBehind(facts: RunFacts): string[] {
+  return facts.observed.members.flatMap((member) => {
+    const { node, name } = member
+    const entry = facts.entries.get(name)
+    const held = node !== undefined && isHeld(node)
+    if (!held && !(entry !== undefined && isStopped(member))) return []
+    const state = member.machine?.state ?? 'unknown'
+    const cordon = held ? ', cordoned by this run' : ''
+    return [`${name}: machine ${state}${node?.ready === true ? ', Ready' : ''}${cordon}`]
+  })
+}
