@@ -53,7 +53,9 @@ module.exports = {
       from: {},
       to: { circular: true },
     },
-    only('base-imports-nothing', 'base/ holds pure helpers that every layer may use.', '^src/base/', []),
+    only('base-imports-nothing', 'base/ holds pure helpers that every layer may use.', '^src/base/', [
+      '^src/api/builtin/generated/',
+    ]),
     only('pki-imports-nothing', 'pki/ issues certificates and renders kubeconfigs.', '^src/pki/', []),
     only('api-imports-nothing', 'api/ holds schemas and constants only.', '^src/api/', []),
     only('diagnostics', 'diagnostics/ runs in the operator, the CLI and the action.', '^src/diagnostics/', [

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import { quoteGo } from '../../base/quote-go.ts'
 import {
   duplicateError,
   forbiddenError,
   invalidError,
   notSupportedError,
   printNumber,
-  quoteGo,
   requiredError,
   tooLongError,
   tooManyError,

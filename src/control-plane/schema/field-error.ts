@@ -1,4 +1,6 @@
 /** Builds the causes of an `Invalid` Status, with the wording of kube-apiserver `[k8s field errors]`. */
+
+import { quoteGo } from '../../base/quote-go.ts'
 import { canonicalJson } from './json.ts'
 import type { FieldError } from './schema.ts'
 
@@ -54,27 +56,6 @@ export function indexPath(parent: string, index: number): string {
 /** Path of a map's entry: `parent[key]`. */
 export function keyPath(parent: string, key: string): string {
   return `${parent}[${key}]`
-}
-
-export const ESCAPES: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  '\\': '\\\\',
-  '\u0007': '\\a',
-  '\b': '\\b',
-  '\f': '\\f',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\t': '\\t',
-  '\v': '\\v',
-}
-
-/** A string in double quotes, escaped as Go's `%q` does. */
-export function quoteGo(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what must be escaped.
-  const escaped = text.replace(/["\\\u0000-\u001f\u007f]/g, (char) => {
-    return ESCAPES[char] ?? `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`
-  })
-  return `"${escaped}"`
 }
 
 /** A number as Go's `%v` prints it: `1e-05`, `1e+21`, otherwise as JavaScript does. */

@@ -1,5 +1,7 @@
 /** `anyOf`, `oneOf`, `allOf`, `not`. A failed junctor reports itself and the findings of its best branch. */
-import { invalidError, quoteGo } from './field-error.ts'
+
+import { quoteGo } from '../../base/quote-go.ts'
+import { invalidError } from './field-error.ts'
 import type { Schema } from './schema.ts'
 import { NO_FIELD } from './validate-scalar.ts'
 import { ValidationResult } from './validation-result.ts'

@@ -1,5 +1,7 @@
 /** Validates strings and numbers. Each check returns errors in the same order as kube-apiserver. */
-import { invalidError, printNumber, quoteGo, tooLongError, typeInvalidError } from './field-error.ts'
+
+import { quoteGo } from '../../base/quote-go.ts'
+import { invalidError, printNumber, tooLongError, typeInvalidError } from './field-error.ts'
 import { checkedFormat, matchesFormat } from './formats.ts'
 import { compilePattern } from './pattern.ts'
 import type { FieldError, Schema } from './schema.ts'

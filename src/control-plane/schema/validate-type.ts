@@ -1,5 +1,7 @@
 /** The type check. Its oddities (a checked format switches off the check of strings) are the real server's. */
-import { quoteGo, typeInvalidError } from './field-error.ts'
+
+import { quoteGo } from '../../base/quote-go.ts'
+import { typeInvalidError } from './field-error.ts'
 import { checkedFormat } from './formats.ts'
 import type { FieldError, Schema } from './schema.ts'
 

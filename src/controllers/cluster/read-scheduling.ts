@@ -10,7 +10,7 @@ import { MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS } from '../../api/builtin/extens
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
-import { kindKey, type OwnerKind, servingKinds } from '../../core/nodes/availability/services.ts'
+import { kindKey, type OwnerKind, servingKinds } from '../../core/nodes/availability/other-owners.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
 import type { SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
 import { selectsNamespaces } from '../../core/placement/pod-affinity.ts'

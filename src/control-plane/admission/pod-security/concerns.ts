@@ -1,10 +1,9 @@
 /** Tells, without loading the checks, whether Pod Security has anything to say about a write. */
+import { PREFIX } from '../../../base/pod-security/pod.ts'
 import { storageName } from '../../registry/kind-traits.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import type { Store } from '../../store/store.ts'
 import type { Change } from '../plugin.ts'
-
-export const PREFIX = 'pod-security.kubernetes.io/'
 
 /** Where each workload resource has its pod template. */
 export const TEMPLATES: ReadonlyMap<string, string> = new Map([

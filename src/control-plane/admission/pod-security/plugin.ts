@@ -1,16 +1,29 @@
 /** Pod Security admission: refuses pods, and warns about workloads, that violate the level of their namespace. */
 import { plural } from '../../../base/plural.ts'
+import { containersOf, type Pod, PREFIX } from '../../../base/pod-security/pod.ts'
+import {
+  describeViolations,
+  isStricter,
+  LEVELS,
+  MODES,
+  nameOf,
+  type Standard,
+  standardsOf,
+  VERSION,
+  violationsOf,
+} from '../../../base/pod-security/standards.ts'
 import { at } from '../../builtin/fields.ts'
 import { forbidden, invalid } from '../../errors.ts'
 import { storageName } from '../../registry/kind-traits.ts'
+import { invalidError, keyPath } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
+import type { FieldError } from '../../schema/schema.ts'
+import type { Labels } from '../../selectors/label-selector.ts'
 import { keyOf } from '../../store/entry.ts'
 import type { Store } from '../../store/store.ts'
 import { inTurns, type Steps } from '../../turns.ts'
 import type { AdmissionHost, AdmissionRequest, Plugin } from '../plugin.ts'
-import { PREFIX, TEMPLATES } from './concerns.ts'
-import { containersOf, type Pod } from './pod.ts'
-import { isStricter, labelErrors, nameOf, type Standard, standardsOf, violationsOf } from './standards.ts'
+import { TEMPLATES } from './concerns.ts'
 
 /** The number of existing pods that a change of level is checked against `[k8s]`. */
 const MAX_CHECKED_PODS = 3000
@@ -36,20 +49,15 @@ function runsTheSame(pod: Pod, old: Pod | undefined): boolean {
 
 function checkPod(store: Store, request: AdmissionRequest, pod: Pod, isEnforced: boolean): void {
   const { enforce, audit, warn } = standardsOf(store.get('namespaces', request.namespace)?.object.metadata.labels)
-  const audited = explain(pod, audit)
+  const audited = describeViolations(pod, audit)
   if (audited !== undefined) request.annotate(`${PREFIX}audit-violations`, `would violate ${audited}`)
   if (isEnforced) {
     request.annotate(`${PREFIX}enforce-policy`, nameOf(enforce))
-    const refused = explain(pod, enforce)
+    const refused = describeViolations(pod, enforce)
     if (refused !== undefined) throw forbidden(request.definition, request.name, `violates ${refused}`)
   }
-  const warned = explain(pod, warn)
+  const warned = describeViolations(pod, warn)
   if (warned !== undefined) request.warn(`would violate ${warned}`)
-}
-
-function explain(pod: Pod, standard: Standard): string | undefined {
-  const found = violationsOf(pod, standard).map(([reason, detail]) => `${reason} (${detail})`)
-  return found.length === 0 ? undefined : `PodSecurity "${nameOf(standard)}": ${found.join(', ')}`
 }
 
 async function checkNamespace(store: Store, request: AdmissionRequest): Promise<void> {
@@ -79,4 +87,17 @@ function* checkExistingPods(store: Store, namespace: string, standard: Standard)
   const partly = `new PodSecurity enforce level only checked against the first ${MAX_CHECKED_PODS} of ${pods.length} existing pods`
   const heading = `existing pods in namespace "${namespace}" violate the new PodSecurity enforce level "${nameOf(standard)}"`
   return [...(pods.length > MAX_CHECKED_PODS ? [partly] : []), ...(lines.length > 0 ? [heading] : []), ...lines.sort()]
+}
+
+function labelErrors(labels: Labels = {}): FieldError[] {
+  const check = (name: string, isValid: (value: string) => boolean, rule: string): FieldError[] => {
+    const value = labels[`${PREFIX}${name}`]
+    return value === undefined || isValid(value)
+      ? []
+      : [invalidError(keyPath('metadata.labels', `${PREFIX}${name}`), value, rule)]
+  }
+  return MODES.flatMap((mode) => [
+    ...check(mode, (level) => LEVELS.includes(level), `must be one of ${LEVELS.join(', ')}`),
+    ...check(`${mode}-version`, (version) => VERSION.test(version), 'must be "latest" or "v1.x"'),
+  ])
 }

@@ -1,7 +1,7 @@
 /** One AdmissionReview: what is sent to a webhook, and what its answer means. */
 import { randomUUID } from 'node:crypto'
+import { quoteGo } from '../../../base/quote-go.ts'
 import { ApiError } from '../../errors.ts'
-import { quoteGo } from '../../schema/field-error.ts'
 import { asObject, isObject, type JsonObject } from '../../schema/json.ts'
 import type { Criteria, Match } from '../match.ts'
 import type { AdmissionRequest } from '../plugin.ts'

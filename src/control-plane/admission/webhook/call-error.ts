@@ -4,7 +4,7 @@ import { CodedError } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
-import { quoteGo } from '../../schema/field-error.ts'
+import { quoteGo } from '../../../base/quote-go.ts'
 import type { Endpoint } from './access.ts'
 
 /** `Unserved`: no pod runs behind its Service. `Forbidden`: its address is not allowed. `Unreached`: no connection came about. */

@@ -1,10 +1,10 @@
 /** Converts custom resources with the webhook of their CRD. */
 import { randomUUID } from 'node:crypto'
+import { quoteGo } from '../../../base/quote-go.ts'
 import { ApiError } from '../../errors.ts'
 import type { WriteCore } from '../../registry/core.ts'
 import { apiVersionOf, type ResourceDefinition, type StoredObject } from '../../registry/resource-definition.ts'
 import { validateLabelling } from '../../registry/validate-metadata.ts'
-import { quoteGo } from '../../schema/field-error.ts'
 import { asObject, cloneJson, isObject, type JsonObject } from '../../schema/json.ts'
 import { describeKind, reviewVersion, textOf } from './admission-review.ts'
 import { CallError } from './call-error.ts'

@@ -1,10 +1,10 @@
 /** The plugins for admission webhooks. Mutating ones are called one by one, ordered by the names of their configurations; validating ones all at once. */
 
 import { errorMessage } from '../../../base/error-message.ts'
+import { quoteGo } from '../../../base/quote-go.ts'
 import { ApiError, badRequest, forbidden, internalError } from '../../errors.ts'
 import { applyJsonPatch } from '../../patch/json-patch.ts'
 import { cannotBeHandled } from '../../registry/decode-object.ts'
-import { quoteGo } from '../../schema/field-error.ts'
 import { cloneJson } from '../../schema/json.ts'
 import { isExempt, matchRequest } from '../match.ts'
 import type { AdmissionHost, AdmissionRequest, Mutation, Plugin } from '../plugin.ts'

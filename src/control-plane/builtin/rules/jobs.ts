@@ -1,5 +1,6 @@
 /** Indexes, success and failure policies of Jobs, and the time zone of CronJobs. */
-import { quoteGo } from '../../schema/field-error.ts'
+
+import { quoteGo } from '../../../base/quote-go.ts'
 import { canonicalZone } from '../cron-schedule.ts'
 import type { Field } from '../validation/field.ts'
 import { dnsLabel } from '../validation/syntax.ts'

@@ -1,5 +1,6 @@
 /** The annotations of a pod that Kubernetes itself reads. */
-import { quoteGo } from '../../schema/field-error.ts'
+
+import { quoteGo } from '../../../base/quote-go.ts'
 import type { Field } from '../validation/field.ts'
 import { relativePath } from '../validation/syntax.ts'
 import { containersIn } from './pod-security.ts'

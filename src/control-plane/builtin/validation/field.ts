@@ -1,5 +1,6 @@
 /** A cursor into an object that is being validated. It tracks its path and collects errors. */
 
+import { quoteGo } from '../../../base/quote-go.ts'
 import { MAX_CAUSES } from '../../errors.ts'
 import {
   childPath,
@@ -10,7 +11,6 @@ import {
   invalidError,
   keyPath,
   notSupportedError,
-  quoteGo,
   requiredError,
   tooLongError,
   tooManyError,

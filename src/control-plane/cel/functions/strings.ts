@@ -1,5 +1,6 @@
 /** Text. Positions count code points; letters change case within ASCII only. [k8s: CEL strings extension] */
-import { ESCAPES } from '../../schema/field-error.ts'
+
+import { ESCAPES } from '../../../base/quote-go.ts'
 import { CelError } from '../cel-error.ts'
 import { ListValue } from '../cel-value.ts'
 import { formatText } from './format-text.ts'

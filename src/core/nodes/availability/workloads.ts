@@ -20,8 +20,8 @@ import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing } from '../state/run-facts.ts'
+import { kindKey, servesForOtherOwner } from './other-owners.ts'
 import { isUnready } from './pod-health.ts'
-import { kindKey, servesForOtherOwner } from './services.ts'
 
 export type Workload = {
   readonly uid: string

@@ -1,16 +1,12 @@
 /** Which standards the labels of a namespace select, and what a pod violates. [doc: Pod Security Admission] */
-import { invalidError, keyPath } from '../../schema/field-error.ts'
-import type { FieldError } from '../../schema/schema.ts'
-import type { Labels } from '../../selectors/label-selector.ts'
 import { BASELINE } from './baseline.ts'
-import { PREFIX } from './concerns.ts'
-import { containersOf, type Pod, type Violation } from './pod.ts'
+import { containersOf, type Pod, PREFIX, type Violation } from './pod.ts'
 import { restrictedChecks } from './restricted.ts'
 
 /** From the weakest to the strictest. */
-const LEVELS = ['privileged', 'baseline', 'restricted']
-const VERSION = /^(latest|v1\.(0|[1-9]\d*))$/
-const MODES = ['enforce', 'audit', 'warn'] as const
+export const LEVELS = ['privileged', 'baseline', 'restricted']
+export const VERSION = /^(latest|v1\.(0|[1-9]\d*))$/
+export const MODES = ['enforce', 'audit', 'warn'] as const
 
 export interface Standard {
   readonly level: string
@@ -22,7 +18,7 @@ export const nameOf = ({ level, version }: Standard): string => `${level}:${vers
 export const isStricter = (left: Standard, right: Standard): boolean =>
   LEVELS.indexOf(left.level) > LEVELS.indexOf(right.level)
 
-export function standardsOf(labels: Labels = {}): Record<(typeof MODES)[number], Standard> {
+export function standardsOf(labels: Readonly<Record<string, string>> = {}): Record<(typeof MODES)[number], Standard> {
   const read = (mode: string, ifInvalid: string): Standard => {
     const { [`${PREFIX}${mode}`]: level = 'privileged', [`${PREFIX}${mode}-version`]: version = '' } = labels
     return { level: LEVELS.includes(level) ? level : ifInvalid, version: VERSION.test(version) ? version : 'latest' }
@@ -38,23 +34,15 @@ export function standardsOf(labels: Labels = {}): Record<(typeof MODES)[number],
   return { enforce, audit, warn: { level: enforce.level, version } }
 }
 
-export function labelErrors(labels: Labels = {}): FieldError[] {
-  const check = (name: string, isValid: (value: string) => boolean, rule: string): FieldError[] => {
-    const value = labels[`${PREFIX}${name}`]
-    return value === undefined || isValid(value)
-      ? []
-      : [invalidError(keyPath('metadata.labels', `${PREFIX}${name}`), value, rule)]
-  }
-  return MODES.flatMap((mode) => [
-    ...check(mode, (level) => LEVELS.includes(level), `must be one of ${LEVELS.join(', ')}`),
-    ...check(`${mode}-version`, (version) => VERSION.test(version), 'must be "latest" or "v1.x"'),
-  ])
-}
-
 export function violationsOf({ metadata, spec = {} }: Pod, { level, version }: Standard): Violation[] {
   if (level === 'privileged') return []
   const minor = version === 'latest' ? Number.POSITIVE_INFINITY : Number(version.slice('v1.'.length))
   const subject = { annotations: metadata?.annotations ?? {}, spec, containers: containersOf(spec), minor }
   const checks = level === 'baseline' ? BASELINE : restrictedChecks(minor)
   return checks.map((check) => check(subject)).filter((violation) => violation !== undefined)
+}
+
+export function describeViolations(pod: Pod, standard: Standard): string | undefined {
+  const found = violationsOf(pod, standard).map(([reason, detail]) => `${reason} (${detail})`)
+  return found.length === 0 ? undefined : `PodSecurity "${nameOf(standard)}": ${found.join(', ')}`
 }

@@ -1,5 +1,7 @@
 /** What the Pod Security Standards look at, and the wording that their checks share. */
-import type * as k8s from '../../../api/builtin/generated/types.ts'
+import type * as k8s from '../../api/builtin/generated/types.ts'
+
+export const PREFIX = 'pod-security.kubernetes.io/'
 
 export type SecurityContext = k8s.SecurityContext & k8s.PodSecurityContext
 export type Container = k8s.Container

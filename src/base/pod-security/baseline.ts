@@ -1,7 +1,7 @@
 /** The checks of the level `baseline`. [doc: Pod Security Standards] */
 
-import { isDefaultCapability, SAFE_SYSCTLS } from '../../../base/pod-baseline.ts'
-import { quoteGo } from '../../schema/field-error.ts'
+import { isDefaultCapability, SAFE_SYSCTLS } from '../pod-baseline.ts'
+import { quoteGo } from '../quote-go.ts'
 import {
   both,
   type Check,
