@@ -12,7 +12,7 @@ const NODE_LAYERS = [
   'state',
   'limits',
   'availability|schedule|targets',
-  'batches',
+  'batches|gaps',
   'neighbours',
   'run',
   'replace|upgrade|scale',

@@ -2237,7 +2237,7 @@ spec:
                         - sets
                         - nodes
                     gaps:
-                      description: Workloads that were without a Ready pod.
+                      description: Evicted workloads that were without a Ready pod. `status.gaps` of the NodeOperation has the whole record.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid

@@ -93,7 +93,14 @@ export const AVAILABILITY_FIELDS = {
       nodes: keyedList('The nodes, as they were when their batch began.', DaemonNodeSchema, ['name'], LIMIT),
     }),
   ),
-  gaps: optional(keyedList('Workloads that were without a Ready pod.', GapSchema, ['uid'], LIMIT)),
+  gaps: optional(
+    keyedList(
+      'Evicted workloads that were without a Ready pod. `status.gaps` of the NodeOperation has the whole record.',
+      GapSchema,
+      ['uid'],
+      LIMIT,
+    ),
+  ),
   interrupted: optional(
     keyedList(
       'Running pods of Jobs, and pods without a controller, on the drained nodes.',

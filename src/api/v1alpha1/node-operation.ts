@@ -22,7 +22,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from './node-phases.ts'
-import { HoldSchema, ResultSchema } from './operation-result.ts'
+import { GapsSchema, HoldSchema, ResultSchema } from './operation-result.ts'
 import { OverridesSchema } from './overrides.ts'
 import { REPLACE_FIELDS } from './replace-fields.ts'
 
@@ -275,6 +275,7 @@ const NodeOperationStatusSchema = object('Progress of the operation.', {
   eta: optional(timestamp('Estimated completion time.')),
   message: optional(text('Human-readable status.', { maxLength: 4096 })),
   hold: optional(HoldSchema),
+  gaps: optional(GapsSchema),
   result: optional(ResultSchema),
   conditions: optional(ConditionsSchema),
 })

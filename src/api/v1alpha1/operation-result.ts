@@ -1,6 +1,7 @@
 /** Why a NodeOperation makes no progress, and what it has done to the workloads of its cluster. */
 import type { Static } from '@sinclair/typebox'
-import { choice, list, name, object, optional, text, timestamp } from '../field.ts'
+import { choice, count, flag, list, name, object, optional, text, timestamp } from '../field.ts'
+import { MAX_RECORDED } from './availability-status.ts'
 
 /** Maximum length of the lists of a result. */
 export const MAX_LISTED = 50
@@ -29,5 +30,43 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
   endedJobs: optional(list('Jobs and other pods that it ended while they ran.', title, { maxItems: MAX_LISTED })),
 })
 
+const GapSchema = object('One gap.', {
+  uid: name('UID of the workload or Service.', { maxLength: 64 }),
+  name: title,
+  loses: choice(['EveryPod', 'Majority'], 'Whether it had no Ready pod, or no majority of Ready members.'),
+  majority: optional(count('`Majority`: how many Ready members make one.')),
+  workload: optional(name('A Service: the workload of the last pod that it had.', { maxLength: 400 })),
+  since: timestamp('When it began.'),
+  seconds: optional(count('How long it lasted. Absent while both the gap and the operation go on.')),
+  ongoing: optional(flag('It was not over when Kobe last looked.')),
+  nodes: list('The first ten nodes that were in progress when it began.', nodeName, { maxItems: 10 }),
+  foreseen: optional(flag("Whether the plan at the operation's start named it. Absent if that plan is not known.")),
+})
+
+export const GapsSchema = object(
+  'Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.',
+  {
+    items: optional(
+      list('The 50 longest gaps, and while the operation runs also those that go on.', GapSchema, {
+        maxItems: MAX_RECORDED,
+      }),
+    ),
+    omitted: optional(count('How many further gaps there were.')),
+    unwatched: optional(
+      list(
+        'Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.',
+        object('One period.', { since: timestamp('Its earliest start.'), until: timestamp('Its end.') }),
+        { maxItems: MAX_LISTED },
+      ),
+    ),
+    watchedUntil: timestamp('Up to when this record is complete.'),
+    forecast: optional(
+      list('While the operation runs: what its plan expects to have a gap.', title, { maxItems: MAX_RECORDED }),
+    ),
+  },
+)
+
+export type GapRecord = Static<typeof GapsSchema>
+export type RecordedGap = Static<typeof GapSchema>
 export type OperationHold = Static<typeof HoldSchema>
 export type OperationResult = Static<typeof ResultSchema>

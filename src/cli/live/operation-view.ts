@@ -9,7 +9,7 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
 } & Partial<
     Pick<
       Operation,
-      'state' | 'message' | 'startedAt' | 'endedAt' | 'progress' | 'eta' | 'lastError' | 'hold' | 'result'
+      'state' | 'message' | 'startedAt' | 'endedAt' | 'progress' | 'eta' | 'lastError' | 'hold' | 'result' | 'gaps'
     >
   >
 

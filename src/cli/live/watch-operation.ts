@@ -4,6 +4,7 @@ import { followOperation, type OperationView } from '../../client/follow-operati
 import type { CommandContext } from '../define-command.ts'
 import { interruptCode } from '../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../user-error.ts'
+import { printGaps } from './gap-table.ts'
 import type { ExpectedMs } from './node-pace.ts'
 import { hasRemarks } from './older-servers.ts'
 import { createPresenter } from './presenter.ts'
@@ -69,8 +70,10 @@ const leftOutError = (operation: OperationView): UserError =>
 
 /** The counts do not say which nodes were removed or left out, nor what was interrupted. */
 export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
-  if (ended?.phase !== 'Succeeded' || format === 'json' || format === 'yaml') return
-  if (ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)) output.line(ended.message)
+  if (ended === undefined || format === 'json' || format === 'yaml') return
+  const saysMore = ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)
+  if (ended.phase === 'Succeeded' && saysMore) output.line(ended.message)
+  printGaps(output, ended)
 }
 
 /** How to watch it again, and how to end it. */

@@ -1,6 +1,7 @@
 /** Prints node operations. */
 import type { CommandContext } from '../define-command.ts'
 import { elapsed, since } from '../live/elapsed.ts'
+import { printGaps } from '../live/gap-table.ts'
 import { plainText } from '../live/line.ts'
 import { leftText, renderOperation } from '../live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
@@ -13,6 +14,7 @@ export function printOperation({ output, terminal }: CommandContext, operation: 
   for (const line of renderOperation({ operation, notes: [] }, Date.now(), SIZE)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }
+  printGaps(output, operation)
 }
 
 const HEADER = ['OPERATION', 'CLUSTER', 'TYPE', 'PHASE', 'DONE', 'STARTED', 'TOOK']

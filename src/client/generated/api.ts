@@ -5295,6 +5295,89 @@ export interface Operations {
         since: string
       }
       /**
+       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       */
+      gaps?: {
+        /**
+         * The 50 longest gaps, and while the operation runs also those that go on.
+         *
+         * @maxItems 500
+         *
+         * Items: One gap.
+         */
+        items?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * Whether it had no Ready pod, or no majority of Ready members.
+           */
+          loses: 'EveryPod' | 'Majority'
+          /**
+           * `Majority`: how many Ready members make one.
+           */
+          majority?: number
+          /**
+           * A Service: the workload of the last pod that it had.
+           */
+          workload?: string
+          /**
+           * When it began.
+           */
+          since: string
+          /**
+           * How long it lasted. Absent while both the gap and the operation go on.
+           */
+          seconds?: number
+          /**
+           * It was not over when Kobe last looked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when it began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
+         * How many further gaps there were.
+         */
+        omitted?: number
+        /**
+         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         *
+         * @maxItems 50
+         *
+         * Items: One period.
+         */
+        unwatched?: {
+          /**
+           * Its earliest start.
+           */
+          since: string
+          /**
+           * Its end.
+           */
+          until: string
+        }[]
+        /**
+         * Up to when this record is complete.
+         */
+        watchedUntil: string
+      }
+      /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
       result?: {
@@ -6718,6 +6801,89 @@ export interface Operations {
           since: string
         }
         /**
+         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         */
+        gaps?: {
+          /**
+           * The 50 longest gaps, and while the operation runs also those that go on.
+           *
+           * @maxItems 500
+           *
+           * Items: One gap.
+           */
+          items?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * Whether it had no Ready pod, or no majority of Ready members.
+             */
+            loses: 'EveryPod' | 'Majority'
+            /**
+             * `Majority`: how many Ready members make one.
+             */
+            majority?: number
+            /**
+             * A Service: the workload of the last pod that it had.
+             */
+            workload?: string
+            /**
+             * When it began.
+             */
+            since: string
+            /**
+             * How long it lasted. Absent while both the gap and the operation go on.
+             */
+            seconds?: number
+            /**
+             * It was not over when Kobe last looked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when it began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
+           * How many further gaps there were.
+           */
+          omitted?: number
+          /**
+           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           *
+           * @maxItems 50
+           *
+           * Items: One period.
+           */
+          unwatched?: {
+            /**
+             * Its earliest start.
+             */
+            since: string
+            /**
+             * Its end.
+             */
+            until: string
+          }[]
+          /**
+           * Up to when this record is complete.
+           */
+          watchedUntil: string
+        }
+        /**
          * Set when the operation ends. Each list has at most 50 entries.
          */
         result?: {
@@ -7283,6 +7449,89 @@ export interface Operations {
         since: string
       }
       /**
+       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       */
+      gaps?: {
+        /**
+         * The 50 longest gaps, and while the operation runs also those that go on.
+         *
+         * @maxItems 500
+         *
+         * Items: One gap.
+         */
+        items?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * Whether it had no Ready pod, or no majority of Ready members.
+           */
+          loses: 'EveryPod' | 'Majority'
+          /**
+           * `Majority`: how many Ready members make one.
+           */
+          majority?: number
+          /**
+           * A Service: the workload of the last pod that it had.
+           */
+          workload?: string
+          /**
+           * When it began.
+           */
+          since: string
+          /**
+           * How long it lasted. Absent while both the gap and the operation go on.
+           */
+          seconds?: number
+          /**
+           * It was not over when Kobe last looked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when it began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
+         * How many further gaps there were.
+         */
+        omitted?: number
+        /**
+         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         *
+         * @maxItems 50
+         *
+         * Items: One period.
+         */
+        unwatched?: {
+          /**
+           * Its earliest start.
+           */
+          since: string
+          /**
+           * Its end.
+           */
+          until: string
+        }[]
+        /**
+         * Up to when this record is complete.
+         */
+        watchedUntil: string
+      }
+      /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
       result?: {
@@ -7661,6 +7910,89 @@ export interface Operations {
         since: string
       }
       /**
+       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       */
+      gaps?: {
+        /**
+         * The 50 longest gaps, and while the operation runs also those that go on.
+         *
+         * @maxItems 500
+         *
+         * Items: One gap.
+         */
+        items?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * Whether it had no Ready pod, or no majority of Ready members.
+           */
+          loses: 'EveryPod' | 'Majority'
+          /**
+           * `Majority`: how many Ready members make one.
+           */
+          majority?: number
+          /**
+           * A Service: the workload of the last pod that it had.
+           */
+          workload?: string
+          /**
+           * When it began.
+           */
+          since: string
+          /**
+           * How long it lasted. Absent while both the gap and the operation go on.
+           */
+          seconds?: number
+          /**
+           * It was not over when Kobe last looked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when it began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
+         * How many further gaps there were.
+         */
+        omitted?: number
+        /**
+         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         *
+         * @maxItems 50
+         *
+         * Items: One period.
+         */
+        unwatched?: {
+          /**
+           * Its earliest start.
+           */
+          since: string
+          /**
+           * Its end.
+           */
+          until: string
+        }[]
+        /**
+         * Up to when this record is complete.
+         */
+        watchedUntil: string
+      }
+      /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
       result?: {
@@ -8035,6 +8367,89 @@ export interface Operations {
            * When a hold of this kind began.
            */
           since: string
+        }
+        /**
+         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         */
+        gaps?: {
+          /**
+           * The 50 longest gaps, and while the operation runs also those that go on.
+           *
+           * @maxItems 500
+           *
+           * Items: One gap.
+           */
+          items?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * Whether it had no Ready pod, or no majority of Ready members.
+             */
+            loses: 'EveryPod' | 'Majority'
+            /**
+             * `Majority`: how many Ready members make one.
+             */
+            majority?: number
+            /**
+             * A Service: the workload of the last pod that it had.
+             */
+            workload?: string
+            /**
+             * When it began.
+             */
+            since: string
+            /**
+             * How long it lasted. Absent while both the gap and the operation go on.
+             */
+            seconds?: number
+            /**
+             * It was not over when Kobe last looked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when it began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
+           * How many further gaps there were.
+           */
+          omitted?: number
+          /**
+           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           *
+           * @maxItems 50
+           *
+           * Items: One period.
+           */
+          unwatched?: {
+            /**
+             * Its earliest start.
+             */
+            since: string
+            /**
+             * Its end.
+             */
+            until: string
+          }[]
+          /**
+           * Up to when this record is complete.
+           */
+          watchedUntil: string
         }
         /**
          * Set when the operation ends. Each list has at most 50 entries.
@@ -8431,6 +8846,89 @@ export interface Operations {
          * When a hold of this kind began.
          */
         since: string
+      }
+      /**
+       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       */
+      gaps?: {
+        /**
+         * The 50 longest gaps, and while the operation runs also those that go on.
+         *
+         * @maxItems 500
+         *
+         * Items: One gap.
+         */
+        items?: {
+          /**
+           * UID of the workload or Service.
+           */
+          uid: string
+          /**
+           * Its kind, namespace and name.
+           */
+          name: string
+          /**
+           * Whether it had no Ready pod, or no majority of Ready members.
+           */
+          loses: 'EveryPod' | 'Majority'
+          /**
+           * `Majority`: how many Ready members make one.
+           */
+          majority?: number
+          /**
+           * A Service: the workload of the last pod that it had.
+           */
+          workload?: string
+          /**
+           * When it began.
+           */
+          since: string
+          /**
+           * How long it lasted. Absent while both the gap and the operation go on.
+           */
+          seconds?: number
+          /**
+           * It was not over when Kobe last looked.
+           */
+          ongoing?: boolean
+          /**
+           * The first ten nodes that were in progress when it began.
+           *
+           * @maxItems 10
+           *
+           * Items: Name of the node.
+           */
+          nodes: string[]
+          /**
+           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           */
+          foreseen?: boolean
+        }[]
+        /**
+         * How many further gaps there were.
+         */
+        omitted?: number
+        /**
+         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         *
+         * @maxItems 50
+         *
+         * Items: One period.
+         */
+        unwatched?: {
+          /**
+           * Its earliest start.
+           */
+          since: string
+          /**
+           * Its end.
+           */
+          until: string
+        }[]
+        /**
+         * Up to when this record is complete.
+         */
+        watchedUntil: string
       }
       /**
        * Set when the operation ends. Each list has at most 50 entries.
@@ -9703,6 +10201,89 @@ export interface Operations {
            * When a hold of this kind began.
            */
           since: string
+        }
+        /**
+         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         */
+        gaps?: {
+          /**
+           * The 50 longest gaps, and while the operation runs also those that go on.
+           *
+           * @maxItems 500
+           *
+           * Items: One gap.
+           */
+          items?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * Whether it had no Ready pod, or no majority of Ready members.
+             */
+            loses: 'EveryPod' | 'Majority'
+            /**
+             * `Majority`: how many Ready members make one.
+             */
+            majority?: number
+            /**
+             * A Service: the workload of the last pod that it had.
+             */
+            workload?: string
+            /**
+             * When it began.
+             */
+            since: string
+            /**
+             * How long it lasted. Absent while both the gap and the operation go on.
+             */
+            seconds?: number
+            /**
+             * It was not over when Kobe last looked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when it began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
+           * How many further gaps there were.
+           */
+          omitted?: number
+          /**
+           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           *
+           * @maxItems 50
+           *
+           * Items: One period.
+           */
+          unwatched?: {
+            /**
+             * Its earliest start.
+             */
+            since: string
+            /**
+             * Its end.
+             */
+            until: string
+          }[]
+          /**
+           * Up to when this record is complete.
+           */
+          watchedUntil: string
         }
         /**
          * Set when the operation ends. Each list has at most 50 entries.

@@ -4,8 +4,8 @@ import { DAEMON_SETS, type DaemonSet } from '../../api/builtin/apps.ts'
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
-import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { isEndpoint } from '../../core/nodes/availability/workloads.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
@@ -137,9 +137,10 @@ function subscribe(
   })
 }
 
-/** The next batch waits for pods to get a node and to become Ready. */
-function isAwaited({ object, old = object }: Change<TrimmedPod>): boolean {
-  return !old.spec?.nodeName || hasReadyCondition(object) !== hasReadyCondition(old)
+/** An operation waits for pods to get a node and to become Ready, and records when a Service loses one. */
+function isAwaited({ type, object, old = object }: Change<TrimmedPod>): boolean {
+  if (!old.spec?.nodeName || isEndpoint(object) !== isEndpoint(old)) return true
+  return isEndpoint(old) && (type === 'DELETED' || !sameStatus(object.metadata.labels, old.metadata.labels))
 }
 
 function isHeartbeat({ type, object, old }: Change<Node>): boolean {

@@ -70,7 +70,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
   },
   status: {
     phase: true,
-    conditions: { type: true, status: true },
+    conditions: each(['type', 'status', 'reason']),
     containerStatuses: CONTAINER_STATUS,
     initContainerStatuses: CONTAINER_STATUS,
   },
@@ -95,7 +95,7 @@ const RESTARTED_STATUS_FIELDS: Fields = {
 }
 
 /** A pod that is not Ready also keeps since when. */
-const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'lastTransitionTime']) }
+const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'reason', 'lastTransitionTime']) }
 
 const NODE_FIELDS: Fields = {
   metadata: {
@@ -156,7 +156,7 @@ export const trimClaim = trimmer<KubeObject>({
 })
 export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
 export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: each(['type', 'selector']) })
-export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true } })
+export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true, deletionTimestamp: true } })
 
 export const trimWebhooks = trimmer<WebhookConfiguration>({
   metadata: IDENTITY,

@@ -1,7 +1,7 @@
 /** The NodeOperation controller: what triggers a reconcile, and the reconcile itself. */
 
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
-import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { NodeOperation, NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -11,6 +11,7 @@ import { operationStatus } from '../../core/nodes/run/operation-status.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import { note } from '../../core/nodes/state/step.ts'
+import { sameStatus } from '../../core/status-equality.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
@@ -26,6 +27,7 @@ import { AT_ONCE_MS, type Execution, executeOperation } from './execute.ts'
 import { HookJobs } from './hook-jobs.ts'
 import { recordNodeEvents } from './node-events.ts'
 import { observeOperation, type RunMemory } from './observe.ts'
+import { PodWatch } from './pod-watch.ts'
 import { createPreviews } from './preview.ts'
 
 /** Debounces bursts of node and pod events. */
@@ -40,42 +42,59 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
   const notes = createNotePublisher(deps.recorder, deps.log)
   const throttle = createStatusThrottle(deps.clock, statusIntervalMs)
 
+  function dropMemory(key: string): void {
+    memories.get(key)?.pods.stop()
+    memories.delete(key)
+  }
+
   async function reconcile(operation: NodeOperation, key: string, signal: AbortSignal): Promise<ReconcileResult> {
     const cluster = deps.caches.clusters.get(operation.metadata.namespace, operation.spec.clusterRef.name)
     if (cluster === undefined) return await withoutCluster(deps, operation)
     if (!isOpen(operation) && lockOf(cluster)?.uid !== operation.metadata.uid) return {}
-    const memory = memories.get(key) ?? { drains: new Drains(deps), hookJobs: new HookJobs(deps.clock) }
+    const memory = memories.get(key) ?? {
+      drains: new Drains(deps),
+      hookJobs: new HookJobs(deps.clock),
+      pods: new PodWatch(deps.clock),
+    }
     memories.set(key, memory)
     const view = await observeOperation(deps, memory, { operation, cluster })
-    const preview = await previews.notesFor(view)
+    const preview = await previews.of(view)
+    memory.pods.expect(preview.forecast)
     const planned = planNodeOperation(view.observed, deps.clock.now())
     const execution = await executeOperation({ deps, ...memory, signal }, view, planned)
     if (execution === undefined) return { requeueAfterMs: AT_ONCE_MS }
     const { plan, nextInMs } = execution
-    const newNotes = notes.publish(operation, [...plan.notes, ...preview])
+    const newNotes = notes.publish(operation, [...plan.notes, ...preview.notes])
     recordNodeEvents({ operation, recorder: deps.recorder, session: view.session }, newNotes)
     deps.meter.planned(operation, plan.status)
+    const writeInMs = await writeStatusThrottled(deps, throttle, execution)
     if (hasEnded({ ...operation, status: plan.status })) {
-      memories.delete(key)
+      dropMemory(key)
       previews.forget(operation.metadata.uid)
     }
-    const writeInMs = await writeStatusThrottled(deps, throttle, execution)
     return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, writeInMs) }
   }
 
   return createController(deps, {
     name: 'nodeoperation',
     subjects: deps.caches.operations,
-    sources: (controller) => sources(deps, controller),
+    sources: (controller) => [...sources(deps, controller), () => [...memories.keys()].forEach(dropMemory)],
     guard: (guarded) => deps.nodeCrdGuard.suspend(guarded),
     reconcile,
     forget(key) {
       notes.forget(key)
       throttle.forget(key)
-      memories.delete(key)
+      dropMemory(key)
     },
   })
 }
+
+/** The next leader could not work out the gaps again. */
+const urgentPart = ({ phase, gaps }: NodeOperationStatus = {}): object => ({
+  phase,
+  gaps: gaps?.items,
+  forecast: gaps?.forecast,
+})
 
 /** Returns the time until the write is due, if it was postponed. */
 async function writeStatusThrottled(
@@ -85,7 +104,7 @@ async function writeStatusThrottled(
 ): Promise<number | undefined> {
   const key = objectKey(operation)
   const wait = throttle.waitMs(key)
-  if (status.phase === operation.status?.phase && wait > 0) return wait
+  if (sameStatus(urgentPart(status), urgentPart(operation.status)) && wait > 0) return wait
   const stored = await writeStatus(client, caches.operations, operation, status)
   if (stored !== undefined && stored !== operation) throttle.written(key)
   return undefined

@@ -23,6 +23,7 @@ import { readTriggers } from '../rotation/read-triggers.ts'
 import type { Drains } from './drains.ts'
 import type { HookJobs } from './hook-jobs.ts'
 import { observeUpgrade } from './observe-upgrade.ts'
+import type { PodWatch } from './pod-watch.ts'
 import { tryRestarts } from './restart-deployment.ts'
 
 export interface OperationView extends ObservedCluster {
@@ -33,6 +34,7 @@ export interface OperationView extends ObservedCluster {
 export interface RunMemory {
   readonly drains: Drains
   readonly hookJobs: HookJobs
+  readonly pods: PodWatch
 }
 
 export interface OperationSubject {
@@ -67,7 +69,7 @@ const FROM_CACHES: Reread = { freshness: Freshness.Cached, goingDown: new Set() 
 
 export async function observeOperation(
   deps: ControllerDeps,
-  { drains, hookJobs }: RunMemory,
+  { drains, hookJobs, pods }: RunMemory,
   { operation, cluster }: OperationSubject,
   { freshness, goingDown }: Reread = FROM_CACHES,
 ): Promise<OperationView> {
@@ -78,10 +80,14 @@ export async function observeOperation(
     freshControlPlane: everything,
   })
   const hooks = await hookJobs.observe({ cluster, operation, capabilities: capabilitiesOf(seen) }, seen.session)
+  const watched = pods.observe(
+    { ...seen.facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] },
+    seen.session,
+  )
   const facts = await withDrains(
     deps,
     drains,
-    { ...seen, facts: { ...seen.facts, ...hooks }, operation, cluster },
+    { ...seen, facts: { ...seen.facts, ...hooks, ...watched }, operation, cluster },
     goingDown,
   )
   const validation = await validateSettings(seen, { operation, cluster })

@@ -10,9 +10,10 @@ import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
 import { heldFindings } from '../../core/nodes/batches/blocked-nodes.ts'
 import { workOf } from '../../core/nodes/batches/pick-batch.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
+import { placementsOf } from '../../core/nodes/limits/room.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
 import { MOST_PREVIEWED_NODES, placementNotes } from '../../core/nodes/preview/planned-pods.ts'
-import { workloadNotes } from '../../core/nodes/preview/planned-workloads.ts'
+import { foresee, workloadNotes } from '../../core/nodes/preview/planned-workloads.ts'
 import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
 import { deadNodes } from '../../core/nodes/preview/rollout-plan.ts'
 import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
@@ -84,24 +85,30 @@ export async function previewDrains(
 export const previewRestarts = (facts: RunFacts, { client }: ClusterSession): Promise<Map<string, string>> =>
   tryRestarts(client, optedInWorkloads(facts, allWorkloads(facts)), facts.now)
 
+interface RunPreview {
+  readonly notes: readonly Note[]
+  /** The names of what is expected to have a gap. */
+  readonly forecast?: readonly string[]
+}
+
 interface Previews {
-  /** The preview notes, until the first batch starts. Computed once per operation. */
-  notesFor(view: OperationView): Promise<readonly Note[]>
+  /** Empty once the first batch has started. Computed once per operation. */
+  of(view: OperationView): Promise<RunPreview>
   forget(operationUid: string): void
 }
 
 export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): Previews {
-  const made = new Map<string, Promise<readonly Note[]>>()
+  const made = new Map<string, Promise<RunPreview>>()
   return {
-    async notesFor(view) {
+    async of(view) {
       const { session } = view
       const facts = factsAtStart(view, deps.clock.now())
-      if (facts === undefined || session === undefined) return []
+      if (facts === undefined || session === undefined) return { notes: [] }
       const uid = view.observed.operation.metadata.uid
-      const notes = made.get(uid) ?? previewRun(deps, facts, session)
-      made.set(uid, notes)
+      const preview = made.get(uid) ?? previewRun(deps, facts, session)
+      made.set(uid, preview)
       try {
-        return await notes
+        return await preview
       } catch (error) {
         made.delete(uid)
         throw error
@@ -126,21 +133,25 @@ async function previewRun(
   deps: Pick<ControllerDeps, 'clock' | 'client'>,
   start: RunFacts,
   session: ClusterSession,
-): Promise<readonly Note[]> {
+): Promise<RunPreview> {
   const facts = { ...start, observed: { ...start.observed, refusedRestarts: await previewRestarts(start, session) } }
   const { scheduling } = facts.observed
   const { scale } = facts.lock
   const work = scale === undefined ? workOf(facts) : { queue: [], leftOut: [] }
   const members =
     scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)
-  const batches = predictBatches(facts, work, MOST_PREVIEWED_NODES)
+  const batches =
+    scale === undefined
+      ? predictBatches(facts, work, MOST_PREVIEWED_NODES)
+      : [{ members, placements: placementsOf(facts, members) }]
   const placements = batches.flatMap((batch) => batch.placements)
   const drains = await previewDrains(deps, { facts, session, members })
-  return [
+  const notes = [
     ...(members.length === 0 ? [] : placementNotes(scheduling, placements)),
     ...workloadNotes(facts, batches),
     ...notesOf(drains),
   ]
+  return { notes, forecast: [...new Set(foresee(facts, batches).gaps.map(({ workload }) => workload))] }
 }
 
 /** Nearly every pod has an emptyDir, so its loss is not worth reporting. */

@@ -70,3 +70,7 @@ export function ownerName(pod: TrimmedPod): string {
   const { kind = 'Pod', name = pod.metadata.name } = controllerOf(pod) ?? {}
   return `${deployment === undefined ? kind : 'Deployment'} ${pod.metadata.namespace}/${deployment ?? name}`
 }
+
+export const isPreempted = ({ status }: TrimmedPod): boolean =>
+  status?.conditions?.some(({ type, reason }) => type === 'DisruptionTarget' && reason === 'PreemptionByScheduler') ===
+  true

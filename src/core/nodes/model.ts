@@ -9,6 +9,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import type { BlockCause, DrainPlan } from '../drain/model.ts'
 import type { JobProgress } from '../node-jobs/job-progress.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
@@ -232,6 +233,10 @@ export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]
+  /** What has happened to the workloads so far. The planner only reports it. */
+  readonly gaps?: GapRecord | undefined
+  /** Pods that the scheduler has preempted lately, as they were before. They may be gone within a second. */
+  readonly preempted?: readonly TrimmedPod[] | undefined
   readonly earlierWaves?: readonly FleetPeer[]
   /** The other clusters of its fleet. */
   readonly fleet?: readonly ManagedCluster[]

@@ -2,10 +2,13 @@
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { NodeOperation, NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { OperationOutcome } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { NotificationEvent } from '../../api/v1alpha1/notifications.ts'
+import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { describeGaps, finalGaps } from '../nodes/gaps/report-gaps.ts'
 import { blockedWork } from '../nodes/rotation/waiting.ts'
 import { hasEnded } from '../nodes/state/operation.ts'
 
@@ -24,6 +27,8 @@ export interface Notification {
   readonly operation?: OperationRef
   readonly reason: string
   readonly message: string
+  /** The longest gaps of an operation that has ended, if it had any or could not watch. */
+  readonly gaps?: GapRecord
 }
 
 export interface SeenOperation extends OperationRef {
@@ -82,9 +87,32 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
     operation: ref,
     ...(event === 'Started'
       ? { reason: NodeReason.Entered, message: 'the operation has started' }
-      : { reason: ready?.reason ?? event, message: (status?.message ?? event).slice(0, MAX_MESSAGE_LENGTH) }),
+      : { reason: ready?.reason ?? event, ...reportOf(status?.message ?? event, now, status) }),
   }))
   return { seen: [{ ...ref, lastEvent, eventCount: count + events.length, ended: hasEnded(operation) }], notifications }
+}
+
+/** Undelivered notifications share one object, which limits their size. */
+const MAX_GAPS = 5
+
+function reportOf(
+  text: string,
+  now: number,
+  { gaps, finishedAt }: NodeOperationStatus = {},
+): Pick<Notification, 'message' | 'gaps'> {
+  const summary = finishedAt
+    ? describeGaps(gaps, now)
+        .join('. ')
+        .slice(0, MAX_MESSAGE_LENGTH / 2)
+    : ''
+  if (gaps === undefined || summary === '') return { message: text.slice(0, MAX_MESSAGE_LENGTH) }
+  // The gaps follow the failure in the text, so a long one would hide them.
+  const message =
+    text.length <= MAX_MESSAGE_LENGTH ? text : `${text.slice(0, MAX_MESSAGE_LENGTH - summary.length - 4)}... ${summary}`
+  return {
+    message,
+    gaps: omitUndefined({ ...finalGaps(gaps, now, MAX_GAPS), unwatched: gaps.unwatched?.slice(0, MAX_GAPS) }),
+  }
 }
 
 function eventsSince(

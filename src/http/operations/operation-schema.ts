@@ -4,7 +4,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
-import { HoldSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
+import { GapsSchema, HoldSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
 import {
   AllowLastWorker,
   MaxUnavailable,
@@ -74,6 +74,7 @@ export const OperationView = object("An operation on a cluster's nodes.", {
   reason: optional(text('Stable reason code for its current state.')),
   message: optional(text('Human-readable status.')),
   hold: optional(HoldSchema),
+  gaps: optional(Type.Omit(GapsSchema, ['forecast'])),
   result: optional(ResultSchema),
   createdAt: optional(text('When it was requested (RFC 3339).')),
   startedAt: optional(text('When it acquired the cluster (RFC 3339).')),

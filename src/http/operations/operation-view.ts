@@ -5,6 +5,7 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { withoutForecast } from '../../core/nodes/gaps/report-gaps.ts'
 import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
@@ -25,6 +26,7 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     reason: reasonOf(operation),
     message: status.message,
     hold: status.hold,
+    gaps: status.gaps && withoutForecast(status.gaps),
     result: status.result,
     createdAt: metadata.creationTimestamp,
     startedAt: status.startedAt,

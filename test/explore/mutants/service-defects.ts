@@ -61,7 +61,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       '= undefined',
       'nodes-web-first-unready',
     ],
-    ['gaps are not stored', 'availability/records', 'bounded(currentGaps(facts))', 'undefined', 'nodes-web-single'],
+    ['gaps are not stored', 'availability/records', 'bounded(gapTotals(facts))', 'undefined', 'nodes-web-single'],
   ]),
   ...breaking('N16', [
     ['a node is back without its daemons', 'run/node-step', 'awaitDaemons(facts, member) ??', '', 'nodes-web-daemon'],

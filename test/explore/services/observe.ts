@@ -5,6 +5,8 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import type { DrainPlan } from '../../../src/core/drain/model.ts'
 import { planDrain } from '../../../src/core/drain/plan-drain.ts'
+import { recordFromTotals } from '../../../src/core/nodes/availability/gap-totals.ts'
+import { recordGaps } from '../../../src/core/nodes/gaps/record-gaps.ts'
 import { drainPolicyOf } from '../../../src/core/nodes/limits/drain-policy.ts'
 import { workloadOf } from '../../../src/core/nodes/limits/workload.ts'
 import type { NodesObserved } from '../../../src/core/nodes/model.ts'
@@ -113,7 +115,13 @@ export function withService(observed: NodesObserved, service: Service | undefine
       ? { ...member, drain: drainOf(seen, member.name, now) }
       : member,
   )
-  return { ...seen, members }
+  // As for an operator that has just taken over: there are no events, and only the stored totals are known.
+  const lock = status?.operation
+  return {
+    ...seen,
+    members,
+    gaps: lock && { ...recordGaps(runFacts(seen, lock, now), recordFromTotals(lock), undefined), unwatched: [] },
+  }
 }
 
 /** Plans a drain as the executor does, but without its memory of answers. */

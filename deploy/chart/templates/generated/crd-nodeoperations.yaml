@@ -627,6 +627,120 @@ spec:
                     - kind
                     - cause
                     - since
+                gaps:
+                  description: Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+                  type: object
+                  properties:
+                    items:
+                      description: The 50 longest gaps, and while the operation runs also those that go on.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One gap.
+                        type: object
+                        properties:
+                          uid:
+                            description: UID of the workload or Service.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its kind, namespace and name.
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                          loses:
+                            type: string
+                            enum:
+                              - EveryPod
+                              - Majority
+                            description: Whether it had no Ready pod, or no majority of Ready members.
+                          majority:
+                            description: "`Majority`: how many Ready members make one."
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          workload:
+                            description: "A Service: the workload of the last pod that it had."
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                          since:
+                            description: When it began.
+                            format: date-time
+                            type: string
+                          seconds:
+                            description: How long it lasted. Absent while both the gap and the operation go on.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                          ongoing:
+                            description: It was not over when Kobe last looked.
+                            type: boolean
+                          nodes:
+                            description: The first ten nodes that were in progress when it began.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 10
+                            type: array
+                            items:
+                              description: Name of the node.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          foreseen:
+                            description: Whether the plan at the operation's start named it. Absent if that plan is not known.
+                            type: boolean
+                        required:
+                          - uid
+                          - name
+                          - loses
+                          - since
+                          - nodes
+                    omitted:
+                      description: How many further gaps there were.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    unwatched:
+                      description: Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: One period.
+                        type: object
+                        properties:
+                          since:
+                            description: Its earliest start.
+                            format: date-time
+                            type: string
+                          until:
+                            description: Its end.
+                            format: date-time
+                            type: string
+                        required:
+                          - since
+                          - until
+                    watchedUntil:
+                      description: Up to when this record is complete.
+                      format: date-time
+                      type: string
+                    forecast:
+                      description: "While the operation runs: what its plan expects to have a gap."
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: Its kind, namespace and name.
+                        minLength: 1
+                        maxLength: 400
+                        type: string
+                  required:
+                    - watchedUntil
                 result:
                   description: Set when the operation ends. Each list has at most 50 entries.
                   type: object

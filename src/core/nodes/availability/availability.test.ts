@@ -15,12 +15,13 @@ import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
 import { planDrain } from '../../drain/plan-drain.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
+import { recordGaps } from '../gaps/record-gaps.ts'
 import { workloadOf } from '../limits/workload.ts'
 import { foresee, workloadNotes } from '../preview/planned-workloads.ts'
 import { successorWait } from '../run/drain-overrides.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
-import { currentGaps } from './interruptions.ts'
+import { recordFromTotals } from './gap-totals.ts'
 import { keptPods } from './kept-pods.ts'
 import { recoveryProblem } from './recovery.ts'
 import { optedInWorkloads, whyNotFirst } from './start-first.ts'
@@ -202,7 +203,9 @@ test.each([
 ])('a Ready condition from before the boot does not end a gap (stopped: %s)', (stopped, expected) => {
   const facts = factsOf([pod('a', 'w1')])
   const entries = new Map([['w1', { ...facts.entries.get('w1')!, stopped }]])
-  expect(currentGaps({ ...facts, entries }).map(({ name }) => name)).toEqual(expected)
+  expect(
+    (recordGaps({ ...facts, entries }, recordFromTotals(facts.lock), []).items ?? []).map(({ name }) => name),
+  ).toEqual(expected)
 })
 
 const OPT_IN = { annotations: { [Annotation.startFirst]: 'true' } }

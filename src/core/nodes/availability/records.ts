@@ -21,7 +21,8 @@ import { POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { daemonsWith } from './daemons.ts'
 import { controllerRecords } from './evicted-pods.ts'
-import { currentGaps, jobsToEnd, unfinishedJobs } from './interruptions.ts'
+import { gapTotals } from './gap-totals.ts'
+import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 import { awaitsSuccessors } from './kept-pods.ts'
 import { isFlapping } from './pod-health.ts'
 import { workloadsBehind } from './pod-sets.ts'
@@ -67,7 +68,7 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
     ...lock,
     ...(evicts && baselines(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
-    gaps: bounded(currentGaps(facts)),
+    gaps: bounded(gapTotals(facts)),
     soakUntil: lock.soakUntil ?? soakEnd(facts),
     batch: lock.batch && batchRecords(facts, lock.batch, evicts),
   })

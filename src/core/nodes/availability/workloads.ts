@@ -47,7 +47,7 @@ export const podsByController = memoize((pods: readonly TrimmedPod[]) =>
   Map.groupBy(pods, (pod) => controllerOf(pod)?.uid),
 )
 
-/** Each workload under its own UID, and under the UIDs of its pods' controllers. */
+/** Each workload under its name and its UID, and under the UIDs of its pods' controllers. */
 const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSets = [] }: SchedulingFacts) => {
   const controllers = Map.groupBy(podsByController(pods), ([, [pod]]) => pod && ownerName(pod))
   const objects = [
@@ -72,7 +72,7 @@ const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSet
       optsOut: optsOut(one.object),
       pods: own.flatMap(([, all]) => all),
     }
-    for (const uid of [metadata.uid, ...own.map(([controller]) => controller)]) index.set(uid, workload)
+    for (const uid of [name, metadata.uid, ...own.map(([controller]) => controller)]) index.set(uid, workload)
   }
   return index
 })
@@ -130,6 +130,10 @@ export function findWorkload(facts: RunFacts, uid: string | undefined): Workload
   return others.get(uid)
 }
 
+/** Finds a Deployment, StatefulSet or ReplicaSet even if it has no pod. */
+export const workloadNamed = (scheduling: SchedulingFacts, name: string): Workload | undefined =>
+  indexOf(scheduling).get(name)
+
 export const workloadOfPod = (facts: RunFacts, pod: TrimmedPod): Workload | undefined =>
   findWorkload(facts, controllerOf(pod)?.uid)
 
@@ -155,13 +159,18 @@ export const nodeNameOf = ({ spec }: TrimmedPod): string => spec?.nodeName ?? ''
 export const isLive = (pod: TrimmedPod): boolean => !isFinished(pod) && !isDeleting(pod)
 
 /** A pod keeps its Ready condition for a while after its machine has gone down. */
-export function isReadyPod({ byName, entries, now }: RunFacts, pod: TrimmedPod): boolean {
-  const { node, machine } = byName.get(nodeNameOf(pod)) ?? {}
-  const entry = entries.get(nodeNameOf(pod))
+export function isNodeDown({ byName, entries }: RunFacts, name: string): boolean {
+  const { node, machine } = byName.get(name) ?? {}
+  const entry = entries.get(name)
   const isBooting = entry?.stopped === true && entry.bootId === node?.bootId
-  const isDown = isBooting || node?.ready === false || (machine !== undefined && machine.state !== 'Running')
-  return isLive(pod) && hasReadyCondition(pod) && !isUnready(pod, now) && !isDown
+  return isBooting || node?.ready === false || (machine !== undefined && machine.state !== 'Running')
 }
+
+/** Whether Services send requests to the pod. */
+export const isEndpoint = (pod: TrimmedPod): boolean => isLive(pod) && hasReadyCondition(pod)
+
+export const isReadyPod = (facts: RunFacts, pod: TrimmedPod): boolean =>
+  isEndpoint(pod) && !isUnready(pod, facts.now) && !isNodeDown(facts, nodeNameOf(pod))
 
 export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): readonly DisruptionBudget[] =>
   budgetsOf(pod, scheduling?.budgets ?? [])

@@ -13,7 +13,9 @@ import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import type { OperationHold } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
+import { sameStatus } from '../../status-equality.ts'
 import { workOf } from '../batches/pick-batch.ts'
+import { finalGaps } from '../gaps/report-gaps.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
@@ -31,7 +33,18 @@ interface StatusInput {
   readonly facts?: RunFacts
 }
 
-export function operationStatus({ operation, step, now, facts }: StatusInput): NodeOperationStatus {
+export function operationStatus(input: StatusInput): NodeOperationStatus {
+  const { operation, facts, now } = input
+  const status = progressOf(input)
+  const gaps = facts?.observed.gaps ?? operation.status?.gaps
+  if (gaps === undefined) return status
+  if (status.finishedAt !== undefined) return { ...status, gaps: finalGaps(gaps, now) }
+  // The time alone is not worth a write.
+  const unchanged = { ...status, gaps: { ...gaps, watchedUntil: operation.status?.gaps?.watchedUntil ?? '' } }
+  return sameStatus(operation.status ?? {}, unchanged) ? unchanged : { ...status, gaps }
+}
+
+function progressOf({ operation, step, now, facts }: StatusInput): NodeOperationStatus {
   const before = operation.status ?? {}
   const phase = step.phase ?? activePhase(facts)
   const ended = ENDS.has(phase)

@@ -15,7 +15,6 @@ import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { damageAfter } from '../availability/damage.ts'
-import { describeInterruptions } from '../availability/interruptions.ts'
 import { jobWaitsAfter } from '../availability/long-jobs.ts'
 import { bounded } from '../availability/records.ts'
 import { workOf } from '../batches/pick-batch.ts'
@@ -32,7 +31,15 @@ import { missingData } from '../state/problem.ts'
 import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
-import { errorAfter, finalMessage, isDeleted, lastError, remainingFailure, resultOf } from './result.ts'
+import {
+  describeInterruptions,
+  errorAfter,
+  finalMessage,
+  isDeleted,
+  lastError,
+  remainingFailure,
+  resultOf,
+} from './result.ts'
 import { failedNodesAfter, upgradeAfter } from './unrepaired.ts'
 
 /** Cordons first, then taints and guards: two writes to one node would conflict. */
@@ -71,7 +78,7 @@ function isBlind(facts: RunFacts): boolean {
   return (!machinesKnown && !isProviderLost(facts)) || (!nodesKnown && !WITHOUT_NODES.has(facts.lock.type))
 }
 
-const WITHOUT_NODES: ReadonlySet<OperationType> = new Set(['Start', 'Stop', 'Destroy'])
+export const WITHOUT_NODES: ReadonlySet<OperationType> = new Set(['Start', 'Stop', 'Destroy'])
 
 export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   const { reason, message } = outcome

@@ -5,12 +5,13 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { damageAfter } from '../availability/damage.ts'
-import { describeInterruptions, endedJobs } from '../availability/interruptions.ts'
+import { endedJobs, notAwaited, titled } from '../availability/interruptions.ts'
 import { bounded } from '../availability/records.ts'
 import { nameWithKind } from '../availability/workloads.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { unreadyHint } from '../batches/preflight.ts'
+import { describeGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
 import { runsCommands } from '../state/command.ts'
@@ -154,3 +155,10 @@ function leftBehind(facts: RunFacts): string[] {
     return [`${name}: machine ${state}${node?.ready === true ? ', Ready' : ''}${cordon}`]
   })
 }
+
+/** What the users of the cluster may have noticed. */
+export const describeInterruptions = (facts: RunFacts): string[] => [
+  ...describeGaps(facts.observed.gaps, facts.now),
+  ...titled('Ended while running', endedJobs(facts)),
+  ...titled('Not waited for', notAwaited(facts)),
+]

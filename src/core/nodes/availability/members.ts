@@ -1,0 +1,38 @@
+/** Members are pods with an identity, such as those of a database. Unlike replicas, they have a majority, and one may be the primary. */
+
+import type { Service } from '../../../api/builtin/core.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { lastingClaimsOf } from '../../drain/pod.ts'
+import { isLive, type Workload } from './workloads.ts'
+
+const NODE_KEYS: ReadonlySet<string> = new Set(['kubernetes.io/hostname', 'metadata.name'])
+
+function isPinned({ spec }: TrimmedPod): boolean {
+  const terms = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
+  const rules = terms.flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields])
+  return (
+    Object.keys(spec?.nodeSelector ?? {}).some((key) => NODE_KEYS.has(key)) ||
+    rules.some(({ key, operator, values }) => NODE_KEYS.has(key) && operator === 'In' && values?.length === 1)
+  )
+}
+
+/** Whether each of an operator's pods has a volume claim of its own, or is pinned to its node. */
+export function areMembers(pods: readonly TrimmedPod[]): boolean {
+  const users = Map.groupBy(pods.flatMap(lastingClaimsOf), (claim) => claim)
+  return pods.every((pod) => isPinned(pod) || lastingClaimsOf(pod).some((claim) => users.get(claim)?.length === 1))
+}
+
+export const hasMembers = memoize(
+  ({ kind, pods }: Workload): boolean =>
+    kind === 'StatefulSet' || (kind === 'Other' && areMembers(pods.filter(isLive))),
+)
+
+/** 0 for a group that is too small to keep one. */
+export const majorityAmong = (members: number): number => (members >= 3 ? Math.floor(members / 2) + 1 : 0)
+
+/** Whether the Service is the address of this one member. No order of nodes could spare it a gap. */
+export const namesMember = ({ spec }: Service, { metadata }: TrimmedPod): boolean =>
+  Object.entries(spec?.selector ?? {}).some(
+    ([key, value]) => value === metadata.name || key === 'apps.kubernetes.io/pod-index',
+  )

@@ -1,0 +1,146 @@
+/**
+ * Keeps the record of gaps from the events of pods. It follows no rule of the planner and no override, so it is true also where no rule
+ * foresaw the harm.
+ *
+ *   1. Each subject's count of Ready pods is traced back through the events, and replayed with their times.
+ *   2. Subjects that may have changed without an event are compared with the present state.
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { type GapRecord, MAX_LISTED, type RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
+import { bounded } from '../availability/records.ts'
+import { disturbedWorkloads } from '../availability/workload-health.ts'
+import { isEndpoint, isNodeDown, nodeNameOf, podsOn } from '../availability/workloads.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
+import { longestFirst, secondsOf } from './report-gaps.ts'
+import { isDismissed, type Subject, subjectOfGap, subjectsOfPod, subjectsOfWorkload } from './subjects.ts'
+
+/** A change of a pod that was an endpoint before it, is one after it, or both. */
+export interface PodEvent {
+  /** Epoch milliseconds. */
+  readonly at: number
+  readonly before: TrimmedPod | undefined
+  readonly after: TrimmedPod | undefined
+}
+
+const MOST_NODES = 10
+
+/** The deletion of a workload may be seen this much later than that of its pods. */
+const CACHE_LAG_MS = 5_000
+
+const keyOf = ({ uid, loses }: Subject | RecordedGap): string => `${uid}/${loses}`
+const instant = (at: number): string => new Date(at).toISOString()
+
+class Ledger {
+  readonly open: Map<string, RecordedGap>
+  readonly closed: RecordedGap[]
+  readonly #nodes: string[]
+  readonly #forecast: GapRecord['forecast']
+
+  constructor({ entries }: RunFacts, { items = [], forecast }: GapRecord) {
+    this.open = new Map(items.flatMap((gap) => (gap.ongoing ? [[keyOf(gap), gap]] : [])))
+    this.closed = items.filter(({ ongoing }) => !ongoing)
+    this.#nodes = [...entries.keys()].slice(0, MOST_NODES)
+    this.#forecast = forecast
+  }
+
+  begin({ pods: _now, ...subject }: Subject, at: number): void {
+    const foreseen = this.#forecast?.some((name) => name === subject.name || name === subject.workload)
+    const gap = omitUndefined<RecordedGap>({
+      ...subject,
+      since: instant(at),
+      ongoing: true,
+      nodes: this.#nodes,
+      foreseen,
+    })
+    if (!this.open.has(keyOf(gap))) this.open.set(keyOf(gap), gap)
+  }
+
+  /** A gap that lasted less than `leastMs` is dropped. */
+  end(subject: Subject | RecordedGap, at: number, leastMs = 0): void {
+    const gap = this.open.get(keyOf(subject))
+    this.open.delete(keyOf(subject))
+    if (gap === undefined || at - momentOf(gap.since, at) < leastMs) return
+    this.closed.push(omitUndefined<RecordedGap>({ ...gap, ongoing: undefined, seconds: secondsOf(gap, at) }))
+  }
+}
+
+/** `events` are all that lead from `record` to the observed pods. Without them, the time since then counts as unwatched. */
+export function recordGaps(facts: RunFacts, record: GapRecord, events: readonly PodEvent[] | undefined): GapRecord {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined) return record
+  const ledger = new Ledger(facts, record)
+  replay(facts, scheduling, ledger, events ?? [])
+  endGapsThatAreOver(facts, scheduling, ledger)
+  for (const subject of [...cutOffSubjects(facts, scheduling), ...(events ? [] : evictedSubjects(facts))])
+    if (!hasEnough(facts, subject)) ledger.begin(subject, facts.now)
+  const kept = longestFirst(ledger.closed, facts.now).slice(0, MAX_LISTED)
+  const items = bounded([...kept, ...ledger.open.values()])
+  return omitUndefined<GapRecord>({
+    ...record,
+    items,
+    omitted: (record.omitted ?? 0) + ledger.closed.length + ledger.open.size - (items?.length ?? 0) || undefined,
+    unwatched: events === undefined ? withUnwatched(record, facts.now) : record.unwatched,
+    watchedUntil: instant(facts.now),
+  })
+}
+
+/** The subjects that gain or lose a Ready pod through the event. */
+function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after }: PodEvent) {
+  const of = (pod: TrimmedPod | undefined, change: number) =>
+    pod === undefined ? [] : subjectsOfPod(facts, scheduling, pod).map((subject) => ({ subject, pod, change, at }))
+  const bySubject = Map.groupBy([...of(before, -1), ...of(after, 1)], ({ subject }) => keyOf(subject))
+  return [...bySubject.values()].filter(({ length }) => length === 1).flat()
+}
+
+function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, events: readonly PodEvent[]): void {
+  const steps = events.flatMap((event) => stepsOf(facts, scheduling, event))
+  const counts = new Map<string, number>()
+  const move = (subject: Subject, change: number): number => {
+    const count = (counts.get(keyOf(subject)) ?? subject.pods.filter(isEndpoint).length) + change
+    counts.set(keyOf(subject), count)
+    return count
+  }
+  for (const { subject, change } of steps) move(subject, -change)
+  for (const { subject, pod, change, at } of steps) {
+    const [ready, needed] = [move(subject, change), subject.majority ?? 1]
+    if (ready >= needed) ledger.end(subject, at)
+    else if (ready - change === needed && !isDismissed(scheduling, pod)) ledger.begin(subject, at)
+  }
+}
+
+const hasEnough = (facts: RunFacts, { pods, majority = 1 }: Subject): boolean =>
+  pods.filter((pod) => isEndpoint(pod) && !isNodeDown(facts, nodeNameOf(pod))).length >= majority
+
+function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger): void {
+  const open = [...ledger.open.values()]
+  const subjects = new Map(open.map((gap) => [gap, subjectOfGap(facts, scheduling, gap, open)]))
+  const gone = new Set(open.flatMap((gap) => (subjects.get(gap) || gap.majority ? [] : gap.name)))
+  for (const [gap, subject] of subjects) {
+    if (subject === undefined || gone.has(gap.workload ?? '')) ledger.end(gap, facts.now, CACHE_LAG_MS)
+    else if (hasEnough(facts, subject)) ledger.end(gap, facts.now)
+  }
+}
+
+/** Pods that go down with their node send no event for a while. */
+function cutOffSubjects(facts: RunFacts, scheduling: SchedulingFacts): Subject[] {
+  const subjects = [...facts.entries.keys()]
+    .flatMap((node) => (isNodeDown(facts, node) ? podsOn(facts, node).filter(isEndpoint) : []))
+    .flatMap((pod) => subjectsOfPod(facts, scheduling, pod))
+  return [...new Map(subjects.map((one) => [keyOf(one), one])).values()].filter(
+    ({ pods, majority = 1 }) => pods.filter(isEndpoint).length >= majority,
+  )
+}
+
+const evictedSubjects = (facts: RunFacts): Subject[] =>
+  disturbedWorkloads(facts).flatMap(({ workload, baseline }) =>
+    subjectsOfWorkload(workload).filter(({ majority = 1 }) => Math.min(baseline, workload.wanted) >= majority),
+  )
+
+/** Once the list is full, its last period grows. */
+function withUnwatched({ unwatched = [], watchedUntil }: GapRecord, now: number): GapRecord['unwatched'] {
+  const since = unwatched[MAX_LISTED - 1]?.since ?? watchedUntil
+  return [...unwatched.slice(0, MAX_LISTED - 1), { since, until: instant(now) }]
+}

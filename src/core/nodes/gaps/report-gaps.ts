@@ -1,0 +1,65 @@
+/** The record of gaps as an operation stores and reports it. */
+
+import { formatDuration } from '../../../api/duration.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { type GapRecord, MAX_LISTED, type RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { titled } from '../availability/interruptions.ts'
+import { bounded } from '../availability/records.ts'
+import { momentOf } from '../state/run-facts.ts'
+
+export const secondsOf = ({ since, seconds }: RecordedGap, now: number): number =>
+  seconds ?? Math.max(1, Math.round((now - momentOf(since, now)) / 1000))
+
+const totalSeconds = (gaps: readonly RecordedGap[], now: number): number =>
+  gaps.reduce((sum, gap) => sum + secondsOf(gap, now), 0)
+
+export const longestFirst = (gaps: readonly RecordedGap[], now: number): RecordedGap[] =>
+  gaps.toSorted((a, b) => secondsOf(b, now) - secondsOf(a, now))
+
+export const withoutForecast = ({ forecast: _internal, ...record }: GapRecord): GapRecord => record
+
+/** The record of an operation that has ended. A gap that goes on is kept before any that is over. */
+export function finalGaps(record: GapRecord, now: number, most = MAX_LISTED): GapRecord {
+  const all = longestFirst(record.items ?? [], now).sort((a, b) => Number(!a.ongoing) - Number(!b.ongoing))
+  return omitUndefined<GapRecord>({
+    ...withoutForecast(record),
+    items: bounded(
+      all.map((gap) => ({ ...gap, seconds: secondsOf(gap, now) })),
+      most,
+    ),
+    omitted: (record.omitted ?? 0) + Math.max(0, all.length - most) || undefined,
+  })
+}
+
+/** One sentence for each kind of loss. A Service is named only if its gap is not simply that of its workload. */
+export function describeGaps(record: GapRecord | undefined, now: number): string[] {
+  const { items = [], omitted, unwatched = [] } = record ?? {}
+  const isImplied = ({ workload, since }: RecordedGap): boolean =>
+    items.some((gap) => gap.name === workload && gap.since === since && gap.loses === 'EveryPod')
+  const totals = (loses: RecordedGap['loses']): string[] =>
+    [
+      ...Map.groupBy(
+        items.filter((gap) => gap.loses === loses && !isImplied(gap)),
+        ({ name }) => name,
+      ),
+    ]
+      .sort(([, a], [, b]) => totalSeconds(b, now) - totalSeconds(a, now))
+      .map(([name, own]) => `${name} for ${describeLength(own, now)}`)
+  const blind = unwatched.map(({ since, until }) => {
+    const [from, to] = [momentOf(since, now), momentOf(until, now)]
+    return `up to ${formatDuration(Math.max(1, Math.ceil((to - from) / 1000)) * 1000)} from ${formatTimestamp(from)}`
+  })
+  return [
+    ...titled('Without a Ready pod', totals('EveryPod')),
+    ...titled('Without a majority', totals('Majority')),
+    ...titled('Further gaps', omitted ? [String(omitted)] : []),
+    ...titled('Not watched for gaps', blind),
+  ]
+}
+
+function describeLength(gaps: readonly RecordedGap[], now: number): string {
+  const ongoing = gaps.some((gap) => gap.ongoing) ? ' so far' : ''
+  const unforeseen = gaps.some(({ foreseen }) => foreseen === false) ? ' (not foreseen)' : ''
+  return `${formatDuration(totalSeconds(gaps, now) * 1000)}${ongoing}${unforeseen}`
+}

@@ -1,0 +1,114 @@
+/** What can have a gap: a workload, a DaemonSet or a Service. One that was deleted or scaled to zero is no subject any more. */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource.ts'
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import type { RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { ownerName } from '../../drain/pod.ts'
+import { podsByService, servicesOf } from '../../drain/services.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
+import { areMembers, hasMembers, majorityAmong, namesMember } from '../availability/members.ts'
+import { kindKey, servesForOtherOwner } from '../availability/other-owners.ts'
+import {
+  findWorkload,
+  nameWithKind,
+  podsByController,
+  type Workload,
+  workloadNamed,
+} from '../availability/workloads.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+
+export interface Subject extends Pick<RecordedGap, 'uid' | 'name' | 'loses' | 'majority' | 'workload'> {
+  /** Its pods now. */
+  readonly pods: readonly TrimmedPod[]
+}
+
+const byUid = <T extends KubeObject>(objects: readonly T[] = []): Map<string, T> =>
+  new Map(objects.filter((one) => !isDeleting(one)).map((one) => [one.metadata.uid, one]))
+
+const indexOf = memoize(({ services, daemonSets, namespaces = [] }: SchedulingFacts) => ({
+  services: byUid(services),
+  daemonSets: byUid(
+    daemonSets.filter(
+      ({ metadata, status }) =>
+        metadata.labels?.[Label.managedBy] !== OPERATOR_NAME && status?.desiredNumberScheduled !== 0,
+    ),
+  ),
+  // Their pods are deleted before their workloads.
+  closing: new Set<string | undefined>(namespaces.filter(isDeleting).map(({ metadata }) => metadata.name)),
+}))
+
+const podsOf = ({ pods }: SchedulingFacts, uid: string): TrimmedPod[] => podsByController(pods).get(uid) ?? []
+
+/** A Ready pod counts for each of these. */
+export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
+  const runsOnce = (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
+  if (runsOnce || indexOf(scheduling).closing.has(pod.metadata.namespace)) return []
+  const own = ownerSubjects(facts, scheduling, pod)
+  const services = servicesOf(pod, scheduling.services).filter(
+    (service) => !controllerOf(pod) || !namesMember(service, pod),
+  )
+  return [
+    ...own,
+    ...services.map(
+      (service): Subject => ({
+        ...{ uid: service.metadata.uid, name: nameWithKind('Service', service), loses: 'EveryPod' },
+        workload: ownerName(pod),
+        pods: podsByService(scheduling).get(service) ?? [],
+      }),
+    ),
+  ]
+}
+
+function ownerSubjects(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
+  const [name, owner] = [ownerName(pod), controllerOf(pod)]
+  const workload = workloadNamed(scheduling, name)
+  if (workload !== undefined) return subjectsOfWorkload(workload)
+  if (owner === undefined) return []
+  const whole = { uid: owner.uid, name, loses: 'EveryPod', pods: podsOf(scheduling, owner.uid) } as const
+  if (indexOf(scheduling).daemonSets.has(owner.uid)) return [whole]
+  if (!servesForOtherOwner(pod, scheduling.services)) return []
+  const all = [pod, ...whole.pods.filter(({ metadata }) => metadata.name !== pod.metadata.name)]
+  return withMajority(whole, areMembers(all) ? Math.max(all.length, findWorkload(facts, owner.uid)?.wanted ?? 0) : 0)
+}
+
+export function subjectsOfWorkload(workload: Workload): Subject[] {
+  const { uid, name, pods, wanted } = workload
+  return withMajority({ uid, name, pods, loses: 'EveryPod' }, hasMembers(workload) ? wanted : 0)
+}
+
+function withMajority(whole: Subject, members: number): Subject[] {
+  const majority = majorityAmong(members)
+  return majority === 0 ? [whole] : [whole, { ...whole, loses: 'Majority', majority }]
+}
+
+/** Whether the pod went because its owner was deleted or wants no pods. An owner that cannot be read counts as present. */
+export function isDismissed(scheduling: SchedulingFacts, pod: TrimmedPod): boolean {
+  const owner = controllerOf(pod)
+  if (owner === undefined) return false
+  if (owner.apiVersion !== 'apps/v1') return scheduling.owners?.get(kindKey(owner))?.has(owner.uid) === false
+  if (owner.kind === 'DaemonSet') return !indexOf(scheduling).daemonSets.has(owner.uid)
+  return scheduling.deployments !== undefined && !workloadNamed(scheduling, ownerName(pod))?.wanted
+}
+
+/** The subject of an open gap as it is now. `open` are all open gaps. */
+export function subjectOfGap(
+  facts: RunFacts,
+  scheduling: SchedulingFacts,
+  gap: RecordedGap,
+  open: readonly RecordedGap[],
+): Subject | undefined {
+  const { services, daemonSets } = indexOf(scheduling)
+  const service = services.get(gap.uid)
+  const workload = workloadNamed(scheduling, gap.workload ?? gap.name)
+  if (workload?.wanted === 0) return undefined
+  if (service !== undefined) return { ...gap, pods: podsByService(scheduling).get(service) ?? [] }
+  if (workload?.uid === gap.uid) return subjectsOfWorkload(workload).find(({ loses }) => loses === gap.loses)
+  // While an operator's resource has no pod, only its Service shows that it still exists.
+  const hasService =
+    !/^(Deployment|StatefulSet|ReplicaSet|DaemonSet) /.test(gap.name) &&
+    open.some((one) => one.workload === gap.name && services.has(one.uid))
+  const exists = daemonSets.has(gap.uid) || findWorkload(facts, gap.uid) !== undefined || hasService
+  return exists ? { ...gap, pods: podsOf(scheduling, gap.uid) } : undefined
+}
