@@ -38,6 +38,8 @@ const WorkloadSchema = object('One workload.', {
   ready: count('How many Ready pods it must have again.'),
   revision: optional(revision('Its revision before the eviction, or when it recovered.')),
   recovered: optional(flag('It has had that many since its last eviction, so a later revision holds nothing.')),
+  recoveredAt: optional(timestamp('When it recovered. Younger pods replace pods that somebody else deleted.')),
+  shortSince: optional(timestamp('When a shortage after its recovery began to hold the operation.')),
   flapping: optional(count('How many of its pods failed repeatedly before the first eviction.')),
   ...IDENTITY,
 })

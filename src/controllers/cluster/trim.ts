@@ -43,6 +43,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     namespace: true,
     uid: true,
     resourceVersion: true,
+    creationTimestamp: true,
     deletionTimestamp: true,
     labels: true,
     annotations: each(['kubernetes.io/config.mirror', Annotation.waitForReady, ...DISRUPTION_ANNOTATIONS]),
@@ -76,10 +77,9 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
   },
 }
 
-/** A pod without a node also keeps since when it waits, and why. */
+/** A pod without a node also keeps why it waits. */
 const PENDING_POD_FIELDS: typeof POD_FIELDS = {
   ...POD_FIELDS,
-  metadata: { ...POD_FIELDS.metadata, creationTimestamp: true },
   status: { phase: true, conditions: each(['type', 'status', 'reason', 'message']) },
 }
 

@@ -19,8 +19,8 @@ import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { isServing } from '../state/run-facts.ts'
-import { failureOf, isFlapping, isUnready } from './pod-health.ts'
+import { isServing, momentOf } from '../state/run-facts.ts'
+import { createdAt, failureOf, isFlapping, isStarting, isUnready } from './pod-health.ts'
 import { isLive, isReadyPod, nameWithKind, podsOn } from './workloads.ts'
 
 /** Nodes of earlier batches whose daemons are still watched. */
@@ -115,8 +115,14 @@ function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): Trimm
 
 function isBack(facts: RunFacts, record: DaemonNode, pod: TrimmedPod): boolean {
   const { name, lastStart = '' } = record
-  if (isUnready(withoutShutdown(record, pod), facts.now)) return false
   const entry = facts.entries.get(name)
+  // A node leaves its batch with Ready daemons, so a pod from after that succeeds one that somebody else deleted.
+  if (isUnready(withoutShutdown(record, pod), facts.now))
+    return (
+      entry === undefined &&
+      isStarting(pod, facts.now) &&
+      createdAt(pod) > momentOf(facts.batch?.startedAt ?? facts.lock.lastBatchAt, facts.now)
+    )
   if (entry === undefined || entry.bootId === facts.byName.get(name)?.node?.bootId) return true
   // A kubelet reports its new boot ID before it updates the statuses of its pods.
   const stoppedAt = entry.stopRequestedAt ?? facts.batch?.startedAt ?? ''

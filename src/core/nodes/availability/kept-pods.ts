@@ -76,7 +76,7 @@ function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] 
     const left = set.available - undrained(set).length - taken - 1
     return (
       (set.floor !== undefined && left < set.floor.count) ||
-      (left < set.mustStay && set.mustStay > 0 && taken + set.owed > 0)
+      (left < set.mustStay && set.mustStay > 0 && taken + set.coming > 0)
     )
   }
   const problemOf = (pod: TrimmedPod, set: PodSet): Problem | undefined => {

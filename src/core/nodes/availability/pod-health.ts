@@ -5,6 +5,7 @@ import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { causesOf, isFailure, type PodCause } from '../../../api/pod-causes.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
+import { isOverdue } from '../targets/scale-progress.ts'
 
 /** A pod that the scheduler has not tried yet counts too. One with a scheduling gate does not, because it is not asking for a node. */
 export const lacksNode = (pod: TrimmedPod): boolean =>
@@ -48,3 +49,15 @@ export const isUnready = (pod: TrimmedPod, now: number): boolean =>
   !isFinished(pod) &&
   !isDeleting(pod) &&
   (!hasReadyCondition(pod) || containerStatusesOf(pod).some((container) => isRecovering(container, now)))
+
+/** How long the successor of a pod that somebody else deleted may take to become Ready. */
+const TURNOVER_MS = 120_000
+
+export const createdAt = ({ metadata }: TrimmedPod): number => parseTimestamp(metadata.creationTimestamp) ?? 0
+
+/** For a pod that is not Ready: whether it is new, and has not failed. */
+export const isStarting = (pod: TrimmedPod, now: number): boolean =>
+  now - createdAt(pod) < TURNOVER_MS && failureOf(pod, now) === undefined
+
+/** For a pod that is terminating: whether its successor can still be expected in time. */
+export const isStoppingInTime = (pod: TrimmedPod, now: number): boolean => !isOverdue(pod, now - TURNOVER_MS)

@@ -30,11 +30,12 @@ export interface PodSet {
   readonly ready: readonly TrimmedPod[]
   /** How many of those count, after `minReadySeconds`. */
   readonly available: number
-  /** Evicted pods whose successors are worth waiting for. */
+  /** Pods that are worth waiting for, and how many of those succeed evicted ones. */
+  readonly coming: number
   readonly owed: number
-  /** A workload that such pods are owed to. */
+  /** A workload that such pods belong to. */
   readonly awaited: Workload | undefined
-  /** It yields if nothing is owed, because waiting would then change nothing. */
+  /** It yields if nothing is coming, because waiting would then change nothing. */
   readonly mustStay: number
   /** It never yields: a node whose drain would go below it is blocked. `why` follows the name of a pod. */
   readonly floor?: { readonly count: number; readonly why: string } | undefined
@@ -59,11 +60,11 @@ export function setsOf(facts: RunFacts, pod: TrimmedPod): PodSet[] {
 
 export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
   cached(facts, workload, () => {
-    const { ready, available, owed } = workloadHealth(facts, workload)
+    const { ready, available, owed, coming } = workloadHealth(facts, workload)
     return {
-      ...{ name: workload.name, ready, available, owed },
-      awaited: owed > 0 ? workload : undefined,
-      mustStay: workload.wanted < 2 ? 0 : mustStayOf(facts, workload, available + owed),
+      ...{ name: workload.name, ready, available, owed, coming },
+      awaited: coming > 0 ? workload : undefined,
+      mustStay: workload.wanted < 2 ? 0 : mustStayOf(facts, workload, available + coming),
       floor: majorityFloor(facts, workload, available + owed) ?? refusalFloor(facts, workload),
     }
   })
@@ -76,7 +77,7 @@ const budgetOfWorkload = (facts: RunFacts, workload: Workload) =>
 export const isUnbudgetedStatefulSet = (facts: RunFacts, workload: Workload): boolean =>
   workload.kind === 'StatefulSet' && budgetOfWorkload(facts, workload) === undefined
 
-/** `whole` is the number of Ready pods once nothing is owed. */
+/** `whole` is the number of Ready pods once all have come. */
 function mustStayOf(facts: RunFacts, workload: Workload, whole: number): number {
   const budget = budgetOfWorkload(facts, workload)
   if (budget === undefined) return Math.max(1, whole - evictedAtOnce(workload))
@@ -135,6 +136,7 @@ const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Servi
       name: nameWithKind('Service', service),
       ready,
       available: ready.length - sum((part) => part.ready.length - part.available),
+      coming: sum(({ coming }) => coming),
       owed: sum(({ owed }) => owed),
       awaited: parts.find(({ awaited }) => awaited)?.awaited,
       mustStay: parts.length > 1 ? 1 : 0,

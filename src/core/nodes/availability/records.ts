@@ -66,12 +66,21 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
   const { lock } = facts
   return omitUndefined<OperationLock>({
     ...lock,
+    workloads: lock.workloads?.map((record) => withShortage(facts, record)),
     ...(evicts && baselines(facts)),
     interrupted: bounded(merged(unfinishedJobs(facts), evicts ? jobsToEnd(facts) : [])),
     gaps: bounded(gapTotals(facts)),
     soakUntil: lock.soakUntil ?? soakEnd(facts),
     batch: lock.batch && batchRecords(facts, lock.batch, evicts),
   })
+}
+
+/** Only while the operation waits anyway: in a busy cluster, these writes could otherwise take the place of every step. */
+function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
+  if (!record.recovered || (facts.lock.holdSince ?? record.shortSince) === undefined) return record
+  const workload = facts.lock.holdSince === undefined ? undefined : findWorkload(facts, record.uid)
+  const shortage = workload && workloadHealth(facts, workload).shortage
+  return omitUndefined<WorkloadRecord>({ ...record, shortSince: shortage && formatTimestamp(shortage.since) })
 }
 
 /** A stored list is absent if it is empty. */
@@ -158,7 +167,12 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
   )
   const workloads = lock.workloads?.map((record) =>
     back.some(({ uid }) => uid === record.uid)
-      ? omitUndefined<WorkloadRecord>({ ...record, ...revisions.get(record.uid), recovered: true })
+      ? omitUndefined<WorkloadRecord>({
+          ...record,
+          ...revisions.get(record.uid),
+          recovered: true,
+          recoveredAt: formatTimestamp(facts.now),
+        })
       : record,
   )
   return { lock: omitUndefined({ ...lock, workloads, recoveriesAt: new Date(facts.now).toISOString() }) }

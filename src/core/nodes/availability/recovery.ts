@@ -8,16 +8,16 @@ import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { someOf } from '../../some-of.ts'
 import { overridesOf } from '../state/overrides.ts'
-import type { Problem } from '../state/problem.ts'
+import type { Problem, TimedProblem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
 import { displacedPods, excusedPods, failingPods } from './evicted-pods.ts'
 import { failureOf } from './pod-health.ts'
-import { describeShortage, disturbedWorkloads, workloadHealth } from './workload-health.ts'
-import { unreadableWorkloads, workloadOfPod } from './workloads.ts'
+import { describeShortage, disturbedWorkloads, healthOfPod } from './workload-health.ts'
+import { unreadableWorkloads } from './workloads.ts'
 
-export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): Problem | undefined {
+export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedProblem | undefined {
   if (overridesOf(facts.observed).allowPendingPods) return undefined
   return (
     unreadableWorkloads(facts) ??
@@ -29,7 +29,7 @@ export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): Problem
 }
 
 /** Checked before the operation ends or terminates a drained machine. With `allowNoRoom`, pods without a node are expected then. */
-export const strandedProblem = (facts: RunFacts): Problem | undefined =>
+export const strandedProblem = (facts: RunFacts): TimedProblem | undefined =>
   recoveryProblem(facts, overridesOf(facts.observed).allowNoRoom)
 
 /** A pod without a readiness probe is Ready until its first crash, so the first successors are watched for a moment. */
@@ -38,27 +38,37 @@ export function soakProblem({ lock: { soakUntil }, now }: RunFacts): Problem | u
   return { reason: NodeReason.Baking, message: `the pods of the first batch must stay Ready until ${soakUntil}` }
 }
 
-export function pendingProblem(facts: RunFacts): Problem | undefined {
-  const pods = displacedPods(facts).filter((pod) => !excusedPods(facts).has(pod))
+export function pendingProblem(facts: RunFacts): TimedProblem | undefined {
+  const pods = displacedPods(facts).filter(
+    (pod) => !excusedPods(facts).has(pod) && !healthOfPod(facts, pod)?.turnover.includes(pod),
+  )
   if (pods.length === 0) return undefined
   const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])
   const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${why})`
-  return { reason: NodeReason.PodsPending, message }
+  return { reason: NodeReason.PodsPending, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 
 /** A bad node image often shows only in pods that are scheduled and then crash. A workload that has its baseline is owed nothing. */
-function failingProblem(facts: RunFacts): Problem | undefined {
+function failingProblem(facts: RunFacts): TimedProblem | undefined {
   const pods = failingPods(facts).filter((pod) => {
-    const workload = workloadOfPod(facts, pod)
-    return workload === undefined || workload.optsOut || workloadHealth(facts, workload).shortage !== undefined
+    const health = healthOfPod(facts, pod)
+    return health === undefined || health.workload.optsOut || health.shortage !== undefined
   })
   if (pods[0] === undefined) return undefined
   const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0], facts.now)})`
-  return { reason: NodeReason.PodsFailing, message }
+  return { reason: NodeReason.PodsFailing, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 
-function shortageProblem(facts: RunFacts, acceptsNoRoom: boolean): Problem | undefined {
+function shortageProblem(facts: RunFacts, acceptsNoRoom: boolean): TimedProblem | undefined {
   const short = disturbedWorkloads(facts).filter(({ shortage }) => shortage && !(acceptsNoRoom && shortage.isForRoom))
   if (short.length === 0) return undefined
-  return { reason: NodeReason.PodsNotReady, message: someOf(short.map((health) => describeShortage(facts, health))) }
+  return {
+    reason: NodeReason.PodsNotReady,
+    message: someOf(short.map((health) => describeShortage(facts, health))),
+    since: oldest(short),
+  }
 }
+
+/** Each shortage has its own clock, so that short ones in turn never add up to a timeout. */
+const oldest = (short: readonly (WorkloadHealth | undefined)[]): number =>
+  short.reduce((first, health) => Math.min(first, health?.shortage?.since ?? 0), Number.POSITIVE_INFINITY)

@@ -14,18 +14,20 @@ import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { someOf } from '../../some-of.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
-import { drainStart, type RunFacts } from '../state/run-facts.ts'
+import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { displacedPods, excusedPods, isGivenUp } from './evicted-pods.ts'
-import { failureOf, isUnready } from './pod-health.ts'
+import { createdAt, failureOf, isStarting, isStoppingInTime, isUnready } from './pod-health.ts'
 import { creationRefusal } from './refusals.ts'
 import {
   findWorkload,
   isLive,
+  isNodeDown,
   isReadyPod,
   isRevised,
   leavingNodes,
   nodeNameOf,
   type Workload,
+  workloadOfPod,
   workloadRecords,
 } from './workloads.ts'
 
@@ -41,15 +43,21 @@ interface PodsByState {
   readonly stopping: readonly TrimmedPod[]
   /** How many of the pods that it wants do not exist. */
   readonly uncreated: number
+  /** How many of those only wait for their predecessors to stop. */
+  readonly due: number
 }
 
 export interface WorkloadHealth extends PodsByState {
   /** How many Ready pods the operation has to give back to it. */
   readonly baseline: number
+  /** Successors of pods that somebody else deleted, which hold nothing. */
+  readonly turnover: readonly TrimmedPod[]
   /** Set while it is below its baseline for a reason that holds the operation. */
   readonly shortage: Shortage | undefined
-  /** Evicted pods whose successors can become Ready while the batch is cordoned. A drain waits only for these. */
+  /** Evicted pods whose successors can become Ready while the batch is cordoned. */
   readonly owed: number
+  /** The same, together with the pods that are about to become Ready for any other reason. A drain waits only for these. */
+  readonly coming: number
   /** Whether its pods may block a node: it has not opted out, and the operation has no override. */
   readonly mayBlock: boolean
 }
@@ -57,23 +65,31 @@ export interface WorkloadHealth extends PodsByState {
 interface Shortage {
   /** Nothing is wrong except that pods have no node. */
   readonly isForRoom: boolean
+  /** When it began to hold the operation, in epoch milliseconds; 0 for one that an eviction caused. */
+  readonly since: number
 }
 
 const healthIn = memoize((facts: RunFacts) =>
   memoize((workload: Workload): WorkloadHealth => {
     const pods = podsByState(facts, workload)
     const baseline = isRevised(facts, workload) ? 0 : (workloadRecords(facts.lock).get(workload.uid)?.ready ?? 0)
+    const [turnover, owed] = [turnoverOf(facts, pods), owedTo(facts, pods, baseline)]
     return {
       ...pods,
-      baseline,
-      shortage: shortageOf(facts, pods, baseline),
-      owed: owedTo(facts, pods, baseline),
+      ...{ baseline, turnover, owed },
+      shortage: shortageOf(facts, pods, baseline, turnover),
+      coming: Math.max(owed, startingCount(facts, pods)),
       mayBlock: !workload.optsOut && !overridesOf(facts.observed).allowPendingPods,
     }
   }),
 )
 
 export const workloadHealth = (facts: RunFacts, workload: Workload): WorkloadHealth => healthIn(facts)(workload)
+
+export function healthOfPod(facts: RunFacts, pod: TrimmedPod): WorkloadHealth | undefined {
+  const workload = workloadOfPod(facts, pod)
+  return workload && workloadHealth(facts, workload)
+}
 
 /** The workloads that the operation has evicted from, and that still exist. */
 export const disturbedWorkloads = (facts: RunFacts): WorkloadHealth[] =>
@@ -83,14 +99,14 @@ function podsByState(facts: RunFacts, workload: Workload): PodsByState {
   const { pods, wanted, object } = workload
   const live = pods.filter(isLive)
   const { ready = [], unready = [] } = Object.groupBy(live, (pod) => (isReadyPod(facts, pod) ? 'ready' : 'unready'))
+  const [stopping, uncreated] = [pods.filter(isDeleting), Math.max(0, wanted - live.length)]
   return {
-    ...{ workload, ready, unready },
+    ...{ workload, ready, unready, stopping, uncreated },
     available: object?.spec.minReadySeconds
       ? Math.min(ready.length, object.status?.availableReplicas ?? 0)
       : ready.length,
     broken: unready.filter((pod) => isUnready(pod, facts.now)),
-    stopping: pods.filter(isDeleting),
-    uncreated: Math.max(0, wanted - live.length),
+    due: Math.min(uncreated, stopping.filter((pod) => isStoppingInTime(pod, facts.now)).length),
   }
 }
 
@@ -108,10 +124,45 @@ export function shortfall(
   return Math.max(0, lacking - excused - queued)
 }
 
-function shortageOf(facts: RunFacts, pods: PodsByState, baseline: number): Shortage | undefined {
-  const isExcused = (pod: TrimmedPod): boolean => excusedPods(facts).has(pod) || isGivenUp(facts, pod)
-  if (shortfall(pods, baseline, isExcused) === 0) return undefined
-  return { isForRoom: shortfall(pods, baseline, (pod) => isExcused(pod) || displacedPods(facts).includes(pod)) === 0 }
+function turnoverOf({ lock, batch, now }: RunFacts, { workload, ready, unready }: PodsByState): TrimmedPod[] {
+  const record = workloadRecords(lock).get(workload.uid)
+  if (record === undefined || unready.length === 0) return []
+  const recoveredAt = momentOf(record.recovered ? (record.recoveredAt ?? lock.recoveriesAt) : undefined, NEVER)
+  const batchEndedAt = batch === undefined ? momentOf(lock.lastBatchAt, NEVER) : NEVER
+  // A large workload may never be whole. A ReplicaSet creates successors at once, so one Ready pod from after the batch shows that they exist.
+  const proofs = workload.kind === 'Deployment' || workload.kind === 'ReplicaSet' ? ready.map(createdAt) : []
+  const settledAt = proofs.reduce((first, at) => (at > batchEndedAt ? Math.min(first, at) : first), recoveredAt)
+  const isOnlySlow = (pod: TrimmedPod): boolean =>
+    createdAt(pod) > batchEndedAt && !failureOf(pod, now) && !schedulingFailureOf(pod)
+  return unready.filter((pod) => createdAt(pod) > settledAt && (isStarting(pod, now) || isOnlySlow(pod)))
+}
+
+const NEVER = Number.POSITIVE_INFINITY
+
+function shortageOf(
+  facts: RunFacts,
+  pods: PodsByState,
+  baseline: number,
+  turnover: readonly TrimmedPod[],
+): Shortage | undefined {
+  const { recovered, shortSince } = workloadRecords(facts.lock).get(pods.workload.uid) ?? {}
+  const isExcused = (pod: TrimmedPod): boolean =>
+    turnover.includes(pod) || excusedPods(facts).has(pod) || isGivenUp(facts, pod)
+  if (shortfall(pods, baseline, isExcused) <= (recovered && !creationRefusal(facts, pods.workload) ? pods.due : 0))
+    return undefined
+  return {
+    isForRoom: shortfall(pods, baseline, (pod) => isExcused(pod) || displacedPods(facts).includes(pod)) === 0,
+    since: recovered ? momentOf(shortSince, facts.now) : 0,
+  }
+}
+
+function startingCount(facts: RunFacts, pods: PodsByState): number {
+  const isComing = (pod: TrimmedPod): boolean =>
+    isStarting(pod, facts.now) &&
+    !schedulingFailureOf(pod) &&
+    !isNodeDown(facts, nodeNameOf(pod)) &&
+    !cannotTakeOver(facts, pod)
+  return Math.min(shortfall(pods, pods.workload.wanted), pods.unready.filter(isComing).length + pods.due)
 }
 
 function owedTo(facts: RunFacts, pods: PodsByState, baseline: number): number {

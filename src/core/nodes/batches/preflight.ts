@@ -21,7 +21,7 @@ import type { ClusterNode } from '../model.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { overridesOf } from '../state/overrides.ts'
-import { missingData, named, type Problem } from '../state/problem.ts'
+import { missingData, named, type Problem, type TimedProblem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
@@ -34,7 +34,7 @@ interface PreflightInput {
   readonly others: readonly ClusterNode[]
 }
 
-export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Problem[] {
+export function preflight(facts: RunFacts, going: readonly ClusterNode[]): TimedProblem[] {
   const { members } = facts.observed
   const unreadable = missingData(facts.observed)
   if (unreadable !== undefined) return [unreadable]

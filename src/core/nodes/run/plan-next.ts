@@ -31,7 +31,7 @@ import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { describeUnreported, restorable } from '../state/out-of-date.ts'
 import { end, fail, succeed } from '../state/outcome.ts'
-import { allOf, named, type Problem } from '../state/problem.ts'
+import { allOf, named, type Problem, type TimedProblem } from '../state/problem.ts'
 import { isRestart } from '../state/restart.ts'
 import {
   differs,
@@ -39,6 +39,7 @@ import {
   isSelected,
   momentOf,
   nodeDeadline,
+  nodeTimeoutMs,
   PROVIDER_PATIENCE_MS,
   type RunFacts,
 } from '../state/run-facts.ts'
@@ -233,7 +234,7 @@ export const spent = ({ members, message }: BatchSelection): Problem[] =>
   members.length > 0 ? [] : [{ reason: NodeReason.BudgetSpent, message }]
 
 /** Waits for the problems to clear. After `nodeTimeout` the run gives up, and the next one does the rest. */
-export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
+export function wait(facts: RunFacts, problems: readonly TimedProblem[]): Step {
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, [])
   const { cluster } = facts.observed
@@ -246,7 +247,8 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
     const lock = { ...facts.lock, holdSince: formatTimestamp(facts.now) }
     return { ...base, actions: [setLock(cluster, lock)] }
   }
-  const until = nodeDeadline(facts, since)
+  const oldest = problems.map((problem) => problem.since ?? 0).sort((a, b) => a - b)[0] ?? 0
+  const until = Math.max(nodeDeadline(facts, since), oldest + nodeTimeoutMs(facts))
   if (facts.now < until) return { ...base, wakeAt: [facts.now + POLL_MS, until] }
   return giveUp(facts, { reason, message: `blocked for ${nodeTimeoutOf(facts.spec)}: ${message}` })
 }

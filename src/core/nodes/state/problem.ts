@@ -9,6 +9,11 @@ export interface Problem {
   readonly message: string
 }
 
+/** A problem whose timeout runs from its own start, in epoch milliseconds, if that is later than the start of the hold. */
+export interface TimedProblem extends Problem {
+  readonly since?: number
+}
+
 /** What could not be read, and why; undefined if both nodes and machines are known. */
 export function missingData(facts: ClusterFacts): Problem | undefined {
   if (facts.providerMissing !== undefined) return { reason: NodeReason.Unsupported, message: facts.providerMissing }
