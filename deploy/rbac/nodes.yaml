@@ -34,6 +34,10 @@ rules:
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
     verbs: [list, watch]
+  # A last Ready pod is not evicted if its successor would be refused.
+  - apiGroups: [""]
+    resources: [limitranges, resourcequotas, serviceaccounts]
+    verbs: [list, watch]
   # A node is stopped when its volumes have let go.
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]

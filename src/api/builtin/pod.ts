@@ -25,7 +25,7 @@ export type TrimmedContainer = Pick<Container, 'image' | 'restartPolicy' | 'reso
 
 export type TrimmedPodSpec = Trimmed<PodSpec, 'containers' | 'initContainers', TrimmedContainer>
 
-/** A pod from a cache that drops what drains and placement do not read, such as the names of containers. */
+/** A pod from a cache that drops what drains and placement do not read, such as the commands of containers. */
 export interface TrimmedPod extends KubeObject {
   readonly spec?: TrimmedPodSpec
   readonly status?: Trimmed<PodStatus, 'containerStatuses' | 'initContainerStatuses', Partial<ContainerStatus>>

@@ -29,7 +29,9 @@ const IDENTITY = {
     }),
   ),
   services: optional(
-    list('Services that select its pods, if it has an `owner` or shares them.', uid, { maxItems: MAX_SERVICES }),
+    list('Services that select its pods, if it has an `owner`, shares them, or serves a webhook.', uid, {
+      maxItems: MAX_SERVICES,
+    }),
   ),
 }
 
@@ -108,6 +110,21 @@ export const AVAILABILITY_FIELDS = {
       'Running pods of Jobs, and pods without a controller, on the drained nodes.',
       object('One pod, under the name of its Job if it has one.', { uid, name: title }),
       ['uid'],
+      LIMIT,
+    ),
+  ),
+  preempted: optional(
+    keyedList(
+      'The latest Ready pods that successors of evicted pods have preempted.',
+      object('One pod, under the name of its workload.', { uid, name: title }),
+      ['uid'],
+      LIMIT,
+    ),
+  ),
+  openBudgets: optional(
+    list(
+      'PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for.',
+      name('Its namespace and name.', { maxLength: 317 }),
       LIMIT,
     ),
   ),

@@ -111,8 +111,10 @@ export const NodeReason = {
   PodsFailing: 'PodsFailing',
   /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
   PodsNotReady: 'PodsNotReady',
-  /** A node runs a pod that must not be evicted: it keeps the majority of a StatefulSet, or has to admit its own successor. */
+  /** A node runs a pod that must stay: it keeps a majority, or its successor would be refused or would fail. */
   PodMustStay: 'PodMustStay',
+  /** A PodDisruptionBudget that allowed an eviction earlier in the operation allows none now. */
+  BudgetClosed: 'BudgetClosed',
   /** A DaemonSet's pod that was Ready before its node was restarted or upgraded is not Ready again. */
   DaemonSetsNotReady: 'DaemonSetsNotReady',
   /** A workload or DaemonSet that an earlier operation left with too few Ready pods holds further operations. */

@@ -27,6 +27,9 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
       { maxItems: MAX_LISTED },
     ),
   ),
+  preempted: optional(
+    list('Workloads whose pods were preempted by successors of evicted pods.', title, { maxItems: MAX_LISTED }),
+  ),
   endedJobs: optional(list('Jobs and other pods that it ended while they ran.', title, { maxItems: MAX_LISTED })),
 })
 

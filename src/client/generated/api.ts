@@ -5407,6 +5407,14 @@ export interface Operations {
           message: string
         }[]
         /**
+         * Workloads whose pods were preempted by successors of evicted pods.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        preempted?: string[]
+        /**
          * Jobs and other pods that it ended while they ran.
          *
          * @maxItems 50
@@ -6913,6 +6921,14 @@ export interface Operations {
             message: string
           }[]
           /**
+           * Workloads whose pods were preempted by successors of evicted pods.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          preempted?: string[]
+          /**
            * Jobs and other pods that it ended while they ran.
            *
            * @maxItems 50
@@ -7561,6 +7577,14 @@ export interface Operations {
           message: string
         }[]
         /**
+         * Workloads whose pods were preempted by successors of evicted pods.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        preempted?: string[]
+        /**
          * Jobs and other pods that it ended while they ran.
          *
          * @maxItems 50
@@ -8022,6 +8046,14 @@ export interface Operations {
           message: string
         }[]
         /**
+         * Workloads whose pods were preempted by successors of evicted pods.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        preempted?: string[]
+        /**
          * Jobs and other pods that it ended while they ran.
          *
          * @maxItems 50
@@ -8480,6 +8512,14 @@ export interface Operations {
              */
             message: string
           }[]
+          /**
+           * Workloads whose pods were preempted by successors of evicted pods.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          preempted?: string[]
           /**
            * Jobs and other pods that it ended while they ran.
            *
@@ -8959,6 +8999,14 @@ export interface Operations {
            */
           message: string
         }[]
+        /**
+         * Workloads whose pods were preempted by successors of evicted pods.
+         *
+         * @maxItems 50
+         *
+         * Items: Its kind, namespace and name.
+         */
+        preempted?: string[]
         /**
          * Jobs and other pods that it ended while they ran.
          *
@@ -10314,6 +10362,14 @@ export interface Operations {
              */
             message: string
           }[]
+          /**
+           * Workloads whose pods were preempted by successors of evicted pods.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          preempted?: string[]
           /**
            * Jobs and other pods that it ended while they ran.
            *

@@ -5,7 +5,14 @@
 
 import type { StatefulSet } from '../../api/builtin/apps.ts'
 import { DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../api/builtin/apps.ts'
-import { EVENTS, NAMESPACES, SERVICES } from '../../api/builtin/core.ts'
+import {
+  EVENTS,
+  LIMIT_RANGES,
+  NAMESPACES,
+  RESOURCE_QUOTAS,
+  SERVICE_ACCOUNTS,
+  SERVICES,
+} from '../../api/builtin/core.ts'
 import { MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS } from '../../api/builtin/extensions.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
@@ -21,11 +28,14 @@ import { isKubeError } from '../../kube/errors.ts'
 import type { Selectors } from './list-in-pages.ts'
 import { listIfServed } from './list-in-pages.ts'
 import {
+  trimAccount,
   trimClaim,
   trimCsiNode,
   trimEvent,
+  trimLimitRange,
   trimNamespace,
   trimOwner,
+  trimQuota,
   trimService,
   trimVolume,
   trimWebhooks,
@@ -88,6 +98,9 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     csiNodes: createReader(sources, CSI_NODES, trimCsiNode),
     namespaces: createReader(sources, NAMESPACES, trimNamespace),
     services: createReader(sources, SERVICES, trimService),
+    quotas: createReader(sources, RESOURCE_QUOTAS, trimQuota),
+    limitRanges: createReader(sources, LIMIT_RANGES, trimLimitRange),
+    accounts: createReader(sources, SERVICE_ACCOUNTS, trimAccount),
     deployments: createReader(sources, DEPLOYMENTS, trimWorkload),
     statefulSets: createReader(sources, STATEFUL_SETS, trimWorkload),
     replicaSets: createReader(sources, REPLICA_SETS, trimWorkload, { labelSelector: '!pod-template-hash' }),
@@ -106,27 +119,33 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     }
   }
   const all: SchedulingReader['all'] = async (pods, { fresh, isHeld, ownerKinds = [] }) => {
-    // Only drains and their plans need webhooks and owners, and an older role would be refused them all day.
+    // Only drains and their plans need admission rules and owners, and an older role would be refused them all day.
     const isNeeded = (): boolean => isHeld || fresh
-    const [volumes, apps, ...hooks] = await Promise.all([
+    const [volumes, apps, quotas, accounts, ...hooks] = await Promise.all([
       read.volumes({ fresh }),
       workloads(),
+      read.quotas({ isNeeded }),
+      read.accounts({ isNeeded }),
       ...readWebhooks.map((list) => list({ isNeeded })),
     ])
     const webhooks = hooks.flatMap(({ objects = [] }) => objects)
     const { objects: known = [] } = volumes
-    const [claims, csiNodes, namespaces, services, replicaSets, events] = await Promise.all([
+    const [claims, csiNodes, namespaces, services, replicaSets, events, limitRanges] = await Promise.all([
       read.claims({ fresh, isNeeded: () => known.length > 0 }),
       read.csiNodes({ isNeeded: () => known.some(({ spec }) => spec?.csi) }),
-      read.namespaces({ isNeeded: () => webhooks.length > 0 || pods.some(selectsNamespaces) }),
+      read.namespaces({ isNeeded: () => isNeeded() || pods.some(selectsNamespaces) }),
       read.services({}),
       read.replicaSets({ isNeeded: () => pods.some(hasBareReplicaSet) }),
       read.events({ isNeeded: () => apps.statefulSets?.some(lacksPods) === true }),
+      read.limitRanges({ isNeeded }),
     ])
     const owners = await readOwners(() => [...ownerKinds, ...(isNeeded() ? servingKinds(pods, services.objects) : [])])
     return {
       ...apps,
       webhooks,
+      quotas: quotas.objects,
+      limitRanges: limitRanges.objects,
+      serviceAccounts: accounts.objects,
       owners: owners.objects,
       replicaSets: replicaSets.objects,
       failedCreations: events.objects,
@@ -137,6 +156,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       services: services.objects,
       unreadable: [
         ...problemsOf([volumes, claims, csiNodes, namespaces, services, replicaSets, events, ...hooks]),
+        ...problemsOf([quotas, limitRanges, accounts]),
         ...apps.unreadable,
         ...owners.unreadable,
       ],

@@ -5,6 +5,7 @@ import { NODES, type Node } from '../../api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { budgetState } from '../../core/drain/budgets.ts'
 import { isEndpoint } from '../../core/nodes/availability/workloads.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
@@ -124,12 +125,15 @@ function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: Abort
 
 /** A large cluster never stops changing. Heartbeats, and pods that no operation waits for, trigger no reconcile. */
 function subscribe(
-  { nodes, pods }: Pick<SessionCaches, 'nodes' | 'pods'>,
+  { nodes, pods, budgets }: Pick<SessionCaches, 'nodes' | 'pods' | 'budgets'>,
   notify: () => void,
   isHeld: () => boolean,
 ): void {
   nodes.on((change) => {
     if (!isHeartbeat(change)) notify()
+  })
+  budgets.on(({ object, old = object }) => {
+    if (isHeld() && budgetState(object) === 'open' && budgetState(old) !== 'open') notify()
   })
   pods.on((change) => {
     const node = nodes.get(undefined, change.object.spec?.nodeName ?? '')

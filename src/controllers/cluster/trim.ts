@@ -1,7 +1,7 @@
 /** Reduces objects to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
 
 import { LRUCache } from 'lru-cache'
-import type { KubeEvent, Service } from '../../api/builtin/core.ts'
+import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
@@ -29,11 +29,14 @@ const each = (fields: readonly string[], inner: true | Fields = true): Fields =>
 
 const REQUIRED = { requiredDuringSchedulingIgnoredDuringExecution: true } as const
 const CONTAINER = {
-  restartPolicy: true,
-  resources: { requests: true },
+  ...each(['name', 'restartPolicy', 'securityContext']),
+  resources: each(['requests', 'limits']),
   ports: { hostPort: true, hostIP: true, protocol: true },
 } as const
-const VOLUME_SOURCES: Fields = { ...each(['emptyDir', 'ephemeral', ...INLINE_DISKS], {}), persistentVolumeClaim: true }
+const VOLUME_SOURCES: Fields = {
+  ...each(['emptyDir', 'ephemeral', 'hostPath', 'nfs', ...INLINE_DISKS], {}),
+  persistentVolumeClaim: true,
+}
 const EXIT = { terminated: { exitCode: true } } as const
 const CONTAINER_STATUS = { ready: true, state: { waiting: { reason: true }, ...EXIT }, lastState: EXIT } as const
 
@@ -59,7 +62,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     volumes: { name: true, ...VOLUME_SOURCES },
     containers: CONTAINER,
     initContainers: CONTAINER,
-    resources: { requests: true },
+    resources: each(['requests', 'limits']),
     overhead: true,
     affinity: each(['nodeAffinity', 'podAffinity', 'podAntiAffinity'], REQUIRED),
     topologySpreadConstraints: true,
@@ -68,6 +71,9 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     priority: true,
     preemptionPolicy: true,
     resourceClaims: {},
+    // For quotas and Pod Security.
+    ...each(['serviceAccountName', 'activeDeadlineSeconds', 'securityContext', 'os']),
+    ...each(['hostNetwork', 'hostPID', 'hostIPC', 'hostUsers']),
   },
   status: {
     phase: true,
@@ -80,7 +86,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
 /** A pod without a node also keeps why it waits. */
 const PENDING_POD_FIELDS: typeof POD_FIELDS = {
   ...POD_FIELDS,
-  status: { phase: true, conditions: each(['type', 'status', 'reason', 'message']) },
+  status: { phase: true, nominatedNodeName: true, conditions: each(['type', 'status', 'reason', 'message']) },
 }
 
 /** A start time differs in each pod and cannot be shared, so only daemons and pods that have restarted keep it. */
@@ -156,7 +162,12 @@ export const trimClaim = trimmer<KubeObject>({
 })
 export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
 export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: each(['type', 'selector']) })
-export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true, deletionTimestamp: true } })
+export const trimNamespace = trimmer<KubeObject>({
+  metadata: { ...IDENTITY, labels: true, deletionTimestamp: true, managedFields: { time: true } },
+})
+export const trimQuota = trimmer<ResourceQuota>({ metadata: IDENTITY, spec: true, status: true })
+export const trimLimitRange = trimmer<LimitRange>({ metadata: IDENTITY, spec: true })
+export const trimAccount = trimmer<KubeObject>({ metadata: IDENTITY })
 
 export const trimWebhooks = trimmer<WebhookConfiguration>({
   metadata: IDENTITY,
@@ -230,13 +241,15 @@ function statusFieldsOf(pod: TrimmedPod): Fields {
 
 /** The spec without what nearly every pod has and nothing reads. Strings, and values that differ in each pod, cannot be shared. */
 function withoutRoutine(pod: TrimmedPod): object {
-  const { volumes, schedulerName, preemptionPolicy, affinity, nodeName, restartPolicy } = pod.spec ?? {}
+  const { volumes, schedulerName, preemptionPolicy, affinity, nodeName, restartPolicy, serviceAccountName } =
+    pod.spec ?? {}
   const isBoundDaemon = nodeName !== undefined && controllerOf(pod)?.kind === 'DaemonSet'
   const spread = hardSpreadOf(pod)
   return {
     ...pod.spec,
     volumes: volumes?.filter((volume) => Object.keys(volume).some((source) => source in VOLUME_SOURCES)),
     restartPolicy: restartPolicy === 'Always' ? undefined : restartPolicy,
+    serviceAccountName: serviceAccountName === 'default' ? undefined : serviceAccountName,
     schedulerName: schedulerName === DEFAULT_SCHEDULER ? undefined : schedulerName,
     preemptionPolicy: preemptionPolicy === 'Never' ? preemptionPolicy : undefined,
     affinity: isBoundDaemon ? { ...affinity, nodeAffinity: undefined } : affinity,

@@ -43,6 +43,8 @@ export interface DrainPolicy {
   readonly awaitSuccessors?: boolean
   /** Pods whose budgets may fail the drain go first, so that a repeated attempt spares the others. */
   readonly blockedFirst?: boolean
+  /** `namespace/name` of pods that are known to be blocked. They go first in the first attempt too. */
+  readonly blockedPods?: readonly string[]
 }
 
 export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
@@ -57,6 +59,9 @@ export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
 export interface SuccessorWait {
   /** UIDs of the pods that stay until a successor is Ready. */
   readonly kept: ReadonlySet<string>
+  /** UIDs of pods that others are kept for, and of those that are kept for the others. Whether they are critical does not matter. */
+  readonly first?: ReadonlySet<string>
+  readonly last?: ReadonlySet<string>
   /** When the wait ended, in epoch milliseconds, or infinity while it lasts. Only a forced drain counts it as drain time. */
   readonly until: number
 }

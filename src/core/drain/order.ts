@@ -1,6 +1,7 @@
 /**
  * Decides which pods are evicted now.
  *
+ *   blocked pods             first, so that a drain which fails on them has spared the others
  *   pods without volumes     all at once
  *   pods with volumes        one after the other: the next only when the volumes of the one before are detached
  *   critical pods            only when nothing else is left to go
@@ -26,13 +27,20 @@ export interface Pending {
 
 export function dueNow(observed: DrainObserved, pending: Pending, now: number): readonly TrimmedPod[] {
   const { evict, wait } = pending
-  const due = worthEvicting(observed, evict)
+  const { first, last } = observed.successorWait ?? {}
+  const isLast = ({ metadata }: TrimmedPod): boolean => last?.has(metadata.uid) === true
+  const urgent = urgentPods(
+    observed,
+    evict.filter((pod) => !isLast(pod)),
+  )
+  const isUrgent = (pod: TrimmedPod): boolean => urgent.includes(pod) || first?.has(pod.metadata.uid) === true
+  const due = (urgent.length > 0 ? evict.filter(isUrgent) : evict)
     .filter((pod) => mayAsk(observed, pod, now) && !isKept(observed, pod))
     .toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
   // Nothing runs on a machine that is off, so the order does not matter.
   if (observed.node.machineOff) return due
-  const othersLeft = [...evict, ...wait].some((pod) => !isCritical(pod))
-  const free = due.filter((pod) => !(othersLeft && isCritical(pod)))
+  const othersLeft = [...evict, ...wait].some((pod) => !isCritical(pod) && !isLast(pod))
+  const free = due.filter((pod) => isUrgent(pod) || !(othersLeft && isCritical(pod)))
   const plain = free.filter((pod) => claimsOf(pod).length === 0)
   const withVolumes = free.filter((pod) => claimsOf(pod).length > 0)
   return [...plain, ...(volumeUnderWay(observed, pending) ? [] : withVolumes.slice(0, 1))]
@@ -43,19 +51,29 @@ export const isKept = ({ successorWait, pods, history }: DrainObserved, pod: Tri
   successorWait?.kept.has(pod.metadata.uid) === true &&
   !pods.some((other) => workloadOf(other) === workloadOf(pod) && hasReturned(other, history))
 
-function worthEvicting({ policy, budgets, node }: DrainObserved, pods: readonly TrimmedPod[]): readonly TrimmedPod[] {
-  if (!policy.blockedFirst || node.machineOff) return pods
+/** The blocked pods, and those that have to leave before them. While there are any, the rest stays. */
+function urgentPods(observed: DrainObserved, pods: readonly TrimmedPod[]): readonly TrimmedPod[] {
+  const { policy, budgets, node } = observed
+  if (node.machineOff) return []
+  const known = pods.filter((pod) => policy.blockedPods?.includes(podName(pod)))
+  const blocked = known.length === 0 && policy.blockedFirst ? underTightBudgets(pods, budgets) : known
+  // A storage operator lifts the budget of its own pods only when the pods that use its volumes have left.
+  const mayBeStorage = blocked.some((pod) => !controllerOf(pod)?.apiVersion.startsWith('apps/'))
+  const keptForSiblings = new Set(blocked.filter((pod) => isKept(observed, pod)).map(workloadOf))
+  return pods.filter(
+    (pod) =>
+      blocked.includes(pod) || keptForSiblings.has(workloadOf(pod)) || (mayBeStorage && claimsOf(pod).length > 0),
+  )
+}
+
+function underTightBudgets(pods: readonly TrimmedPod[], budgets: DrainObserved['budgets']): TrimmedPod[] {
   const byBudget = Map.groupBy(
     pods.filter((pod) => hasReadyCondition(pod) && !isCritical(pod)),
     (pod) => budgetsOf(pod, budgets)[0],
   )
   const tight = [...byBudget].filter(([budget, own]) => budget && own.length > (budget.status?.disruptionsAllowed ?? 0))
   const closed = tight.filter(([budget]) => !budget?.status?.disruptionsAllowed)
-  const blocked = (closed.length > 0 ? closed : tight).flatMap(([, own]) => own)
-  if (blocked.length === 0) return pods
-  // A storage operator lifts the budget of its own pods only when the pods that use its volumes have left.
-  const mayBeStorage = blocked.some((pod) => !controllerOf(pod)?.apiVersion.startsWith('apps/'))
-  return pods.filter((pod) => blocked.includes(pod) || (mayBeStorage && claimsOf(pod).length > 0))
+  return (closed.length > 0 ? closed : tight).flatMap(([, own]) => own)
 }
 
 function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number): boolean {

@@ -94,6 +94,7 @@ function request({ node, policy }: DrainObserved, pod: TrimmedPod): DrainAction 
 function isHopeless({ observed, left }: DrainState): boolean {
   const { memory, budgets } = observed
   const stuck = left.filter((pod) => isPermanent(memory.get(pod.metadata.uid), pod, budgets))
+  if (stuck.some((pod) => observed.policy.blockedPods?.includes(podName(pod)))) return true
   const holdsCritical = stuck.some((pod) => !isCritical(pod))
   return stuck.length > 0 && left.every((pod) => stuck.includes(pod) || (holdsCritical && isCritical(pod)))
 }

@@ -3,6 +3,7 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { controllerOf } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import { memoize } from '../../base/memoize.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
 import type { PodRef } from './model.ts'
 
@@ -74,3 +75,11 @@ export function ownerName(pod: TrimmedPod): string {
 export const isPreempted = ({ status }: TrimmedPod): boolean =>
   status?.conditions?.some(({ type, reason }) => type === 'DisruptionTarget' && reason === 'PreemptionByScheduler') ===
   true
+
+/** Whether a custom resource owns the pod. */
+export const hasOperator = (pod: TrimmedPod): boolean =>
+  /^(?!apps\/|batch\/).+\//.test(controllerOf(pod)?.apiVersion ?? '')
+
+export const podsByController = memoize((pods: readonly TrimmedPod[]) =>
+  Map.groupBy(pods, (pod) => controllerOf(pod)?.uid),
+)

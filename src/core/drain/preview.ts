@@ -14,7 +14,7 @@ import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
-import { hasEmptyDir, ownerName, podName, toleratesCordon } from './pod.ts'
+import { hasEmptyDir, hasOperator, ownerName, podName, podsByController, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */
@@ -32,7 +32,7 @@ export const FINDINGS = {
   DoNotDisrupt: 'DoNotDisrupt',
   /** It may take longer to stop than the drain waits. */
   LongGracePeriod: 'LongGracePeriod',
-  /** It keeps the majority of a StatefulSet, would not be recreated, or would have to admit its own successor. */
+  /** It keeps a majority, or its successor would be refused or would fail. */
   MustStay: 'MustStay',
   /** No node would have room for it. */
   NoRoom: 'NoRoom',
@@ -198,8 +198,21 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
 
 const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' || kind === 'ClosedBudget'
 
-/** The operators of databases and storage move such a pod, or lift its budget, when they see the cordon. */
-const hasOperator = (pod: TrimmedPod): boolean => /^(?!apps\/|batch\/).+\//.test(controllerOf(pod)?.apiVersion ?? '')
+/**
+ * The operators of databases and storage move such a pod, or lift its budget, when they see the cordon. A budget that singles out one
+ * member of a StatefulSet follows a role, which its operator hands to another member.
+ */
+function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): boolean {
+  const { kind, uid } = controllerOf(pod) ?? {}
+  if (kind !== 'StatefulSet') return hasOperator(pod)
+  const own = budgetsOf(pod, budgets)
+  const siblings =
+    podsByController(pods)
+      .get(uid)
+      ?.filter((one) => one !== pod) ?? []
+  const isByName = own.some(({ spec }) => Object.values(spec.selector?.matchLabels ?? {}).includes(pod.metadata.name))
+  return !isByName && siblings.length > 0 && siblings.every((one) => budgetsOf(one, own).length === 0)
+}
 
 function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string {
   const [budget] = isOfBudget(kind) ? budgetsOf(pod, input.budgets) : []
@@ -207,16 +220,17 @@ function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): 
   if (isMemberBudget(budget)) return describeMemberBudget(budget, input.leases ?? [])
   const failure = budgetFailure(budget)
   if (failure !== undefined) return failure
-  if (hasOperator(pod))
+  if (mayBeReleased(pod, input))
     return `allows no eviction now: the drain waits for the operator of ${ownerName(pod)} to move the pod or to lift the budget`
   if (!hasReadyCondition(pod)) return `allows no eviction now: ${UNREADY_ADVICE}`
   const unready = input.unready.get(budget) ?? []
   return unready.length === 0 ? WHY[kind] : `${WHY[kind]}, so repair ${someOf(unready)}`
 }
 
-function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, { policy, budgets, stuck }: PreviewContext): boolean {
+function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): boolean {
+  const { policy, budgets, stuck } = input
   if (policy.onTimeout === 'Force') return false
-  if (kind === 'ZeroBudget' && hasOperator(pod)) return budgetsOf(pod, budgets).some(budgetFailure)
+  if (kind === 'ZeroBudget' && mayBeReleased(pod, input)) return budgetsOf(pod, budgets).some(budgetFailure)
   if (kind === 'ClosedBudget') return budgetsOf(pod, budgets).some((budget) => stuck.has(budget))
   return ALWAYS_BLOCKS.has(kind) || (kind === 'EmptyDir' && !policy.deleteEmptyDirData)
 }

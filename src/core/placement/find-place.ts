@@ -26,15 +26,19 @@ export interface Found {
   readonly host?: Host
 }
 
-export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): Found {
+export function checkIn(snapshot: Snapshot, pod: TrimmedPod, search: Search): NodeCheck {
   const filters = checkFor(pod, snapshot)
   // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.
-  const check: NodeCheck = (host) =>
+  return (host) =>
     search.closed.get(host.at) ?? filters(host) ?? (hasReadyCondition(host.node) ? undefined : [NOT_READY])
+}
+
+export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): Found {
+  const check = checkIn(snapshot, pod, search)
   const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search)
   const unknown = whyUnknown(pod, snapshot)
   if (typeof found === 'string') {
-    const reason = unknown ?? whyItMayPreempt(pod, snapshot, check)
+    const reason = unknown ?? (snapshot.hosts.some((host) => fitsByPreemption(pod, host, check)) ? PREEMPTS : undefined)
     return { judgement: { verdict: reason === undefined ? 'DoesNotFit' : 'Unknown', reason: reason ?? found } }
   }
   const reason = unknown ?? whyItMayNotFit(pod, snapshot)
@@ -60,7 +64,7 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
 }
 
 /** Returns why the filters may be wrong for this pod, in either direction. */
-function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
+export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
   if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
@@ -82,14 +86,13 @@ function whyItMayNotFit(pod: TrimmedPod, snapshot: Snapshot): string | undefined
   return undefined
 }
 
-/** Whether a node would have room without its pods of lower priority. Which of them the scheduler evicts is not modeled. */
-function whyItMayPreempt({ spec }: TrimmedPod, snapshot: Snapshot, check: NodeCheck): string | undefined {
-  const priority = spec?.priority ?? 0
-  if (spec?.preemptionPolicy === 'Never') return undefined
-  const hasRoom = snapshot.hosts.some((host) => {
-    if (host.lowestPriority >= priority) return false
-    const residents = host.residents.filter(({ pod }) => (pod.spec?.priority ?? 0) >= priority)
-    return residents.length < host.residents.length && check({ ...host, residents, free: undefined }) === undefined
-  })
-  return hasRoom ? 'it fits only if the scheduler preempts pods of lower priority' : undefined
+const PREEMPTS = 'it fits only if the scheduler preempts pods of lower priority'
+
+export const priorityOf = ({ spec }: TrimmedPod): number => spec?.priority ?? 0
+
+/** Whether the node would have room without its pods of lower priority. */
+export function fitsByPreemption(pod: TrimmedPod, host: Host, check: NodeCheck): boolean {
+  if (pod.spec?.preemptionPolicy === 'Never' || host.lowestPriority >= priorityOf(pod)) return false
+  const residents = host.residents.filter((one) => priorityOf(one.pod) >= priorityOf(pod))
+  return residents.length < host.residents.length && check({ ...host, residents, free: undefined }) === undefined
 }

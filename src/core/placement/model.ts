@@ -1,6 +1,6 @@
 /** The objects that decide where a pod can run, with the fields that the filters read, and the verdicts. */
 import type { Deployment, ReplicaSet, StatefulSet } from '../../api/builtin/apps.ts'
-import type { KubeEvent, Service } from '../../api/builtin/core.ts'
+import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { NodeConstraints, TrimmedPod } from '../../api/builtin/pod.ts'
@@ -25,7 +25,10 @@ export interface PlacementNode extends Node {
 
 /** The part of a DaemonSet that decides which nodes get its pods. */
 export interface DaemonSet extends KubeObject {
-  readonly spec?: { readonly template?: { readonly spec?: NodeConstraints } }
+  readonly spec?: {
+    readonly template?: { readonly spec?: NodeConstraints }
+    readonly updateStrategy?: { readonly type?: string }
+  }
   readonly status?: { readonly updatedNumberScheduled?: number; readonly desiredNumberScheduled?: number }
 }
 
@@ -55,6 +58,9 @@ export interface SchedulingFacts {
   readonly failedCreations?: readonly KubeEvent[] | undefined
   readonly services?: readonly Service[] | undefined
   readonly webhooks?: readonly WebhookConfiguration[] | undefined
+  readonly quotas?: readonly ResourceQuota[] | undefined
+  readonly limitRanges?: readonly LimitRange[] | undefined
+  readonly serviceAccounts?: readonly KubeObject[] | undefined
   /** Other controllers of pods that serve, by `apiVersion/kind` and then by UID. A kind that could not be listed is absent. */
   readonly owners?: ReadonlyMap<string, ReadonlyMap<string, KubeObject>> | undefined
   readonly unreadable: readonly Unreadable[]
@@ -78,9 +84,17 @@ export interface Judgement {
   readonly reason?: string
 }
 
+export interface Preemption {
+  /** The pods that would have to leave the node that the scheduler is likely to choose. */
+  readonly victims: readonly TrimmedPod[]
+  /** Set if every possible node would cost a budget or a Service. It completes "which would ...". */
+  readonly harm: string | undefined
+}
+
 export interface PodPlacement extends Judgement {
   /** `namespace/name`. */
   readonly pod: string
   readonly controllerUid: string
   readonly from: string
+  readonly preemption?: Preemption | undefined
 }

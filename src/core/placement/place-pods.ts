@@ -2,7 +2,8 @@
  * Where the pods of a batch would go:
  *
  *   1. the leaving nodes are cordoned and their pods evicted; a pod that finds a node now `Fits`
- *   2. the leaving nodes are gone, or back, or replaced; a pod that finds a node only now `Waits`, if its budget allows that
+ *   2. a pod that finds none may preempt pods of lower priority, which then look for a node themselves
+ *   3. the leaving nodes are gone, or back, or replaced; a pod that finds a node only now `Waits`, if its budget allows that
  *
  * Pods with fewer choices go first, then the largest. Like the scheduler, this does not search for the best packing.
  */
@@ -18,9 +19,10 @@ import { someOf } from '../some-of.ts'
 import { checkFor, UNSCHEDULABLE } from './filters.ts'
 import { type Found, findPlace, type Search } from './find-place.ts'
 import { cordonedNode, uncordonedNode } from './future-nodes.ts'
-import type { Judgement, PlacementNode, PodPlacement, SchedulingFacts } from './model.ts'
+import type { Judgement, PlacementNode, PodPlacement, Preemption, SchedulingFacts } from './model.ts'
 import { affinityOf } from './pod-affinity.ts'
 import { append } from './pod-index.ts'
+import { findPreemption } from './preemption.ts'
 import { createShortlister } from './shortlist.ts'
 import { type Host, type Resident, requestsOfResident, type Snapshot, snapshotOf } from './snapshot.ts'
 import { hardSpreadOf } from './topology-spread.ts'
@@ -74,6 +76,7 @@ interface Mover {
   readonly resident: Resident
   readonly from: Host
   judgement: Judgement
+  preemption?: Preemption
 }
 
 function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
@@ -91,7 +94,9 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   }
   const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
   const duringDrain = new Map([...closed, ...close(snapshot, request.leaving, UNSCHEDULABLE)])
-  const unplaced = placeAll(snapshot, movers, { closed: duringDrain, preferred: joined, before })
+  const search = { closed: duringDrain, preferred: joined, before }
+  const victims = preemptFor(facts, placeAll(snapshot, movers, search), movers, search)
+  const unplaced = [...new Set([...movers, ...victims])].filter(({ resident }) => resident.host === undefined)
 
   const back = afterwards.map((node) => addNode(snapshot, node))
   for (const host of leaving) if (!back.includes(host)) snapshot.removeNode(host)
@@ -151,6 +156,34 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search):
     round = left.length === round.length ? [] : left.filter(dependsOnOthers)
   }
   return movers.filter(isUnplaced)
+}
+
+/** Returns the victims. A harmful preemption blocks the batch, so it is only noted. */
+function preemptFor(
+  facts: SchedulingFacts,
+  unplaced: readonly Mover[],
+  movers: readonly Mover[],
+  search: Search,
+): Mover[] {
+  const snapshot = snapshotOf(facts)
+  const taken = new Set(movers.map(({ resident }) => resident.pod))
+  const moverOf = (resident: Resident, from: Host): Mover =>
+    movers.find((one) => one.resident === resident) ?? { resident, from, judgement: { verdict: 'DoesNotFit' } }
+  const victims = unplaced
+    .filter(({ judgement }) => judgement.verdict === 'Unknown')
+    .flatMap((mover) => {
+      const found = findPreemption({ facts, search, taken }, mover.resident.pod)
+      if (found === undefined) return []
+      const { host, leaving, harm } = found
+      mover.preemption = { victims: found.victims, harm }
+      if (harm !== undefined) return []
+      for (const resident of leaving) snapshot.move(resident, undefined)
+      for (const pod of found.victims) taken.add(pod)
+      snapshot.move(mover.resident, host)
+      return leaving.filter(({ pod }) => needsNewPlace(pod)).map((resident) => moverOf(resident, host))
+    })
+  placeAll(snapshot, victims, search)
+  return victims
 }
 
 /** Everything about a pod that the filters read. */
@@ -216,8 +249,15 @@ function overBudget({ judgement, resident }: Mover, limit: string, { budgetsMayO
   return { ...judgement, reason: `${reason}, so the drain fails unless the budget is lifted` }
 }
 
-function placementOf({ resident: { pod }, from, judgement }: Mover): PodPlacement {
-  return { pod: podName(pod), controllerUid: controllerOf(pod)?.uid ?? '', from: from.node.metadata.name, ...judgement }
+function placementOf({ resident: { pod }, from, judgement, preemption }: Mover): PodPlacement {
+  const identity = { pod: podName(pod), controllerUid: controllerOf(pod)?.uid ?? '', from: from.node.metadata.name }
+  if (!preemption?.victims.length) return { ...identity, ...judgement }
+  return {
+    ...identity,
+    verdict: 'Unknown',
+    reason: `it fits only if the scheduler preempts ${someOf(preemption.victims.map(podName))}`,
+    preemption,
+  }
 }
 
 /** Names the pods that do not fit, with the reason of the first. Undefined if there are none. */

@@ -41,8 +41,8 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
     [
       'members of a StatefulSet go together',
       SETS,
-      "=== 'StatefulSet') return 1",
-      "=== 'StatefulSet') return 9",
+      'hasMembers(workload)) return 1',
+      'hasMembers(workload)) return 9',
       'rotation-web-set',
     ],
     [

@@ -2125,6 +2125,14 @@ spec:
                           recovered:
                             description: It has had that many since its last eviction, so a later revision holds nothing.
                             type: boolean
+                          recoveredAt:
+                            description: When it recovered. Younger pods replace pods that somebody else deleted.
+                            format: date-time
+                            type: string
+                          shortSince:
+                            description: When a shortage after its recovery began to hold the operation.
+                            format: date-time
+                            type: string
                           flapping:
                             description: How many of its pods failed repeatedly before the first eviction.
                             format: int32
@@ -2155,7 +2163,7 @@ spec:
                               - kind
                               - name
                           services:
-                            description: Services that select its pods, if it has an `owner` or shares them.
+                            description: Services that select its pods, if it has an `owner`, shares them, or serves a webhook.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2303,6 +2311,40 @@ spec:
                         required:
                           - uid
                           - name
+                    preempted:
+                      description: The latest Ready pods that successors of evicted pods have preempted.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One pod, under the name of its workload.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its kind, namespace and name.
+                            minLength: 1
+                            maxLength: 400
+                            type: string
+                        required:
+                          - uid
+                          - name
+                    openBudgets:
+                      description: PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: Its namespace and name.
+                        minLength: 1
+                        maxLength: 317
+                        type: string
                     soakUntil:
                       description: Until when the pods of the first batch must stay Ready.
                       format: date-time
@@ -2661,7 +2703,7 @@ spec:
                           - kind
                           - name
                       services:
-                        description: Services that select its pods, if it has an `owner` or shares them.
+                        description: Services that select its pods, if it has an `owner`, shares them, or serves a webhook.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array

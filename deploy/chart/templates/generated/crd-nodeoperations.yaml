@@ -775,6 +775,16 @@ spec:
                           - name
                           - reason
                           - message
+                    preempted:
+                      description: Workloads whose pods were preempted by successors of evicted pods.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: Its kind, namespace and name.
+                        minLength: 1
+                        maxLength: 400
+                        type: string
                     endedJobs:
                       description: Jobs and other pods that it ended while they ran.
                       x-kubernetes-list-type: atomic

@@ -72,6 +72,15 @@ rules:
       - list
       - watch
   - apiGroups:
+      - ""
+    resources:
+      - limitranges
+      - resourcequotas
+      - serviceaccounts
+    verbs:
+      - list
+      - watch
+  - apiGroups:
       - storage.k8s.io
     resources:
       - volumeattachments

@@ -908,6 +908,23 @@ export interface LifecycleHandler {
   readonly tcpSocket?: TCPSocketAction
 }
 
+export interface LimitRange extends KubeObject {
+  readonly spec?: LimitRangeSpec
+}
+
+export interface LimitRangeItem {
+  readonly default?: Readonly<Record<string, string>>
+  readonly defaultRequest?: Readonly<Record<string, string>>
+  readonly max?: Readonly<Record<string, string>>
+  readonly maxLimitRequestRatio?: Readonly<Record<string, string>>
+  readonly min?: Readonly<Record<string, string>>
+  readonly type: string
+}
+
+export interface LimitRangeSpec {
+  readonly limits: ReadonlyArray<LimitRangeItem>
+}
+
 export interface LinuxContainerUser {
   readonly gid: number
   readonly supplementalGroups?: ReadonlyArray<number>
@@ -1646,6 +1663,22 @@ export interface ResourceHealth {
   readonly resourceID: string
 }
 
+export interface ResourceQuota extends KubeObject {
+  readonly spec?: ResourceQuotaSpec
+  readonly status?: ResourceQuotaStatus
+}
+
+export interface ResourceQuotaSpec {
+  readonly hard?: Readonly<Record<string, string>>
+  readonly scopeSelector?: ScopeSelector
+  readonly scopes?: ReadonlyArray<string>
+}
+
+export interface ResourceQuotaStatus {
+  readonly hard?: Readonly<Record<string, string>>
+  readonly used?: Readonly<Record<string, string>>
+}
+
 export interface ResourceRequirements {
   readonly claims?: ReadonlyArray<ResourceClaim>
   readonly limits?: Readonly<Record<string, string>>
@@ -1715,6 +1748,16 @@ export interface ScaleIOVolumeSource {
   readonly storagePool?: string
   readonly system: string
   readonly volumeName?: string
+}
+
+export interface ScopeSelector {
+  readonly matchExpressions?: ReadonlyArray<ScopedResourceSelectorRequirement>
+}
+
+export interface ScopedResourceSelectorRequirement {
+  readonly operator: string
+  readonly scopeName: string
+  readonly values?: ReadonlyArray<string>
 }
 
 export interface SeccompProfile {

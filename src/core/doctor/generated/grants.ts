@@ -37,6 +37,7 @@ export const GRANTS = {
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["events"],"verbs":["list","watch","create","patch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["apps"],"resources":["deployments","replicasets","statefulsets"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["admissionregistration.k8s.io"],"resources":["mutatingwebhookconfigurations","validatingwebhookconfigurations"],"verbs":["list","watch"]},
+    {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["limitranges","resourcequotas","serviceaccounts"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["storage.k8s.io"],"resources":["volumeattachments"],"verbs":["list"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["persistentvolumes"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["persistentvolumeclaims","namespaces","services"],"verbs":["list","watch"]},

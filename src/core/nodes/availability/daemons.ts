@@ -8,20 +8,23 @@ import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
-import { belongsToNode, podName } from '../../drain/pod.ts'
+import { belongsToNode, podName, podsByController } from '../../drain/pod.ts'
 import { daemonRunsOn } from '../../placement/daemons.ts'
 import { nodeOf, restartedNode } from '../../placement/future-nodes.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
+import { isRolledBack } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing, momentOf } from '../state/run-facts.ts'
-import { createdAt, failureOf, isFlapping, isStarting, isUnready } from './pod-health.ts'
-import { isLive, isReadyPod, nameWithKind, podsOn } from './workloads.ts'
+import { isReplace } from '../state/strategy.ts'
+import { createdAt, failureOf, isFlapping, isStarting, isUnready, lacksNode } from './pod-health.ts'
+import { isLive, isNodeDown, isReadyPod, nameWithKind, nodeNameOf, podsOn, REVISION_HASH } from './workloads.ts'
 
 /** Nodes of earlier batches whose daemons are still watched. */
 const KEPT_NODES = 50
@@ -161,3 +164,38 @@ export function daemonsProblem(
   })
   return lost.length === 0 ? undefined : { reason: NodeReason.DaemonSetsNotReady, message: someOf(lost) }
 }
+
+const generationOfPod = ({ metadata }: TrimmedPod): number => Number(metadata.labels?.['pod-template-generation'] ?? 0)
+
+/**
+ * The Ready pods that their nodes would exchange for a revision that fails on every node that has it. A DaemonSet updates a pod that is
+ * not Ready at once, whatever its `maxUnavailable` says, so each restart would break one more node.
+ */
+export const doomedDaemons = memoize((facts: RunFacts): ReadonlyMap<TrimmedPod, string> => {
+  const { observed, lock, now } = facts
+  const { scheduling } = observed
+  if (scheduling === undefined || lock.type === 'Scale' || overridesOf(observed).allowPendingPods) return new Map()
+  const isUpdating = ({ spec, status }: DaemonSet): boolean =>
+    (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0) &&
+    (spec?.updateStrategy?.type !== 'OnDelete' || isReplace(observed))
+  const doomed = awaitedDaemonSets(facts)
+    .filter(isUpdating)
+    .flatMap((set) => {
+      const pods = podsByController(scheduling.pods).get(set.metadata.uid)?.filter(isLive) ?? []
+      const revisionOf = (pod: TrimmedPod | undefined): string | undefined => pod?.metadata.labels?.[REVISION_HASH]
+      const newest = revisionOf(pods.toSorted((a, b) => generationOfPod(b) - generationOfPod(a))[0])
+      const updated = pods.filter((pod) => revisionOf(pod) === newest)
+      const witness = updated.find(
+        (pod) => !lacksNode(pod) && !isNodeDown(facts, nodeNameOf(pod)) && !isStarting(pod, now),
+      )
+      if (witness === undefined || updated.some((pod) => isReadyPod(facts, pod))) return []
+      const cause = `${podName(witness)}: ${failureOf(witness, now) ?? 'not Ready'}`
+      const why = `would be replaced by a revision of ${nameWithKind('DaemonSet', set)} that fails (${cause}): repair it, or roll it back`
+      return pods.filter((pod) => isReadyPod(facts, pod)).map((pod) => [pod, why] as const)
+    })
+  return new Map(
+    doomed.filter(([pod]) =>
+      [facts.byName.get(nodeNameOf(pod)) ?? []].flat().some((member) => !isRolledBack(facts, member)),
+    ),
+  )
+})

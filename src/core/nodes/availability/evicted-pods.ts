@@ -6,17 +6,21 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { controllerOf, isDeleting } from '../../../api/resource.ts'
+import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { podName } from '../../drain/pod.ts'
+import { podName, podsByController } from '../../drain/pod.ts'
+import { priorityOf } from '../../placement/find-place.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
+import { isPlaceholder } from '../../placement/preemption.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { momentOf } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
-import { failureOf, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
-import { findWorkload, isLive, isRevised, podsByController } from './workloads.ts'
+import { createdAt, failureOf, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
+import { findWorkload, isLive, isRevised, nodeNameOf, podsOn } from './workloads.ts'
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
@@ -151,3 +155,19 @@ const withoutNodes = (scheduling: SchedulingFacts, names: readonly string[]): Sc
 /** An empty, cordoned node still counts as a domain of a spread constraint. */
 const waitsForRemoval = (now: SchedulingFacts, later: SchedulingFacts, pod: TrimmedPod): boolean =>
   judgePod(now, pod).verdict === 'DoesNotFit' && judgePod(later, pod).verdict === 'Fits'
+
+/** The preempted pods that are not stored yet, and whose node has gone to a successor of an evicted pod. They count as evicted. */
+export function newVictims(facts: RunFacts): TrimmedPod[] {
+  const { preempted: stored = [], evicted = [], batch, lastBatchAt } = facts.lock
+  const isPreemptor = (victim: TrimmedPod, pod: TrimmedPod): boolean =>
+    (pod.status?.nominatedNodeName ?? nodeNameOf(pod)) === nodeNameOf(victim) &&
+    priorityOf(pod) > priorityOf(victim) &&
+    (createdAt(pod) >= momentOf(batch?.startedAt ?? lastBatchAt, 0) || !hasReadyCondition(pod)) &&
+    evicted.some(({ uid }) => uid === controllerOf(pod)?.uid)
+  return (facts.observed.preempted ?? [])
+    .slice(-MAX_RECORDED)
+    .filter((victim) => !isPlaceholder(victim) && !stored.some(({ uid }) => uid === victim.metadata.uid))
+    .filter((victim) =>
+      [...podsOn(facts, nodeNameOf(victim)), ...unsettledPods(facts)].some((pod) => isPreemptor(victim, pod)),
+    )
+}

@@ -4,18 +4,22 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { isCritical, podName } from '../../drain/pod.ts'
+import { isCritical, podName, podsByController } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { someOf } from '../../some-of.ts'
 import type { ClusterNode } from '../model.ts'
+import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced, isServing } from '../state/run-facts.ts'
-import { awaitedDaemonSets } from './daemons.ts'
-import { isUnready } from './pod-health.ts'
-import { isUnbudgetedStatefulSet, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
+import { closedDuringDrain } from './closed-budgets.ts'
+import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
+import { isPrimary } from './members.ts'
+import { hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
+import { ownPodsRefusal } from './refusals.ts'
 import { awaitingRestart, keptByDrain, startsFirst } from './start-first.ts'
-import { causeOfShortage, workloadHealth } from './workload-health.ts'
+import { webhookOrder } from './webhook-order.ts'
+import { causeOfShortage, healthOfPod, workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
@@ -24,9 +28,7 @@ import {
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
-  podsByController,
   podsOn,
-  workloadOfPod,
 } from './workloads.ts'
 
 interface Kept {
@@ -47,18 +49,28 @@ const mustStay = (pod: TrimmedPod, why: string): Problem => ({
 
 /** The pods that the drains of the batch must not evict yet, by UID. */
 export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => {
-  const kept: Kept[] = []
+  const kept = webhookOrder(facts).kept.map(
+    ({ pod, awaited }): Kept => ({
+      pod,
+      problem: awaited && untilSuccessor(facts, pod, awaited, '; it serves a webhook for this pod'),
+    }),
+  )
   const candidates: TrimmedPod[] = []
   for (const workload of leavingWorkloads(facts)) {
     const restarting = awaitingRestart(facts, workload)
     const own = workloadHealth(facts, workload).ready.filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
     const isStuck =
-      isUnbudgetedStatefulSet(facts, workload) && irreplaceableMembers(facts, workload).some((pod) => own.includes(pod))
+      hasUnbudgetedMembers(facts, workload) && irreplaceableMembers(facts, workload).some((pod) => own.includes(pod))
     const more = restarting && '; its rollout is unfinished'
     if (restarting === undefined && !isStuck) candidates.push(...own)
     else kept.push(...(restarting ?? own).map((pod) => ({ pod, problem: untilSuccessor(facts, pod, workload, more) })))
   }
-  return new Map([...kept, ...keptBySets(facts, candidates)].map((one) => [one.pod.metadata.uid, one]))
+  kept.push(
+    ...candidates.map((pod) => ({ pod, problem: closedDuringDrain(facts, pod) })).filter(({ problem }) => problem),
+  )
+  const staying = new Set(kept.map(({ pod }) => pod))
+  const free = candidates.filter((pod) => !staying.has(pod))
+  return new Map([...kept, ...keptBySets(facts, free)].map((one) => [one.pod.metadata.uid, one]))
 })
 
 const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(facts).has(nodeNameOf(pod))
@@ -68,7 +80,9 @@ const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(fa
  * drain, which would otherwise wait for a kept pod before it evicts the one that was let go.
  */
 function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] {
-  const rank = (pod: TrimmedPod): number => (isCritical(pod) ? 2 : Number(budgetsCovering(facts, pod).length === 0))
+  // A primary goes after its replicas, so that it does not hand its role to one that is about to go.
+  const rank = (pod: TrimmedPod): number =>
+    4 * Number(isCritical(pod)) + 2 * Number(isPrimary(facts, pod)) + Number(budgetsCovering(facts, pod).length === 0)
   const going = new Map<PodSet, number>()
   const undrained = memoize((set: PodSet) => set.ready.filter((pod) => isLeaving(facts, pod) && !needsNewPlace(pod)))
   const keeps = (set: PodSet): boolean => {
@@ -117,20 +131,34 @@ export function irreplaceableMembers(facts: RunFacts, workload: Workload): Trimm
   )
 }
 
-/** Why the pod cannot be evicted until its owner changes something; undefined if it can. */
-export function whyHeld(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
-  const { floor } = setsOf(facts, pod).find((set) => set.floor && set.ready.length + set.owed <= set.floor.count) ?? {}
-  const isHeld = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod) && !startsFirst(facts, pod)
-  return isHeld ? mustStay(pod, floor.why) : undefined
+/** The floor that a drain of the pod's node would reach. No eviction gains a successor while those are refused. */
+function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
+  const isReached = ({ floor, ready, owed }: PodSet): boolean =>
+    floor?.kind === 'Refusal'
+      ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
+      : floor !== undefined && ready.length + owed <= floor.count
+  const floor = setsOf(facts, pod).find(isReached)?.floor
+  const isEvicted = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod)
+  return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
 }
 
-/** Keeps such nodes from being cordoned in vain. One that also runs a broken pod of that workload gets its chance to mend it. */
+/** Why the pod's node cannot go down until the pod's owner changes something; undefined if it can. */
+export function whyHeld(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
+  const why = reachedFloor(facts, pod)?.why ?? doomedDaemons(facts).get(pod)
+  return why === undefined ? undefined : mustStay(pod, why)
+}
+
+/** Keeps such nodes from being cordoned in vain. One that also runs a broken member gets its chance to mend the majority. */
 export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   if (isForced(facts)) return undefined
+  const refusal = overridesOf(facts.observed).allowPendingPods ? undefined : ownPodsRefusal(facts)
+  if (refusal !== undefined)
+    return { reason: NodeReason.PreflightFailed, message: `the pods of Kobe's own Jobs would be refused: ${refusal}` }
+  const mayBeMended = (pod: TrimmedPod): boolean =>
+    healthOfPod(facts, pod)?.broken.some((one) => nodeNameOf(one) === nodeNameOf(pod)) === true &&
+    reachedFloor(facts, pod)?.kind !== 'Refusal'
   const held = going.filter(isServing).flatMap(({ name }) => {
-    const pods = podsOn(facts, name)
-    const mended = new Set(pods.filter((pod) => isUnready(pod, facts.now)).map((pod) => workloadOfPod(facts, pod)))
-    const problems = pods.flatMap((pod) => (mended.has(workloadOfPod(facts, pod)) ? [] : (whyHeld(facts, pod) ?? [])))
+    const problems = podsOn(facts, name).flatMap((pod) => (mayBeMended(pod) ? [] : (whyHeld(facts, pod) ?? [])))
     return problems.map(({ message }) => `${name}: ${message}`)
   })
   return held.length === 0 ? undefined : { reason: NodeReason.PodMustStay, message: someOf(held) }
@@ -145,7 +173,7 @@ export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodP
       return [...sets].map((set) => ({
         set,
         own,
-        oneByOne: set.name === workload.name && isUnbudgetedStatefulSet(facts, workload),
+        oneByOne: set.name === workload.name && hasUnbudgetedMembers(facts, workload),
       }))
     },
   )

@@ -4,7 +4,10 @@ import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { lastingClaimsOf } from '../../drain/pod.ts'
-import { isLive, type Workload } from './workloads.ts'
+import { podsByService, servicesOf } from '../../drain/services.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { workloadHealth } from './workload-health.ts'
+import { isEndpoint, isLive, type Workload, workloadOfPod } from './workloads.ts'
 
 const NODE_KEYS: ReadonlySet<string> = new Set(['kubernetes.io/hostname', 'metadata.name'])
 
@@ -36,3 +39,25 @@ export const namesMember = ({ spec }: Service, { metadata }: TrimmedPod): boolea
   Object.entries(spec?.selector ?? {}).some(
     ([key, value]) => value === metadata.name || key === 'apps.kubernetes.io/pod-index',
   )
+
+const OF_REPLICAS = /replica|secondary|standby|slave/i
+
+/** The Services whose only endpoint is this pod, among several Ready members. One for replicas may be down to one endpoint too. */
+export function primaryServices(facts: RunFacts, pod: TrimmedPod): Service[] {
+  const { scheduling } = facts.observed
+  const workload = workloadOfPod(facts, pod)
+  if (scheduling === undefined || workload === undefined || !hasMembers(workload)) return []
+  const { ready } = workloadHealth(facts, workload)
+  const other = ready.find((one) => one !== pod)
+  if (other === undefined || !ready.includes(pod)) return []
+  return servicesOf(pod, scheduling.services).filter((service) => {
+    const role = Object.entries(service.spec?.selector ?? {}).filter(
+      ([key, value]) => other.metadata.labels?.[key] !== value,
+    )
+    if (role.length === 0 || namesMember(service, pod) || role.some(([, value]) => OF_REPLICAS.test(value)))
+      return false
+    return podsByService(scheduling).get(service)?.filter(isEndpoint).length === 1
+  })
+}
+
+export const isPrimary = (facts: RunFacts, pod: TrimmedPod): boolean => primaryServices(facts, pod).length > 0

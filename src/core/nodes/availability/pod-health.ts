@@ -5,7 +5,7 @@ import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { causesOf, isFailure, type PodCause } from '../../../api/pod-causes.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
-import { isOverdue } from '../targets/scale-progress.ts'
+import { isOverdue } from '../../drain/pod.ts'
 
 /** A pod that the scheduler has not tried yet counts too. One with a scheduling gate does not, because it is not asking for a node. */
 export const lacksNode = (pod: TrimmedPod): boolean =>

@@ -3,7 +3,7 @@
  *
  *   set                                 stays while a successor can become Ready elsewhere    stays in any case
  *   a workload under a budget           its last pod
- *   a StatefulSet                       all but one                                           the majority of three or more
+ *   members, as of a StatefulSet        all but one                                           the majority of three or more
  *   any other workload                  all but what a rolling update takes
  *   a workload whose pods are refused                                                         its last pod
  *   a Service over several workloads    its last endpoint
@@ -12,17 +12,19 @@
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { podsByService, servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { hasMembers, majorityAmong } from './members.ts'
 import { lastingRefusal } from './refusals.ts'
 import { ownGatekeeper } from './webhooks.ts'
 import { workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
-import { budgetsCovering, findWorkload, isReadyPod, nameWithKind, workloadOfPod } from './workloads.ts'
+import { budgetsCovering, isReadyPod, isRevised, nameWithKind, workloadOfPod, workloadsBehind } from './workloads.ts'
 
 export interface PodSet {
   /** `Kind namespace/name`. */
@@ -38,7 +40,9 @@ export interface PodSet {
   /** It yields if nothing is coming, because waiting would then change nothing. */
   readonly mustStay: number
   /** It never yields: a node whose drain would go below it is blocked. `why` follows the name of a pod. */
-  readonly floor?: { readonly count: number; readonly why: string } | undefined
+  readonly floor?:
+    | { readonly count: number; readonly why: string; readonly kind: 'Majority' | 'Refusal' | 'Webhook' }
+    | undefined
 }
 
 const cacheOf = memoize((_facts: RunFacts) => new Map<Workload | Service, PodSet>())
@@ -69,13 +73,15 @@ export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
     }
   })
 
-const budgetOfWorkload = (facts: RunFacts, workload: Workload) =>
-  workloadHealth(facts, workload)
-    .ready.slice(0, 1)
-    .flatMap((pod) => budgetsCovering(facts, pod))[0]
+/** A budget decides only if no Ready pod is without one. That of a database often covers just the primary. */
+export function budgetOfWorkload(facts: RunFacts, workload: Workload): DisruptionBudget | undefined {
+  const alike = new Map(workloadHealth(facts, workload).ready.map((pod) => [pod.metadata.labels, pod]))
+  const budgets = [...alike.values()].map((pod) => budgetsCovering(facts, pod)[0])
+  return budgets.includes(undefined) ? undefined : budgets[0]
+}
 
-export const isUnbudgetedStatefulSet = (facts: RunFacts, workload: Workload): boolean =>
-  workload.kind === 'StatefulSet' && budgetOfWorkload(facts, workload) === undefined
+export const hasUnbudgetedMembers = (facts: RunFacts, workload: Workload): boolean =>
+  hasMembers(workload) && budgetOfWorkload(facts, workload) === undefined
 
 /** `whole` is the number of Ready pods once all have come. */
 function mustStayOf(facts: RunFacts, workload: Workload, whole: number): number {
@@ -87,17 +93,22 @@ function mustStayOf(facts: RunFacts, workload: Workload, whole: number): number 
 }
 
 function evictedAtOnce(workload: Workload): number {
-  if (workload.kind === 'StatefulSet') return 1
+  if (hasMembers(workload)) return 1
   const { type, rollingUpdate } = (workload.kind === 'Deployment' && workload.object.spec.strategy) || {}
   if (type === 'Recreate') return workload.wanted
   return Math.max(1, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? '25%', workload.wanted, 'down'))
 }
 
 /** 0 for a workload that has no majority to keep. */
-export const majorityOf = (facts: RunFacts, workload: Workload): number =>
-  workload.wanted >= 3 && !workload.optsOut && isUnbudgetedStatefulSet(facts, workload)
-    ? Math.floor(workload.wanted / 2) + 1
-    : 0
+export function majorityOf(facts: RunFacts, workload: Workload): number {
+  if (workload.optsOut || !hasUnbudgetedMembers(facts, workload)) return 0
+  // Nothing is owed for an operator's broken member, but it still counts while it is being recreated.
+  const record =
+    workload.kind === 'Other' && !isRevised(facts, workload)
+      ? facts.lock.evicted?.find(({ uid }) => uid === workload.uid)
+      : undefined
+  return majorityAmong(Math.max(workload.wanted, (record?.unready && record.placed) || 0))
+}
 
 /** Members that wait for their own node count as Ready here: a majority that is pinned to one node has a gap, and blocks nothing. */
 function majorityFloor(facts: RunFacts, workload: Workload, whole: number): PodSet['floor'] {
@@ -106,24 +117,21 @@ function majorityFloor(facts: RunFacts, workload: Workload, whole: number): PodS
   if (majority === 0 || !mayBlock) return undefined
   const waiting = Math.max(0, Math.min(baseline, workload.wanted) - whole)
   if (whole + waiting < majority) return undefined
-  const why = `keeps the majority of ${workload.name}: repair its other members, or give it a PodDisruptionBudget`
-  return { count: majority - waiting, why }
+  const why = `keeps the majority of ${workload.name}: repair its other members, or give them all a PodDisruptionBudget`
+  return { kind: 'Majority', count: majority - waiting, why }
 }
 
 function refusalFloor(facts: RunFacts, workload: Workload): PodSet['floor'] {
   const refusal = workloadHealth(facts, workload).mayBlock ? lastingRefusal(facts, workload) : undefined
   if (refusal === undefined) return undefined
-  return { count: 1, why: `is the last Ready pod of ${workload.name}, whose new pods are refused: ${refusal}` }
+  return {
+    kind: 'Refusal',
+    count: 1,
+    why: `is the last Ready pod of ${workload.name}, whose new pods are refused: ${refusal}`,
+  }
 }
 
-/** The workloads behind a Service, including those that are waiting for their only pod to be recreated. */
-export function workloadsBehind(facts: RunFacts, scheduling: SchedulingFacts, service: Service): Workload[] {
-  const recorded = facts.lock.workloads?.filter(({ services }) => services?.includes(service.metadata.uid)) ?? []
-  const present = (podsByService(scheduling).get(service) ?? []).map((pod) => workloadOfPod(facts, pod))
-  return [...new Set([...present, ...recorded.map(({ uid }) => findWorkload(facts, uid))])].flatMap((one) => one ?? [])
-}
-
-const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): PodSet =>
+export const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): PodSet =>
   cached(facts, service, () => {
     const ready = (podsByService(scheduling).get(service) ?? []).filter((pod) => isReadyPod(facts, pod))
     const parts = workloadsBehind(facts, scheduling, service).map((workload) => workloadSet(facts, workload))
@@ -140,6 +148,6 @@ const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Servi
       owed: sum(({ owed }) => owed),
       awaited: parts.find(({ awaited }) => awaited)?.awaited,
       mustStay: parts.length > 1 ? 1 : 0,
-      floor: webhook === undefined ? undefined : { count: 1, why },
+      floor: webhook === undefined ? undefined : { kind: 'Webhook', count: 1, why },
     }
   })

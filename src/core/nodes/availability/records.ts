@@ -1,5 +1,6 @@
 /** Keeps the claim's records of workloads current. They are stored before the step that relies on them, so a crash loses nothing. */
 
+import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import {
@@ -10,7 +11,9 @@ import {
 } from '../../../api/v1alpha1/availability-status.ts'
 import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { ownerName } from '../../drain/pod.ts'
 import { servicesOf } from '../../drain/services.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { isDead } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
@@ -19,15 +22,16 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
 import { POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
+import { openBudgetsWith } from './closed-budgets.ts'
 import { daemonsWith } from './daemons.ts'
-import { controllerRecords } from './evicted-pods.ts'
+import { controllerRecords, newVictims } from './evicted-pods.ts'
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 import { awaitsSuccessors } from './kept-pods.ts'
 import { isFlapping } from './pod-health.ts'
-import { workloadsBehind } from './pod-sets.ts'
 import { soakProblem, strandedProblem } from './recovery.ts'
 import { newRestarts, restartActions, restartNotes } from './start-first.ts'
+import { podWebhooks } from './webhooks.ts'
 import { shortfall, workloadHealth } from './workload-health.ts'
 import {
   findWorkload,
@@ -39,7 +43,10 @@ import {
   nodeNameOf,
   unreadableWorkloads,
   type Workload,
+  workloadNamed,
+  workloadOfPod,
   workloadRecords,
+  workloadsBehind,
 } from './workloads.ts'
 
 /** Returns the write that updates the records, if they have changed, and otherwise the step. */
@@ -48,7 +55,7 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   if (lock.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
   const { actions = [], notes = [], wakeAt = [] } = step
   const evicts = actions.some(({ kind }) => kind === 'DrainNode')
-  const { lock: updated, dueAt } = withRecoveries(facts, currentRecords(facts, evicts))
+  const { lock: updated, dueAt } = withVictims(facts) ?? withRecoveries(facts, currentRecords(facts, evicts))
   if (!sameStatus(lock, updated)) {
     // The notes of a write that has to wait would announce it too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
@@ -102,7 +109,7 @@ function withLatest<T extends { uid: string }>(stored: T[] | undefined, records:
 }
 
 /** The number falls only with a new revision, or with what an owner has since it recovered. It rises if the workload has grown. */
-function baselineOf(facts: RunFacts, workload: Workload): WorkloadRecord | undefined {
+function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
   const { uid, wanted, pods, kind } = workload
   const known = workloadRecords(facts.lock).get(uid)
   const record = isRevised(facts, workload) ? undefined : known
@@ -111,18 +118,22 @@ function baselineOf(facts: RunFacts, workload: Workload): WorkloadRecord | undef
     ? (record.flapping ?? 0)
     : pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now)).length
   const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
-  const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length, wanted - flapping))
+  const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length + preempted, wanted - flapping))
   if (ready + flapping === 0 && known === undefined) return undefined
   // Only a revision that is made after the last eviction clears the damage of a failed operation.
   const revision = workload.revision ?? record?.revision
   return omitUndefined({ uid, ready, revision, flapping: flapping || undefined, ...identityOf(facts, workload) })
 }
 
+const isShared = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): boolean =>
+  workloadsBehind(facts, scheduling, service).length > 1 ||
+  podWebhooks(scheduling).some((one) => one.service === service)
+
 function identityOf(facts: RunFacts, workload: Workload): Pick<WorkloadRecord, 'owner' | 'services'> {
   const { scheduling } = facts.observed
   const owner = workload.kind === 'Other' ? workload.owner : undefined
   const services = [...new Set(workload.pods.flatMap((pod) => servicesOf(pod, scheduling?.services)))]
-    .filter((service) => owner ?? (scheduling && workloadsBehind(facts, scheduling, service).length > 1))
+    .filter((service) => owner ?? (scheduling && isShared(facts, scheduling, service)))
     .map(({ metadata }) => metadata.uid)
   return omitUndefined({ owner, services: bounded(services.sort(), MAX_SERVICES) })
 }
@@ -143,6 +154,28 @@ function baselines(facts: RunFacts) {
       due.flatMap((workload) => baselineOf(facts, workload) ?? []),
     ),
   }
+}
+
+/** Undefined unless a successor has just preempted pods. */
+function withVictims(facts: RunFacts): { lock: OperationLock; dueAt?: number } | undefined {
+  const {
+    lock,
+    observed: { scheduling },
+  } = facts
+  const victims = newVictims(facts)
+  if (scheduling === undefined || victims.length === 0) return undefined
+  const byWorkload = Map.groupBy(
+    victims,
+    (pod) => workloadNamed(scheduling, ownerName(pod)) ?? workloadOfPod(facts, pod),
+  )
+  const records = [...byWorkload].flatMap(
+    ([workload, own]) => (workload && baselineOf(facts, workload, own.length)) ?? [],
+  )
+  const preempted = merged(
+    lock.preempted ?? [],
+    victims.map((pod) => ({ uid: pod.metadata.uid, name: ownerName(pod) })),
+  ).slice(-MAX_RECORDED)
+  return { lock: omitUndefined<OperationLock>({ ...lock, preempted, workloads: withLatest(lock.workloads, records) }) }
 }
 
 const PAUSE_PER_WORKLOAD_MS = 20
@@ -208,6 +241,7 @@ export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): O
     ...lock,
     evicted: evicted?.slice(-MAX_RECORDED),
     workloads: workloads?.slice(-MAX_RECORDED),
+    openBudgets: bounded(openBudgetsWith(facts, members)),
     daemons: isReplace(facts.observed) ? undefined : daemonsWith(facts, members),
     repairs: members.length > 0 && members.every((member) => isDead(facts, member)) ? (repairs ?? 0) + 1 : repairs,
   })

@@ -14,7 +14,7 @@ import { momentOf } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
 import { displacedPods, excusedPods, failingPods } from './evicted-pods.ts'
 import { failureOf } from './pod-health.ts'
-import { describeShortage, disturbedWorkloads, healthOfPod } from './workload-health.ts'
+import { describeShortage, disturbedWorkloads, healthOfPod, type WorkloadHealth } from './workload-health.ts'
 import { unreadableWorkloads } from './workloads.ts'
 
 export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedProblem | undefined {

@@ -14,7 +14,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { budgetName } from '../../drain/budgets.ts'
 import { lastingClaimsOf, podName, toleratesCordon } from '../../drain/pod.ts'
 import { placeAdditionalPod } from '../../placement/place-pods.ts'
-import { boundClaimOf } from '../../placement/snapshot.ts'
+import { snapshotOf } from '../../placement/snapshot.ts'
 import type { Note } from '../../plan.ts'
 import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
@@ -71,12 +71,18 @@ function specObstacle({ object: { spec }, wanted }: DeploymentWorkload): string 
   return spec.template.spec.nodeName ? 'its pod template names a node' : undefined
 }
 
+/** A claim of the pod that only one node at a time can mount. */
+export const exclusiveClaim = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): string | undefined =>
+  lastingClaimsOf(pod).find(
+    (claim) =>
+      !(scheduling && snapshotOf(scheduling).volumes?.get(claim))?.spec.accessModes?.some((mode) =>
+        mode.endsWith('Many'),
+      ),
+  )
+
 function podObstacle(facts: RunFacts, { wanted }: Workload, pod: TrimmedPod): string | undefined {
   if (toleratesCordon(pod)) return 'its pods tolerate the cordon'
-  const exclusive = lastingClaimsOf(pod).find((claim) => {
-    const volume = facts.observed.scheduling?.volumes?.find((one) => boundClaimOf(one) === claim)
-    return !volume?.spec.accessModes?.some((mode) => mode.endsWith('Many'))
-  })
+  const exclusive = exclusiveClaim(facts, pod)
   if (exclusive !== undefined) return `only one node at a time can mount its claim ${exclusive}`
   // A rolling update ignores budgets, so one that an additional pod would not satisfy has to be honoured here.
   const closed = budgetsCovering(facts, pod).find(({ spec: { maxUnavailable = 1, minAvailable = 0 }, status }) => {

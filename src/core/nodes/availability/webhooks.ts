@@ -5,6 +5,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { selectorMatches } from '../../../api/label-selector.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { snapshotOf } from '../../placement/snapshot.ts'
 
 type Webhook = NonNullable<WebhookConfiguration['webhooks']>[number]
 
@@ -22,25 +23,49 @@ export function intercepts({ rules = [] }: Webhook, resource: string): boolean {
   )
 }
 
-/** By `namespace/name` of their Service: the webhooks without which no pod that they select is created. */
-export const gatekeepers = memoize((scheduling: SchedulingFacts) =>
-  Map.groupBy(
+export interface PodWebhook {
+  readonly webhook: Webhook
+  /** `namespace/name`. */
+  readonly serviceName: string
+  /** Undefined if it does not exist. */
+  readonly service: Service | undefined
+  /** No pod that it selects is created while it is down. */
+  readonly isGate: boolean
+}
+
+/** The webhooks that see new pods. One with a URL, or with a Service without a selector, is left out: its pods are unknown. */
+export const podWebhooks = memoize((scheduling: SchedulingFacts): PodWebhook[] =>
+  allWebhooks(scheduling).flatMap((webhook) => {
+    const { namespace, name } = webhook.clientConfig.service ?? {}
+    if (name === undefined || scheduling.services === undefined || !intercepts(webhook, 'pods')) return []
+    const service = scheduling.services.find(
+      ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
+    )
+    if (service !== undefined && Object.keys(service.spec?.selector ?? {}).length === 0) return []
     // Match conditions are not evaluated. They are the usual way to exempt the webhook's own pods.
-    allWebhooks(scheduling).filter(
-      (one) => one.failurePolicy !== 'Ignore' && !one.matchConditions?.length && intercepts(one, 'pods'),
-    ),
-    ({ clientConfig: { service } }) => `${service?.namespace}/${service?.name}`,
-  ),
+    const isGate = webhook.failurePolicy !== 'Ignore' && !webhook.matchConditions?.length
+    return { webhook, service, isGate, serviceName: `${namespace}/${name}` }
+  }),
 )
 
-/** The name of a webhook behind this Service that would have to admit the pod's successor. */
-export function ownGatekeeper(scheduling: SchedulingFacts, { metadata }: Service, pod: TrimmedPod): string | undefined {
-  const { namespace = '', name } = metadata
-  return gatekeepers(scheduling)
-    .get(`${namespace}/${name}`)
-    ?.find(({ namespaceSelector = {}, objectSelector = {} }) => {
-      const own = scheduling.namespaces?.find((one) => one.metadata.name === namespace)
-      const labels = { 'kubernetes.io/metadata.name': namespace, ...own?.metadata.labels }
-      return selectorMatches(namespaceSelector, labels) && selectorMatches(objectSelector, pod.metadata.labels)
-    })?.name
+export function selectsPod(
+  scheduling: SchedulingFacts,
+  { namespaceSelector = {}, objectSelector = {} }: Webhook,
+  { namespace = '', labels }: Pick<TrimmedPod['metadata'], 'namespace' | 'labels'>,
+): boolean {
+  const own = snapshotOf(scheduling).namespaces?.get(namespace)?.metadata.labels
+  return (
+    selectorMatches(namespaceSelector, { 'kubernetes.io/metadata.name': namespace, ...own }) &&
+    selectorMatches(objectSelector, labels)
+  )
 }
+
+export const selectsByLabel = ({
+  objectSelector: { matchLabels = {}, matchExpressions = [] } = {},
+}: Webhook): boolean => Object.keys(matchLabels).length + matchExpressions.length > 0
+
+/** The name of a webhook behind this Service that would have to admit the pod's successor. */
+export const ownGatekeeper = (scheduling: SchedulingFacts, service: Service, pod: TrimmedPod): string | undefined =>
+  podWebhooks(scheduling).find(
+    (one) => one.service === service && one.isGate && selectsPod(scheduling, one.webhook, pod.metadata),
+  )?.webhook.name

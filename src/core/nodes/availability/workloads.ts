@@ -1,6 +1,7 @@
 /** Workloads: Deployments, StatefulSets, ReplicaSets, and any other controller of pods that serve. */
 
 import type { Deployment, ReplicaSet, StatefulSet } from '../../../api/builtin/apps.ts'
+import type { Service } from '../../../api/builtin/core.ts'
 import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { labelsMatch } from '../../../api/label-selector.ts'
@@ -13,7 +14,8 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { budgetsOf } from '../../drain/budgets.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
-import { ownerName } from '../../drain/pod.ts'
+import { belongsToNode, ownerName, podsByController } from '../../drain/pod.ts'
+import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
 import type { ClusterNode } from '../model.ts'
@@ -42,10 +44,6 @@ export type Workload = {
 
 export const nameWithKind = (kind: string, { metadata }: KubeObject): string =>
   `${kind} ${metadata.namespace}/${metadata.name}`
-
-export const podsByController = memoize((pods: readonly TrimmedPod[]) =>
-  Map.groupBy(pods, (pod) => controllerOf(pod)?.uid),
-)
 
 /** Each workload under its name and its UID, and under the UIDs of its pods' controllers. */
 const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSets = [] }: SchedulingFacts) => {
@@ -111,6 +109,9 @@ function ownerOf(pod: TrimmedPod | undefined): WorkloadRecord['owner'] {
   return reference && { apiVersion: reference.apiVersion, kind: reference.kind, name: ownerName(pod) }
 }
 
+/** The label with the revision of a StatefulSet's or a DaemonSet's pod. */
+export const REVISION_HASH = 'controller-revision-hash'
+
 /** How a revision that could not be read is stored where one is required. */
 export const UNKNOWN_REVISION = 'unknown'
 
@@ -137,9 +138,14 @@ export const workloadNamed = (scheduling: SchedulingFacts, name: string): Worklo
 export const workloadOfPod = (facts: RunFacts, pod: TrimmedPod): Workload | undefined =>
   findWorkload(facts, controllerOf(pod)?.uid)
 
-/** Only those that say how many pods they want. */
-export const allWorkloads = ({ observed: { scheduling } }: RunFacts): Workload[] =>
-  scheduling === undefined ? [] : [...new Set(indexOf(scheduling).values())]
+export function allWorkloads(facts: RunFacts): Workload[] {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined) return []
+  const withPods = [...podsByController(scheduling.pods)].flatMap(
+    ([uid, [pod]]) => (pod && !belongsToNode(pod) && findWorkload(facts, uid)) || [],
+  )
+  return [...new Set([...indexOf(scheduling).values(), ...withPods])]
+}
 
 /** A revision that was made after the workload had recovered is its owner's doing, so the stored number no longer applies. */
 export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload): boolean {
@@ -218,4 +224,11 @@ export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined
       !forbidden && /^(deployments|statefulsets|replicasets|services|\w+webhookconfigurations)$/.test(resource),
   )
   return failed && { reason: NodeReason.NoData, message: `${failed.resource} could not be listed: ${failed.message}` }
+}
+
+/** The workloads behind a Service, including those that are waiting for their only pod to be recreated. */
+export function workloadsBehind(facts: RunFacts, scheduling: SchedulingFacts, service: Service): Workload[] {
+  const recorded = facts.lock.workloads?.filter(({ services }) => services?.includes(service.metadata.uid)) ?? []
+  const present = (podsByService(scheduling).get(service) ?? []).map((pod) => workloadOfPod(facts, pod))
+  return [...new Set([...present, ...recorded.map(({ uid }) => findWorkload(facts, uid))])].flatMap((one) => one ?? [])
 }

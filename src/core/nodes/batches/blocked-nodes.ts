@@ -1,43 +1,43 @@
 /** Workers that are known to be blocked go last, so that they keep no other node from being done. Those that may mend a workload go first. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { controllerOf } from '../../../api/resource.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { budgetFailure, budgetName, budgetState } from '../../drain/budgets.ts'
-import { belongsToNode, hasEmptyDir, podName } from '../../drain/pod.ts'
+import { belongsToNode, hasEmptyDir, podName, podsByController } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { isAwaitedBudget } from '../availability/closed-budgets.ts'
+import { doomedDaemons } from '../availability/daemons.ts'
 import { isDamaged } from '../availability/damage.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
+import { hasMembers, isPrimary } from '../availability/members.ts'
 import { isUnready, lacksNode } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
 import { lastingRefusal } from '../availability/refusals.ts'
 import { startsFirst } from '../availability/start-first.ts'
-import { gatekeepers } from '../availability/webhooks.ts'
+import { podWebhooks } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
-import {
-  allWorkloads,
-  budgetsCovering,
-  isLive,
-  isReadyPod,
-  nodeNameOf,
-  podsByController,
-} from '../availability/workloads.ts'
+import { allWorkloads, budgetsCovering, nodeNameOf } from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced } from '../state/run-facts.ts'
+import { isReplace } from '../state/strategy.ts'
 
 /** A search that finds no room checks every node, so only this many nodes without room are passed over. */
 const MOST_WITHOUT_ROOM = 50
 
 interface Findings {
   drains?: readonly Finding[]
-  /** Nodes that run a broken member of a StatefulSet with a majority to keep. */
+  /** Nodes that run a broken member of a group with a majority to keep. */
   mending?: ReadonlySet<string>
   /** Nodes that run a pod which would not be recreated. */
   refused?: ReadonlySet<string>
+  /** The primaries of databases, by node. */
+  primaries?: ReadonlyMap<string, readonly TrimmedPod[]>
   /** The turns of the nodes whose pods have no place, or may find it taken. */
   readonly withoutRoom: Map<string, number>
 }
@@ -60,16 +60,24 @@ function drainFindings(facts: RunFacts): readonly Finding[] {
 export const undrainableNodes = (facts: RunFacts): ReadonlyMap<string, string> =>
   new Map(drainFindings(facts).flatMap(({ node, blocks, message }) => (blocks ? [[node, message]] : [])))
 
+/** `namespace/name` of the pods on which the node's drain is likely to fail. */
+export const blockedPods = (facts: RunFacts, name: string): string[] =>
+  drainFindings(facts).flatMap(({ node, kind, blocks, pods }) =>
+    node === name && (blocks || kind === 'ZeroBudget') ? pods : [],
+  )
+
 function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Finding[] {
   const policy = drainPolicyOf(facts.observed.cluster)
-  // Replicas are alike, so one pod of each controller shows whether the others are worth a look.
+  // Replicas are alike, so one pod of a ReplicaSet shows whether the others are worth a look. Members differ in their roles.
   const isSuspect = (pod: TrimmedPod): boolean => {
     const covering = budgetsCovering(facts, pod)
     const losesData = !policy.deleteEmptyDirData && hasEmptyDir(pod)
     const isClosed = covering.some((one) => budgetFailure(one) ?? ['never', 'closed'].includes(budgetState(one)))
     return !belongsToNode(pod) && (losesData || covering.length > 1 || isClosed)
   }
-  const pods = [...podsByController(all)].flatMap(([uid, own]) => (!uid || own.slice(0, 1).some(isSuspect) ? own : []))
+  const samples = (own: TrimmedPod[]): TrimmedPod[] =>
+    own[0] && (belongsToNode(own[0]) || controllerOf(own[0])?.kind === 'ReplicaSet') ? [own[0]] : own
+  const pods = [...podsByController(all)].flatMap(([uid, own]) => (!uid || samples(own).some(isSuspect) ? own : []))
   const nodes = [...new Set(pods.map(nodeNameOf))]
   const input = { nodes, pods, budgets, policy, daemonSets: undefined }
   const previews = previewDrain({ ...input, startsFirst: (pod) => startsFirst(facts, pod) }, facts.now)
@@ -82,7 +90,13 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
     )
   const mayBlock = ({ kind, budgets: names }: Finding): boolean =>
     kind === 'ZeroBudget' || (kind === 'ClosedBudget' && names.some(isShort))
-  return previews.flatMap(({ findings }) => findings.filter((one) => one.blocks || mayBlock(one)))
+  return previews
+    .flatMap(({ findings }) => findings.filter((one) => one.blocks || mayBlock(one)))
+    .map((one) =>
+      one.kind === 'ZeroBudget' && one.budgets.every((name) => isAwaitedBudget(facts, name))
+        ? { ...one, blocks: false }
+        : one,
+    )
 }
 
 /** The pods that Kobe itself would not evict. */
@@ -90,21 +104,24 @@ export function heldFindings(facts: RunFacts): Finding[] {
   const { scheduling } = facts.observed
   if (scheduling === undefined || isForced(facts)) return []
   const sets = allWorkloads(facts).filter(
-    ({ kind, pods, wanted }) =>
-      pods.filter(isLive).length < wanted || (kind === 'StatefulSet' && pods.some((pod) => !isReadyPod(facts, pod))),
+    (workload) =>
+      (hasMembers(workload) && workloadHealth(facts, workload).ready.length < Math.max(workload.wanted, 3)) ||
+      lastingRefusal(facts, workload),
   )
-  const webhooks = (scheduling.services ?? [])
-    .filter(({ metadata }) => gatekeepers(scheduling).has(`${metadata.namespace}/${metadata.name}`))
-    .flatMap((service) => podsByService(scheduling).get(service) ?? [])
+  const webhooks = podWebhooks(scheduling).flatMap(
+    ({ service }) => (service && podsByService(scheduling).get(service)) ?? [],
+  )
   const irreplaceable = new Set(sets.flatMap((workload) => irreplaceableMembers(facts, workload)))
-  return [...new Set([...sets.flatMap(({ pods }) => pods), ...webhooks])].flatMap((pod) => {
-    const message = irreplaceable.has(pod)
-      ? `${podName(pod)} is not recreated while an earlier member is not Ready: repair that one`
-      : whyHeld(facts, pod)?.message
-    return message
-      ? { kind: 'MustStay', node: nodeNameOf(pod), pods: [podName(pod)], budgets: [], blocks: true, message }
-      : []
-  })
+  return [...new Set([...sets.flatMap(({ pods }) => pods), ...webhooks, ...doomedDaemons(facts).keys()])].flatMap(
+    (pod) => {
+      const message = irreplaceable.has(pod)
+        ? `${podName(pod)} is not recreated while an earlier member is not Ready: repair that one`
+        : whyHeld(facts, pod)?.message
+      return message
+        ? { kind: 'MustStay', node: nodeNameOf(pod), pods: [podName(pod)], budgets: [], blocks: true, message }
+        : []
+    },
+  )
 }
 
 function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
@@ -112,7 +129,7 @@ function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   if (findings === undefined) return undefined
   findings.mending ??= new Set(
     allWorkloads(facts).flatMap((workload) => {
-      const broken = workload.kind === 'StatefulSet' ? workloadHealth(facts, workload).broken : []
+      const broken = hasMembers(workload) ? workloadHealth(facts, workload).broken : []
       return broken.length > 0 && majorityOf(facts, workload) > 0 ? broken.map(nodeNameOf) : []
     }),
   )
@@ -156,6 +173,27 @@ const turnsByFindings = memoize(
     ),
 )
 
+/**
+ * Orders the nodes of one turn, so it is below 1. A primary that goes last fails over once, to a member on a node that is done. A marked
+ * node still goes first, and Kobe's own node last in a rotation.
+ */
+export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): number {
+  const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
+  if (findings === undefined) return 0
+  findings.primaries ??= Map.groupBy(
+    allWorkloads(facts)
+      .filter(hasMembers)
+      .flatMap(({ pods }) => pods.filter((pod) => isPrimary(facts, pod))),
+    nodeNameOf,
+  )
+  if (findings.primaries.size === 0 || node?.mark !== undefined) return 0
+  const count =
+    node?.holdsOperator && isReplace(facts.observed) ? MOST_PODS : (findings.primaries.get(name)?.length ?? 0)
+  return count / (MOST_PODS + 1)
+}
+
+const MOST_PODS = 10_000
+
 /** Returns the turn of each node: lower numbers go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
@@ -169,7 +207,7 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
     const turn = refused?.has(name) ? Turn.Undrainable : byPods(name)
     return failed.has(name) ? turnAfterFailure(turn) : turn
   }
-  return (member) => Math.max(byState(member), withoutRoom?.get(member.name) ?? 0)
+  return (member) => Math.max(byState(member), withoutRoom?.get(member.name) ?? 0) + failoverCost(facts, member)
 }
 
 /** Returns true if it finds that the node's pods have no place or may find it taken, which `blockageOf` reports from then on. */

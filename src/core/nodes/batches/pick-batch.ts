@@ -1,7 +1,7 @@
 /**
  * Which nodes go next. Evaluation order:
  * tiers as `order` says · first group with work · what is left out is noted · nodes that are down already, then those that are
- * not Ready, then marked ones, then the rest; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
+ * not Ready, then marked ones, then the rest by their number of primaries; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -19,7 +19,7 @@ import { completedRestart, isRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { surges } from '../state/surge.ts'
-import { blockageOf, discoverNoRoom } from './blocked-nodes.ts'
+import { blockageOf, discoverNoRoom, failoverCost } from './blocked-nodes.ts'
 import { inStages, type Stage } from './stages.ts'
 
 export interface Work {
@@ -83,7 +83,15 @@ export interface BatchSelection {
 export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | undefined {
   const [first] = queue
   if (first === undefined) return undefined
-  if (first.tier === undefined || !first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
+  if (!first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
+  // An upgrade has to begin with the first control node.
+  const cost = (member: ClusterNode): number => (facts.lock.type === 'Upgrade' ? 0 : failoverCost(facts, member))
+  if (first.tier === undefined)
+    return pickFrom(
+      facts,
+      first,
+      first.candidates.toSorted((a, b) => cost(a) - cost(b)),
+    )
   const stages = queue.filter(({ tier, candidates }) => tier === first.tier && candidates.every(isServing))
   const blockage = blockageOf(facts)
   for (;;) {

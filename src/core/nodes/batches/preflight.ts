@@ -6,6 +6,7 @@
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
+import { closedBudgetProblem } from '../availability/closed-budgets.ts'
 import { damageProblem } from '../availability/damage.ts'
 import { hasDisplacedPods, isEvicting } from '../availability/evicted-pods.ts'
 import { heldProblem } from '../availability/kept-pods.ts'
@@ -62,7 +63,8 @@ const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly Cluste
 const podsProblem = (facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined =>
   recoveryProblem(facts) ??
   (isAutomatic(facts.observed.operation) ? undefined : damageProblem(facts, going)) ??
-  heldProblem(facts, going)
+  heldProblem(facts, going) ??
+  closedBudgetProblem(facts, going)
 
 type Check = (question: PreflightInput) => Problem | undefined
 

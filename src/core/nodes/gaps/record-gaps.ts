@@ -74,8 +74,8 @@ export function recordGaps(facts: RunFacts, record: GapRecord, events: readonly 
   const ledger = new Ledger(facts, record)
   replay(facts, scheduling, ledger, events ?? [])
   endGapsThatAreOver(facts, scheduling, ledger)
-  for (const subject of [...cutOffSubjects(facts, scheduling), ...(events ? [] : evictedSubjects(facts))])
-    if (!hasEnough(facts, subject)) ledger.begin(subject, facts.now)
+  const suspects = [...cutOffSubjects(facts, scheduling), ...(events ? [] : evictedSubjects(facts))]
+  for (const subject of suspects.filter((one) => !hasEnough(facts, one))) ledger.begin(subject, facts.now)
   const kept = longestFirst(ledger.closed, facts.now).slice(0, MAX_LISTED)
   const items = bounded([...kept, ...ledger.open.values()])
   return omitUndefined<GapRecord>({

@@ -5,18 +5,12 @@ import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
 import { memoize } from '../../../base/memoize.ts'
-import { ownerName } from '../../drain/pod.ts'
+import { ownerName, podsByController } from '../../drain/pod.ts'
 import { podsByService, servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { areMembers, hasMembers, majorityAmong, namesMember } from '../availability/members.ts'
 import { kindKey, servesForOtherOwner } from '../availability/other-owners.ts'
-import {
-  findWorkload,
-  nameWithKind,
-  podsByController,
-  type Workload,
-  workloadNamed,
-} from '../availability/workloads.ts'
+import { findWorkload, nameWithKind, type Workload, workloadNamed } from '../availability/workloads.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
 export interface Subject extends Pick<RecordedGap, 'uid' | 'name' | 'loses' | 'majority' | 'workload'> {

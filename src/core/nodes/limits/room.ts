@@ -5,10 +5,12 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
+import { podName } from '../../drain/pod.ts'
 import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placement/model.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
+import { someOf } from '../../some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
 import { notInService } from '../state/ledger.ts'
@@ -89,11 +91,13 @@ export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): Po
   return last.placements.filter(({ from }) => evicting.has(from))
 }
 
-/** Returns those of the pods that must not be evicted, because they would have no place. */
+/** Returns those of the pods that must not be evicted, because they would have no place, or take that of a protected pod. */
 export function podsWithoutRoom({ observed }: RunFacts, placements: readonly PodPlacement[]): PodPlacement[] {
-  if (overridesOf(observed).allowNoRoom) return []
+  const { allowNoRoom, allowPendingPods } = overridesOf(observed)
   const givenUp = podsGivenUp(observed)
-  return placements.filter(({ verdict, pod }) => verdict === 'DoesNotFit' && !givenUp.has(pod))
+  return placements.filter(({ verdict, pod, preemption }) =>
+    preemption?.harm ? !allowPendingPods : verdict === 'DoesNotFit' && !allowNoRoom && !givenUp.has(pod),
+  )
 }
 
 /** More than fit on a node by default. The limit keeps a pass short when thousands of pods are pending. */
@@ -113,7 +117,16 @@ export function crowdedOut(facts: RunFacts, going: readonly ClusterNode[]): stri
 }
 
 export function roomProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
-  const unplaced = describeUnplaced(podsWithoutRoom(facts, placementsOf(facts, going)))
-  if (unplaced === undefined) return undefined
+  const placements = podsWithoutRoom(facts, placementsOf(facts, going))
+  const unplaced = describeUnplaced(placements)
+  if (unplaced === undefined) {
+    const message = `${someOf(placements.map(describePreemption))}: make room, or start again with --allow-pending-pods`
+    return placements.length === 0 ? undefined : { reason: NodeReason.NoRoom, message }
+  }
   return { reason: NodeReason.NoRoom, message: `${unplaced}: make room, or start again with --allow-no-room` }
+}
+
+export function describePreemption({ pod, from, preemption }: PodPlacement): string {
+  const { victims = [], harm } = preemption ?? {}
+  return `the successor of ${pod} of ${from} would preempt ${someOf(victims.map(podName))}${harm ? `, which would ${harm}` : ''}`
 }

@@ -16,8 +16,9 @@ import { drainPolicyOf } from '../limits/drain-policy.ts'
 import type { NodesObserved } from '../model.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { dryRun } from './dry-run.ts'
+import type { ForeseenGap } from './foreseen-gaps.ts'
 import { consequenceOf, MOST_PREVIEWED_NODES } from './planned-pods.ts'
-import { alreadyShort, type ForeseenGap, foresee, JOB_FIX, unrecoverable } from './planned-workloads.ts'
+import { alreadyShort, foresee, interceptedEvictions, JOB_FIX, unrecoverable } from './planned-workloads.ts'
 import { type PredictedBatch, predictBatches } from './predict-batches.ts'
 
 interface NodeFinding {
@@ -86,7 +87,10 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
   return {
     workers,
     blocked: [...stops, ...refused],
-    warnings: findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
+    warnings: [
+      ...findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
+      ...interceptedEvictions(facts, pods),
+    ],
     gaps: allGaps.filter(({ workload }) => !addOns.has(workload)),
     addOns: allGaps.filter(({ workload }) => addOns.has(workload)),
     accepted: [],
@@ -176,7 +180,7 @@ function notChecked(
   const evictionHooks = webhooks.filter((one) => intercepts(one, 'pods/eviction')).map(({ name }) => name)
   return [
     `whether eviction webhooks or admission policies would refuse an eviction, because none was tried${evictionHooks.length === 0 ? '' : `; these webhooks see evictions: ${someOf(evictionHooks)}`}`,
-    'whether quotas and admission rules would admit new pods, whether those become Ready, and whether the nodes boot',
+    'whether webhooks and admission policies would admit new pods, whether those become Ready, and whether the nodes boot',
     ...about(
       'whether these webhooks have to admit their own pods, because they have match conditions',
       webhooks.filter((one) => one.matchConditions?.length && intercepts(one, 'pods')).map(({ name }) => name),

@@ -4,6 +4,7 @@ import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../p
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
+import { describePreemption } from '../limits/room.ts'
 import type { PlannedNode } from '../state/cluster-insight.ts'
 import type { Problem } from '../state/problem.ts'
 import { note } from '../state/step.ts'
@@ -28,8 +29,17 @@ export function withPods(
   const message = `${someOf(pods)}: no node would have room`
   return {
     ...node,
-    pods: own.map(({ from: _node, controllerUid: _controller, ...pod }) => pod),
-    findings: pods.length === 0 ? [] : [{ kind: 'NoRoom', pods, budgets: [], blocks, message }],
+    pods: own.map(({ from: _node, controllerUid: _controller, preemption: _victims, ...pod }) => pod),
+    findings: [
+      ...(pods.length === 0 ? [] : [{ pods, blocks, message }]),
+      ...own
+        .filter(({ preemption }) => preemption)
+        .map((one) => ({
+          pods: [one.pod],
+          blocks: blocks && one.preemption?.harm !== undefined,
+          message: describePreemption(one),
+        })),
+    ].map((finding) => ({ kind: 'NoRoom', budgets: [], ...finding })),
   }
 }
 
@@ -39,7 +49,10 @@ const WITHOUT: Readonly<Record<string, string>> = {
   persistentvolumes: 'no machine is terminated, and the place of pods with volumes is unknown',
   persistentvolumeclaims: 'the data on a node is judged from the volumes and pods alone',
   csinodes: 'the place of pods with CSI volumes is unknown',
-  namespaces: 'the place of pods whose affinity selects namespaces is unknown',
+  namespaces: 'the place of pods whose affinity selects namespaces is unknown, and so is the level of Pod Security',
+  resourcequotas: 'a last Ready pod may be evicted although a quota refuses its successor',
+  limitranges: 'a last Ready pod may be evicted although it lacks the requests or limits that a quota demands',
+  serviceaccounts: 'a last Ready pod may be evicted although its ServiceAccount is gone',
   deployments: 'the operation does not wait for the pods of Deployments to be Ready, and may evict the last one',
   statefulsets: 'the operation does not wait for the pods of StatefulSets to be Ready, and may evict the last one',
   replicasets: 'the operation does not wait for the pods of ReplicaSets that have no Deployment to be Ready',

@@ -2,60 +2,38 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
-import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { budgetState } from '../../drain/budgets.ts'
 import { DRAIN_LABELS, isLongJob, needsNewPlace } from '../../drain/filters.ts'
-import { ownerName, podName } from '../../drain/pod.ts'
-import type { PodPlacement } from '../../placement/model.ts'
+import { hasOperator, ownerName, podName } from '../../drain/pod.ts'
+import { FINDINGS } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
-import { awaitedDaemonSets } from '../availability/daemons.ts'
 import { MOST_NAMED } from '../availability/interruptions.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
 import { isFlapping } from '../availability/pod-health.ts'
-import { majorityOf } from '../availability/pod-sets.ts'
 import { lastingRefusal } from '../availability/refusals.ts'
-import { optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
+import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
-import type { Workload } from '../availability/workloads.ts'
-import {
-  allWorkloads,
-  budgetsCovering,
-  findWorkload,
-  isReadyPod,
-  nameWithKind,
-  podsByController,
-  podsOn,
-  workloadOfPod,
-} from '../availability/workloads.ts'
+import { allWorkloads, budgetsCovering, nodeNameOf, podsOn, workloadOfPod } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
-import type { ClusterNode } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isForced, isServing } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
-import { allowsSurge, isReplace } from '../state/strategy.ts'
-
-interface DrainedTogether {
-  readonly members: readonly ClusterNode[]
-  readonly placements: readonly PodPlacement[]
-}
+import {
+  type DrainedTogether,
+  daemonPods,
+  type ForeseenGap,
+  failovers,
+  forecast,
+  preemptedWhole,
+  soleDaemons,
+  undrained,
+  victimsOf,
+} from './foreseen-gaps.ts'
 
 const listing = (reason: NodeReason, what: string, names: readonly string[], level?: Note['level']): Note[] =>
   names.length === 0 ? [] : [note(reason, `${what}: ${someOf([...new Set(names)], MOST_NAMED)}`, level)]
-
-export interface ForeseenGap {
-  /** `Kind namespace/name`. */
-  readonly workload: string
-  /** What it will be without. */
-  readonly loses: 'EveryPod' | 'Majority'
-  readonly cause: string
-  /** The change that would avoid it. */
-  readonly fix: string
-}
-
-type Cause = Pick<ForeseenGap, 'cause' | 'fix'>
-
-const gapOf = (workload: string, cause: Cause): ForeseenGap => ({ workload, loses: 'EveryPod', ...cause })
 
 export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
 
@@ -65,10 +43,20 @@ export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
   const members = batches.flatMap((batch) => batch.members)
   const pods = members.filter(isServing).flatMap(({ name }) => podsOn(facts, name))
   const isLong = (pod: TrimmedPod): boolean => isLongJob(pod, facts.spec.drain.waitCompleted?.matchLabels)
-  const jobs = members.flatMap(({ name }) => podsOn(facts, name)).filter((pod) => isRunningJob(pod) && !isLong(pod))
-  const gaps = [...forecasts.flatMap(({ gap }) => gap ?? []), ...undrained(facts, pods), ...soleDaemons(facts, pods)]
+  const jobs = members
+    .flatMap(({ name }) => podsOn(facts, name))
+    .filter((pod) => isRunningJob(pod) && !isLong(pod) && !isMovedByOperator(facts, pod))
+  const victims = batches.map((batch) => victimsOf(facts, batch))
+  const gaps = [
+    ...forecasts.flatMap(({ gap }) => gap ?? []),
+    ...undrained(facts, pods),
+    ...soleDaemons(facts, pods),
+    ...failovers(facts, pods),
+    ...victims.flatMap((own) => preemptedWhole(facts, own)),
+  ]
   return {
     pods,
+    victims: victims.flat(),
     gaps: [...new Map(gaps.map((gap) => [JSON.stringify(gap), gap])).values()],
     jobs: [...new Set(jobs.map(ownerName))],
     /** Evicted pods whose successors do not have to become Ready. */
@@ -79,7 +67,7 @@ export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
 
 export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {
   if (batches.every(({ members }) => members.length === 0)) return []
-  const { pods, gaps, jobs, starts, others } = foresee(facts, batches)
+  const { pods, gaps, jobs, starts, others, victims } = foresee(facts, batches)
   const without = (what: ForeseenGap['loses']): string[] =>
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
@@ -106,6 +94,12 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
       unrecoverable(facts, pods).map(({ workload, cause }) => `${workload} (${cause})`),
       'Warning',
     ),
+    ...listing(
+      Interruption,
+      'these pods will be preempted by successors of higher priority',
+      victims.map(podName),
+      'Warning',
+    ),
     ...starts.sort((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
     ...listing(DrainPreview, 'the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
     ...listing(
@@ -121,87 +115,6 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
   ]
 }
 
-/** Judges the workloads whose Ready pods, or whose majority, are in this batch. */
-function forecast(
-  facts: RunFacts,
-  { members, placements }: DrainedTogether,
-): { gap?: ForeseenGap | undefined; start?: Note | undefined }[] {
-  const nodes = members.map(({ name }) => name)
-  return [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
-    ([workload, own]) => {
-      if (workload === undefined) return []
-      const { ready } = workloadHealth(facts, workload)
-      const moved = new Set(own.map(({ pod }) => pod))
-      if (ready.length === 0 || !ready.every((pod) => moved.has(podName(pod))))
-        return { gap: lostMajority(facts, workload, own) }
-      const why = causeOfGap(facts, workload, own)
-      const gap = why && gapOf(workload.name, why)
-      if (!optsIn(facts, workload)) return { gap, start: misplacedOptIn(workload) }
-      const obstacle = whyNotFirst(facts, workload, nodes)
-      return { gap: despiteOptIn(gap, obstacle), start: startFirstNote(workload, obstacle) }
-    },
-  )
-}
-
-function despiteOptIn(gap: ForeseenGap | undefined, obstacle: string | undefined): ForeseenGap | undefined {
-  if (gap === undefined || obstacle === undefined) return undefined
-  return { ...gap, fix: `remove what keeps its new pod from starting first: ${obstacle}` }
-}
-
-const hasNoOtherNode = ({ verdict }: PodPlacement): boolean => verdict === 'Waits' || verdict === 'DoesNotFit'
-const PINNED: Cause = {
-  cause: 'its pods fit on no other node',
-  fix: 'make room for them, or let them run on other nodes',
-}
-
-function lostMajority(facts: RunFacts, workload: Workload, own: readonly PodPlacement[]): ForeseenGap | undefined {
-  const majority = majorityOf(facts, workload)
-  const ready = majority && workloadHealth(facts, workload).ready.length
-  const isLost = ready > majority && ready - own.filter(hasNoOtherNode).length < majority
-  return isLost ? { ...gapOf(workload.name, PINNED), loses: 'Majority' } : undefined
-}
-
-const misplacedOptIn = (workload: Workload): Note | undefined => {
-  const { metadata, spec } = workload.object ?? {}
-  const { annotations } = (workload.kind === 'Deployment' ? spec?.template.metadata : metadata) ?? {}
-  if (annotations?.[Annotation.startFirst]?.toLowerCase() !== 'true') return undefined
-  return startFirstNote(workload, `${Annotation.startFirst} takes effect only in the metadata of a Deployment itself`)
-}
-
-/** A pod that is never evicted has no gap: its node is blocked. */
-function isKeptForGood(facts: RunFacts, ready: readonly TrimmedPod[]): boolean {
-  const [budget] = ready.flatMap((pod) => budgetsCovering(facts, pod))
-  const { expectedPods = 0, desiredHealthy = 0 } = budget?.status ?? {}
-  const isBudgeted = budget !== undefined && expectedPods - desiredHealthy < ready.length
-  return !isForced(facts) && (isBudgeted || ready.some((pod) => whyHeld(facts, pod)))
-}
-
-function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause | undefined {
-  const { ready } = workloadHealth(facts, workload)
-  if (isKeptForGood(facts, ready)) return undefined
-  if (workload.wanted === 1) {
-    const first = workload.kind === 'Deployment' ? `, or annotate it with ${Annotation.startFirst}=true` : ''
-    return { cause: 'one replica', fix: `run two replicas${first}` }
-  }
-  if (ready.length === 1) return { cause: 'its other pods are not Ready', fix: 'repair them' }
-  if (placements.every(hasNoOtherNode)) return PINNED
-  const cause = `it is annotated ${Annotation.waitForReady}=false`
-  return workload.optsOut ? { cause, fix: 'remove the annotation' } : undefined
-}
-
-/** Pods that the drain does not move go down with their node. */
-function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
-  const why = { cause: 'the drain does not move its pods', fix: `remove their label ${DRAIN_LABELS[0]}` }
-  return drained
-    .filter((pod) => !needsNewPlace(pod) && isReadyPod(facts, pod))
-    .flatMap((pod) => {
-      const workload = workloadOfPod(facts, pod)
-      const isAlone =
-        workload && workloadHealth(facts, workload).ready.every((one) => one.spec?.nodeName === pod.spec?.nodeName)
-      return isAlone ? gapOf(workload.name, why) : []
-    })
-}
-
 /** The workloads whose evicted pods would not be recreated. `pods` are those that a drain would evict all the same. */
 export function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]) {
   return [...Map.groupBy(drained, (pod) => workloadOfPod(facts, pod))].flatMap(([workload, pods]) => {
@@ -211,25 +124,6 @@ export function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]) {
     const cause = lastingRefusal(facts, workload)
     return cause ? { workload: workload.name, cause, pods: pods.filter((pod) => !whyHeld(facts, pod)) } : []
   })
-}
-
-function daemonPods(facts: RunFacts): { name: string; all: number; ready: TrimmedPod[] }[] {
-  return awaitedDaemonSets(facts).map((set) => {
-    const pods = podsByController(facts.observed.scheduling?.pods ?? []).get(set.metadata.uid) ?? []
-    return {
-      name: nameWithKind('DaemonSet', set),
-      all: pods.length,
-      ready: pods.filter((pod) => isReadyPod(facts, pod)),
-    }
-  })
-}
-
-/** With surge, the daemon runs on the replacement before its node goes. */
-function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
-  if (isReplace(facts.observed) && allowsSurge(facts.observed.operation.spec)) return []
-  return daemonPods(facts)
-    .filter(({ ready }) => ready.length === 1 && ready.every((pod) => drained.includes(pod)))
-    .map(({ name }) => gapOf(name, { cause: 'it is Ready on one node', fix: 'run it on a second node' }))
 }
 
 export function alreadyShort(facts: RunFacts): string[] {
@@ -242,3 +136,25 @@ export function alreadyShort(facts: RunFacts): string[] {
     .filter(({ all, ready }) => ready.length < all)
     .map(({ name, all, ready }) => `${name} (${ready.length} of ${all} Ready)`)
 }
+
+/** The webhook with which the pod's operator takes over its eviction, as KubeVirt does to migrate a virtual machine. */
+function evictionWebhook({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): string | undefined {
+  if (scheduling === undefined || !hasOperator(pod)) return undefined
+  const [group] = controllerOf(pod)?.apiVersion.split('/') ?? []
+  return allWebhooks(scheduling).find((one) => intercepts(one, 'pods/eviction') && one.name.endsWith(`.${group}`))?.name
+}
+
+/** Such a pod is not ended. As a long job it would get no eviction, which is what starts its move. */
+const isMovedByOperator = (facts: RunFacts, pod: TrimmedPod): boolean =>
+  !isForced(facts) &&
+  hasOperator(pod) &&
+  (budgetsCovering(facts, pod).some((budget) => budgetState(budget) === 'never') ||
+    evictionWebhook(facts, pod) !== undefined)
+
+/** What a dry-run eviction would show, for a check that tries none. */
+export const interceptedEvictions = (facts: RunFacts, drained: readonly TrimmedPod[]) =>
+  drained.flatMap((pod) => {
+    const webhook = isRunningJob(pod) && evictionWebhook(facts, pod)
+    const message = `${podName(pod)}: the webhook ${webhook} decides whether its operator moves it or the drain ends it`
+    return webhook ? { node: nodeNameOf(pod), reason: FINDINGS.Denied, message } : []
+  })

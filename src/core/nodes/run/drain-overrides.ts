@@ -1,22 +1,28 @@
 /** Returns the drain settings in which the operation differs from its cluster, if any. */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { parseDuration } from '../../../api/duration.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
 import { awaitsSuccessors, keptPods } from '../availability/kept-pods.ts'
 import { jobDeadline } from '../availability/long-jobs.ts'
+import { webhookOrder } from '../availability/webhook-order.ts'
+import { blockedPods } from '../batches/blocked-nodes.ts'
 import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { isForced, momentOf } from '../state/run-facts.ts'
+import { isForced, isServing, momentOf } from '../state/run-facts.ts'
 
 export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<DrainPolicy> | undefined {
   const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined
+  // A drain keeps the settings with which it began.
+  const blocked = member.drain === undefined && isServing(member) ? blockedPods(facts, member.name) : []
+  const order = blocked.length === 0 ? retry : { ...retry, blockedPods: blocked }
   const longJobsUntil = jobDeadline(facts, member)
-  if (longJobsUntil === undefined) return retry
+  if (longJobsUntil === undefined) return order
   return {
-    ...retry,
+    ...order,
     ...forcedAfter(facts.observed.operation.spec),
     longJobsUntil,
     awaitSuccessors: successorsCanRun(facts),
@@ -30,8 +36,12 @@ const isRetry = ({ lock, observed }: RunFacts, { name }: ClusterNode): boolean =
 export function successorWait(facts: RunFacts): SuccessorWait {
   const { awaitsSuccessors: isStored, successorsReadyAt } = facts.batch ?? {}
   const kept = new Set(keptPods(facts).keys())
+  const { first, last } = webhookOrder(facts)
+  const uidsOf = (pods: readonly TrimmedPod[]): Set<string> => new Set(pods.map(({ metadata }) => metadata.uid))
   return {
     kept,
+    first: uidsOf(first),
+    last: uidsOf(last),
     until: isStored || awaitsSuccessors(facts) ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0),
   }
 }

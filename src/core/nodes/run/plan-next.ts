@@ -240,8 +240,12 @@ export function wait(facts: RunFacts, problems: readonly TimedProblem[]): Step {
   const { cluster } = facts.observed
   const { reason, message } = allOf(problems)
   const since = facts.lock.holdSince
-  // Every healthy rollout waits for pods to start.
-  const base = holding('Waiting', { reason, message }, reason === NodeReason.PodsNotReady ? 'Info' : 'Warning')
+  // Every healthy rollout waits for pods to start, and for their budgets to notice.
+  const base = holding(
+    'Waiting',
+    { reason, message },
+    reason === NodeReason.PodsNotReady || reason === NodeReason.BudgetClosed ? 'Info' : 'Warning',
+  )
   if (reason === NodeReason.Baking) return { ...base, wakeAt: [facts.now + POLL_MS] }
   if (since === undefined) {
     const lock = { ...facts.lock, holdSince: formatTimestamp(facts.now) }

@@ -33,6 +33,7 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
       leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
       MAX_LISTED,
     ),
+    preempted: bounded(preemptedWorkloads(facts), MAX_LISTED),
     endedJobs: bounded(endedJobs(facts), MAX_LISTED),
   })
 
@@ -160,5 +161,8 @@ function leftBehind(facts: RunFacts): string[] {
 export const describeInterruptions = (facts: RunFacts): string[] => [
   ...describeGaps(facts.observed.gaps, facts.now),
   ...titled('Ended while running', endedJobs(facts)),
+  ...titled('Preempted', preemptedWorkloads(facts)),
   ...titled('Not waited for', notAwaited(facts)),
 ]
+
+const preemptedWorkloads = ({ lock }: RunFacts): string[] => [...new Set(lock.preempted?.map(({ name }) => name))]

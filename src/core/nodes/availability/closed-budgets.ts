@@ -1,0 +1,70 @@
+/**
+ * An operator may close its budget after each move, as Elasticsearch's does while it rebalances. A budget that was open when an earlier
+ * batch began is therefore waited for. One that opens only through a cordon is never stored, because no batch begins with a cordon.
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { budgetName, budgetState } from '../../drain/budgets.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { podName } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { drainPolicyOf } from '../limits/drain-policy.ts'
+import type { ClusterNode } from '../model.ts'
+import type { Problem } from '../state/problem.ts'
+import { isForced, type RunFacts } from '../state/run-facts.ts'
+import { isUnready } from './pod-health.ts'
+import { startsFirst } from './start-first.ts'
+import { budgetsCovering, isReadyPod, nodeNameOf, podsOn } from './workloads.ts'
+
+const evictablePods = (facts: RunFacts, members: readonly ClusterNode[]): TrimmedPod[] =>
+  members.flatMap(({ name }) => podsOn(facts, name)).filter((pod) => needsNewPlace(pod) && isReadyPod(facts, pod))
+
+/** Returns `status.operation.openBudgets` for the claim of these nodes. */
+export function openBudgetsWith(facts: RunFacts, members: readonly ClusterNode[]): string[] {
+  const open = evictablePods(facts, members)
+    .flatMap((pod) => budgetsCovering(facts, pod))
+    .filter((budget) => budgetState(budget) === 'open')
+  return [...new Set([...open.map(budgetName).sort(), ...(facts.lock.openBudgets ?? [])])]
+}
+
+/** Whoever has chosen to skip or force a blocked drain does not want the wait. */
+export const isAwaitedBudget = (facts: RunFacts, name: string): boolean =>
+  facts.spec.drain.onTimeout === 'Fail' && !isForced(facts) && facts.lock.openBudgets?.includes(name) === true
+
+const closedOver = (facts: RunFacts, pod: TrimmedPod): DisruptionBudget[] =>
+  budgetsCovering(facts, pod).filter(
+    (budget) =>
+      ['never', 'closed'].includes(budgetState(budget)) &&
+      isAwaitedBudget(facts, budgetName(budget)) &&
+      !startsFirst(facts, pod),
+  )
+
+const problemOf = (budget: DisruptionBudget, pod: TrimmedPod): Problem => ({
+  reason: NodeReason.BudgetClosed,
+  message: `PodDisruptionBudget ${budgetName(budget)} has closed since it allowed an eviction, so ${podName(pod)} stays on ${nodeNameOf(pod)} until it opens again`,
+})
+
+/** Why these nodes are not cordoned yet. They go regardless if the pods that close the budget are broken on them, or lack a node. */
+export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
+  if (facts.lock.openBudgets === undefined) return undefined
+  const mayBeMended = (budget: DisruptionBudget): boolean =>
+    (facts.observed.scheduling?.pods ?? []).some(
+      (pod) =>
+        (schedulingFailureOf(pod) ||
+          (isUnready(pod, facts.now) && going.some(({ name }) => name === nodeNameOf(pod)))) &&
+        budgetsCovering(facts, pod).includes(budget),
+    )
+  for (const pod of evictablePods(facts, going)) {
+    const budget = closedOver(facts, pod).find((one) => !mayBeMended(one))
+    if (budget !== undefined) return problemOf(budget, pod)
+  }
+  return undefined
+}
+
+/** The budget may also close between two pods of one batch. A drain timeout that somebody has chosen still applies then. */
+export function closedDuringDrain(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
+  const budget = closedOver(facts, pod).find((one) => budgetState(one) === 'never')
+  return budget && drainPolicyOf(facts.observed.cluster).maxTimeoutMs ? problemOf(budget, pod) : undefined
+}

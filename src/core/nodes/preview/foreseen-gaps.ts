@@ -1,0 +1,181 @@
+/** Which workloads and Services will have a gap, why, and what would avoid it. */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { DRAIN_LABELS, needsNewPlace } from '../../drain/filters.ts'
+import { ownerName, podName, podsByController } from '../../drain/pod.ts'
+import type { PodPlacement } from '../../placement/model.ts'
+import type { Note } from '../../plan.ts'
+import { awaitedDaemonSets } from '../availability/daemons.ts'
+import { whyHeld } from '../availability/kept-pods.ts'
+import { primaryServices } from '../availability/members.ts'
+import { budgetOfWorkload, majorityOf } from '../availability/pod-sets.ts'
+import { exclusiveClaim, optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
+import { healthOfPod, workloadHealth } from '../availability/workload-health.ts'
+import { findWorkload, isReadyPod, nameWithKind, type Workload, workloadOfPod } from '../availability/workloads.ts'
+import { podsWithoutRoom } from '../limits/room.ts'
+import type { ClusterNode } from '../model.ts'
+import { isForced, type RunFacts } from '../state/run-facts.ts'
+import { allowsSurge, isReplace } from '../state/strategy.ts'
+
+export interface DrainedTogether {
+  readonly members: readonly ClusterNode[]
+  readonly placements: readonly PodPlacement[]
+}
+
+export interface ForeseenGap {
+  /** `Kind namespace/name`. */
+  readonly workload: string
+  /** What it will be without. */
+  readonly loses: 'EveryPod' | 'Majority'
+  readonly cause: string
+  /** The change that would avoid it. */
+  readonly fix: string
+}
+
+type Cause = Pick<ForeseenGap, 'cause' | 'fix'>
+
+const gapOf = (workload: string, cause: Cause): ForeseenGap => ({ workload, loses: 'EveryPod', ...cause })
+
+/** Judges the workloads whose Ready pods, or whose majority, are in this batch. */
+export function forecast(
+  facts: RunFacts,
+  { members, placements }: DrainedTogether,
+): { gap?: ForeseenGap | undefined; start?: Note | undefined }[] {
+  const nodes = members.map(({ name }) => name)
+  return [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
+    ([workload, own]) => {
+      if (workload === undefined) return []
+      const { ready } = workloadHealth(facts, workload)
+      const moved = new Set(own.map(({ pod }) => pod))
+      if (ready.length === 0 || !ready.every((pod) => moved.has(podName(pod))))
+        return { gap: lostMajority(facts, workload, own) }
+      const why = causeOfGap(facts, workload, own)
+      const gap = why && gapOf(workload.name, why)
+      if (!optsIn(facts, workload)) return { gap, start: misplacedOptIn(workload) }
+      const obstacle = whyNotFirst(facts, workload, nodes)
+      return { gap: despiteOptIn(gap, obstacle), start: startFirstNote(workload, obstacle) }
+    },
+  )
+}
+
+function despiteOptIn(gap: ForeseenGap | undefined, obstacle: string | undefined): ForeseenGap | undefined {
+  if (gap === undefined || obstacle === undefined) return undefined
+  return { ...gap, fix: `remove what keeps its new pod from starting first: ${obstacle}` }
+}
+
+const hasNoOtherNode = ({ verdict }: PodPlacement): boolean => verdict === 'Waits' || verdict === 'DoesNotFit'
+
+const PINNED: Cause = {
+  cause: 'its pods fit on no other node',
+  fix: 'make room for them, or let them run on other nodes',
+}
+
+function lostMajority(facts: RunFacts, workload: Workload, own: readonly PodPlacement[]): ForeseenGap | undefined {
+  const majority = majorityOf(facts, workload)
+  const ready = majority && workloadHealth(facts, workload).ready.length
+  const isLost = ready > majority && ready - own.filter(hasNoOtherNode).length < majority
+  return isLost ? { ...gapOf(workload.name, PINNED), loses: 'Majority' } : undefined
+}
+
+const misplacedOptIn = (workload: Workload): Note | undefined => {
+  const { metadata, spec } = workload.object ?? {}
+  const { annotations } = (workload.kind === 'Deployment' ? spec?.template.metadata : metadata) ?? {}
+  if (annotations?.[Annotation.startFirst]?.toLowerCase() !== 'true') return undefined
+  return startFirstNote(workload, `${Annotation.startFirst} takes effect only in the metadata of a Deployment itself`)
+}
+
+/** A pod that is never evicted has no gap: its node is blocked. */
+function isKeptForGood(facts: RunFacts, workload: Workload): boolean {
+  const { ready } = workloadHealth(facts, workload)
+  const budget = budgetOfWorkload(facts, workload)
+  const { expectedPods = 0, desiredHealthy = 0 } = budget?.status ?? {}
+  const isBudgeted = budget !== undefined && expectedPods - desiredHealthy < ready.length
+  return !isForced(facts) && (isBudgeted || ready.some((pod) => whyHeld(facts, pod)))
+}
+
+function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause | undefined {
+  const { ready } = workloadHealth(facts, workload)
+  if (isKeptForGood(facts, workload)) return undefined
+  if (workload.wanted === 1) return singleReplica(facts, workload, placements)
+  if (ready.length === 1) return { cause: 'its other pods are not Ready', fix: 'repair them' }
+  if (placements.every(hasNoOtherNode)) return PINNED
+  const cause = `it is annotated ${Annotation.waitForReady}=false`
+  return workload.optsOut ? { cause, fix: 'remove the annotation' } : undefined
+}
+
+/** Pods that the drain does not move go down with their node. */
+export function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
+  const why = { cause: 'the drain does not move its pods', fix: `remove their label ${DRAIN_LABELS[0]}` }
+  return drained
+    .filter((pod) => !needsNewPlace(pod) && isReadyPod(facts, pod))
+    .flatMap((pod) => {
+      const workload = workloadOfPod(facts, pod)
+      const isAlone =
+        workload && workloadHealth(facts, workload).ready.every((one) => one.spec?.nodeName === pod.spec?.nodeName)
+      return isAlone ? gapOf(workload.name, why) : []
+    })
+}
+
+export function daemonPods(facts: RunFacts): { name: string; all: number; ready: TrimmedPod[] }[] {
+  return awaitedDaemonSets(facts).map((set) => {
+    const pods = podsByController(facts.observed.scheduling?.pods ?? []).get(set.metadata.uid) ?? []
+    return {
+      name: nameWithKind('DaemonSet', set),
+      all: pods.length,
+      ready: pods.filter((pod) => isReadyPod(facts, pod)),
+    }
+  })
+}
+
+/** With surge, the daemon runs on the replacement before its node goes. */
+export function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
+  if (isReplace(facts.observed) && allowsSurge(facts.observed.operation.spec)) return []
+  return daemonPods(facts)
+    .filter(({ ready }) => ready.length === 1 && ready.every((pod) => drained.includes(pod)))
+    .map(({ name }) => gapOf(name, { cause: 'it is Ready on one node', fix: 'run it on a second node' }))
+}
+
+/** A second pod cannot share a volume, a node's devices or whatever made its owner choose `Recreate`. */
+function singleReplica(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause {
+  const [cause, window] = ['one replica', 'choose a time at which it may be down']
+  if (placements.every(hasNoOtherNode)) return { cause: `${cause}, which fits on no other node`, fix: window }
+  if (workload.kind !== 'Deployment') return { cause, fix: 'run two replicas' }
+  if (workload.object.spec.strategy?.type === 'Recreate' || workload.pods.some((pod) => exclusiveClaim(facts, pod)))
+    return { cause: `${cause}, which cannot run twice`, fix: window }
+  const mayStartFirst =
+    whyNotFirst(
+      facts,
+      workload,
+      placements.map(({ from }) => from),
+    ) === undefined
+  return { cause, fix: `run two replicas${mayStartFirst ? `, or annotate it with ${Annotation.startFirst}=true` : ''}` }
+}
+
+export const failovers = (facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] =>
+  drained.flatMap((pod) =>
+    primaryServices(facts, pod)
+      .filter(() => !whyHeld(facts, pod))
+      .map((service) =>
+        gapOf(nameWithKind('Service', service), {
+          cause: `its primary ${podName(pod)} fails over`,
+          fix: 'let its clients retry',
+        }),
+      ),
+  )
+
+/** The pods that successors will preempt. A preemption that blocks its node does not happen. */
+export function victimsOf(facts: RunFacts, { placements }: DrainedTogether): TrimmedPod[] {
+  const blocked = podsWithoutRoom(facts, placements)
+  return placements.flatMap((one) => (one.preemption && !blocked.includes(one) ? one.preemption.victims : []))
+}
+
+export const preemptedWhole = (facts: RunFacts, victims: readonly TrimmedPod[]): ForeseenGap[] =>
+  victims
+    .filter((pod) => isReadyPod(facts, pod) && healthOfPod(facts, pod)?.ready.every((one) => victims.includes(one)))
+    .map((pod) =>
+      gapOf(ownerName(pod), {
+        cause: 'pods of higher priority take its place',
+        fix: 'add room, or raise its priority',
+      }),
+    )

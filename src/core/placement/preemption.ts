@@ -1,0 +1,97 @@
+/**
+ * Whom the scheduler would preempt for a pod that fits nowhere. On each node it spares as many pods as it can, beginning with those under a
+ * budget and those of high priority. It prefers a node on which no budget breaks, but it breaks one if it has to.
+ */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { isDeleting } from '../../api/resource.ts'
+import { budgetName, budgetsOf } from '../drain/budgets.ts'
+import { needsNewPlace } from '../drain/filters.ts'
+import { podsByService, servicesOf } from '../drain/services.ts'
+import { checkIn, findPlace, fitsByPreemption, priorityOf, type Search, whyUnknown } from './find-place.ts'
+import type { Preemption, SchedulingFacts } from './model.ts'
+import { type Host, type NodeCheck, type Resident, snapshotOf } from './snapshot.ts'
+
+/** The scheduler looks at a sample of the nodes too. */
+const MOST_CANDIDATES = 100
+
+interface Context {
+  readonly facts: SchedulingFacts
+  readonly search: Search
+  /** Pods that the batch has taken already, by eviction or preemption. */
+  readonly taken: ReadonlySet<TrimmedPod>
+}
+
+/** Pods of negative priority only reserve room, and are meant to be preempted. */
+export const isPlaceholder = (pod: TrimmedPod): boolean => priorityOf(pod) < 0
+
+export function findPreemption(
+  context: Context,
+  pod: TrimmedPod,
+): (Preemption & { host: Host; leaving: Resident[] }) | undefined {
+  const { facts, search, taken } = context
+  const snapshot = snapshotOf(facts)
+  if (whyUnknown(pod, snapshot) !== undefined) return undefined
+  const check = checkIn(snapshot, pod, search)
+  const hosts: Host[] = []
+  for (const host of snapshot.hosts)
+    if (hosts.length < MOST_CANDIDATES && fitsByPreemption(pod, host, check)) hosts.push(host)
+  const places = hosts.map((host) => {
+    const leaving = residentsToPreempt(facts, pod, host, check)
+    const victims = leaving
+      .map((one) => one.pod)
+      .filter((one) => !taken.has(one) && !isPlaceholder(one) && !isDeleting(one))
+    const highest = Math.max(...leaving.map((one) => priorityOf(one.pod)))
+    return { host, leaving, victims, highest, budget: brokenBudget(context, victims) }
+  })
+  const [likely] = places.sort(
+    (a, b) => Number(!b.budget) - Number(!a.budget) || a.highest - b.highest || a.leaving.length - b.leaving.length,
+  )
+  const harmOf = ({ budget, host, victims }: (typeof places)[number]): string | undefined =>
+    budget ?? lostService(context, host, victims)
+  return likely && { ...likely, harm: places.every(harmOf) ? harmOf(likely) : undefined }
+}
+
+function residentsToPreempt({ budgets }: SchedulingFacts, pod: TrimmedPod, host: Host, check: NodeCheck): Resident[] {
+  const { lower = [], staying = [] } = Object.groupBy(host.residents, (one) =>
+    priorityOf(one.pod) < priorityOf(pod) ? 'lower' : 'staying',
+  )
+  const isGuarded = (one: Resident): number => Number(budgetsOf(one.pod, budgets).length > 0)
+  for (const one of lower.sort((a, b) => isGuarded(b) - isGuarded(a) || priorityOf(b.pod) - priorityOf(a.pod)))
+    if (check({ ...host, residents: [...staying, one], free: undefined }) === undefined) staying.push(one)
+  return lower.filter((one) => !staying.includes(one))
+}
+
+function brokenBudget({ facts: { budgets }, taken }: Context, victims: readonly TrimmedPod[]): string | undefined {
+  const covering = (pods: readonly TrimmedPod[]): DisruptionBudget[] =>
+    pods.filter(hasReadyCondition).flatMap((pod) => budgetsOf(pod, budgets))
+  const own = covering(victims)
+  const spent = own.length === 0 ? [] : [...own, ...covering([...taken])]
+  const broken = own.find(
+    (budget) => spent.filter((one) => one === budget).length > (budget.status?.disruptionsAllowed ?? 0),
+  )
+  return broken && `break PodDisruptionBudget ${budgetName(broken)}`
+}
+
+function lostService(
+  { facts, search, taken }: Context,
+  host: Host,
+  victims: readonly TrimmedPod[],
+): string | undefined {
+  const elsewhere = { ...search, closed: new Map([...search.closed, [host.at, []]]) }
+  const hasNoPlace = (pod: TrimmedPod): boolean =>
+    !needsNewPlace(pod) || findPlace(snapshotOf(facts), pod, elsewhere).judgement.verdict === 'DoesNotFit'
+  const lost = victims
+    .filter(hasReadyCondition)
+    .flatMap((pod) => servicesOf(pod, facts.services))
+    .find((service) => {
+      const ready =
+        podsByService(facts)
+          .get(service)
+          ?.filter((pod) => hasReadyCondition(pod) && !isDeleting(pod) && !taken.has(pod)) ?? []
+      return ready.every((pod) => victims.includes(pod)) && ready.every(hasNoPlace)
+    })
+  return lost && `leave Service ${lost.metadata.namespace}/${lost.metadata.name} without a Ready pod`
+}
