@@ -46,6 +46,9 @@ export const isReady = ({ metadata, status }: Stored): boolean =>
   metadata.deletionTimestamp === undefined &&
   status?.conditions?.some((one: Stored) => one.type === 'Ready' && one.status === 'True') === true
 
+export const podsOfApp = (api: FakeApiServer, app: string): Stored[] =>
+  api.all(PODS).filter(({ metadata }) => metadata.labels?.app === app)
+
 function matcher({ namespace, labelSelector = '', fieldSelector = '' }: ListOptions): (object: Stored) => boolean {
   const [labels, fields] = [parseLabelSelector(labelSelector), parseFieldSelector(fieldSelector)]
   return (object) =>

@@ -8,7 +8,10 @@
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
-import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import { isPrimary } from './activity.ts'
+import { closedGate } from './admission.ts'
+import { type FakeApiServer, isReady, podsOfApp, type Stored } from './api-server.ts'
+import { hasMembers } from './outages.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
 import { TYPES } from './tenants.ts'
 
@@ -19,6 +22,11 @@ export interface Verdict {
 
 const isCordonedByKobe = ({ metadata, spec }: Stored): boolean =>
   spec?.unschedulable === true && metadata.annotations?.['kobe.kunobi.ninja/cordoned-by'] !== undefined
+
+const isPreempted = ({ status }: Stored): boolean =>
+  status.conditions?.some(({ reason }: Stored) => reason === 'PreemptionByScheduler')
+
+const isBudgeted = ({ budget }: App): boolean => budget !== undefined && !budget.onlyFirstPod
 
 export class Observer {
   readonly verdicts: Verdict[] = []
@@ -38,11 +46,10 @@ export class Observer {
   readonly #failedHooks = new Set<string>()
   /** A tenant has changed an app while pods were owed to it. Nobody can tell whose fault a shortage is then. */
   #isEntangled = false
-  /** Nobody mends a typo, so it holds the repeats too. */
-  #isDaemonBroken = false
+  /** By app: the nodes from which the pods that it lacks were evicted. */
+  readonly #evictedFrom = new Map<App, Set<string>>()
+  #failovers = 0
   readonly #changed = new Set<App>()
-  /** What tenants had changed when the running operation took its first node. */
-  #changedBefore: ReadonlySet<App> | undefined
   /** What tenants have changed since a node was last removed, which is when a rotation orders the next machine. */
   readonly #changedInBatch = new Set<App>()
 
@@ -53,7 +60,7 @@ export class Observer {
     this.#apps = appsOf(scenario)
     api.listeners.push(({ type, object, old }) => {
       if (type === 'EVICTED') this.#evicted(object)
-      else if (object.kind === 'Pod') this.#podChanged(object)
+      else if (object.kind === 'Pod') this.#podChanged(object, old)
       else if (object.kind === 'Node' && old !== undefined) this.#nodeChanged(object, old, type === 'DELETED')
       else if (object.kind === 'Job') this.#jobChanged(object)
     })
@@ -64,7 +71,7 @@ export class Observer {
   }
 
   #appOf = ({ metadata }: Stored): App | undefined => this.#apps.find(({ name }) => name === metadata.labels?.app)
-  #podsOf = (app: App): Stored[] => this.#api.all(PODS).filter(({ metadata }) => metadata.labels?.app === app.name)
+  #podsOf = (app: App): Stored[] => podsOfApp(this.#api, app.name)
   #ready = (app: App): number => this.#podsOf(app).filter(isReady).length
 
   #wanted({ kind, name }: App): number {
@@ -86,27 +93,64 @@ export class Observer {
     const app = this.#appOf(pod)
     if (app?.kind === 'Job') this.#interrupted.add(app)
     if (app === undefined || app.kind === 'Job' || app.flaps || !isReady(pod)) return
-    const harm = this.#harmOfEviction(app)
+    if (isPrimary(pod)) this.#failedOver(app)
+    this.#lost(app, pod, this.#harmOfEviction(app, pod))
+  }
+
+  #lost(app: App, pod: Stored, harm: string | undefined): void {
     if (harm !== undefined) this.#report('Harm', `${app.name}: the eviction of ${pod.metadata.name} ${harm}`)
     if (this.#owed(app) === 0) this.#levels.set(app, Math.min(this.#ready(app), this.#wanted(app)))
+    this.#evictedFrom.set(
+      app,
+      new Set([...(this.#owed(app) > 0 ? this.#evictedFrom.get(app)! : []), pod.spec.nodeName]),
+    )
     if (this.#ready(app) === 1) this.#downSince.set(app, this.#clock.now())
   }
 
-  #harmOfEviction(app: App): string | undefined {
+  /** Nodes that are blocked, or that run a broken member, have turns of their own. */
+  #failedOver({ name }: App): void {
+    const isReordered = this.#apps.some(
+      (one) => one.blocks ?? one.brokenPod ?? one.rebalancesFor ?? one.trouble ?? one.later ?? one.isConfined,
+    )
+    if (++this.#failovers > 1 && !isReordered) this.#report('Harm', `${name}: its primary fails over again`)
+  }
+
+  /** The scheduler has marked the pod, and is about to delete it. */
+  #preempted(app: App, pod: Stored): void {
+    const isHarm = this.#ready(app) === 1 && (app.budget ?? app.isConfined)
+    if (pod.spec.priority >= 0) this.#lost(app, pod, isHarm ? 'by a preemption takes the last Ready pod' : undefined)
+  }
+
+  #harmOfEviction(app: App, pod: Stored): string | undefined {
     const [ready, owed, wanted] = [this.#ready(app), this.#owed(app), this.#wanted(app)]
     if (app.isWebhook && ready === 1) return 'leaves no webhook to admit its successor'
-    if (app.quota === 'overdrawn') return 'takes a last pod that cannot be recreated'
-    if (app.isPinned) return undefined
-    if (ready === 1 && owed > 0) return 'takes the last Ready pod'
+    if (ready === 1 && (app.quota === 'overdrawn' || app.refusedBy || closedGate(this.#api)))
+      return 'takes a last pod that cannot be recreated'
+    if (app.isPinned && owed > 0 && [...this.#evictedFrom.get(app)!].every((node) => node === pod.spec.nodeName))
+      return undefined
+    if (ready === 1 && (owed > 0 || app.turnsOver)) return 'takes the last Ready pod'
     const peers = this.#apps.filter(({ name, service = name }) => service === (app.service ?? app.name))
     if (ready === 1 && peers.every((one) => one === app || this.#ready(one) === 0) && peers.some(this.#owed))
       return 'takes the last endpoint of its Service'
-    return app.budget === undefined ? harmWithoutBudget(app, { ready, owed, wanted }) : undefined
+    return harmWithoutBudget(app, { ready, owed, wanted })
   }
 
-  #podChanged(pod: Stored): void {
+  #podChanged(pod: Stored, old: Stored): void {
     const app = this.#appOf(pod)
-    if (app === undefined || !isReady(pod)) return
+    if (app === undefined) return
+    if (
+      !old &&
+      !pod.metadata.labels.sidecar &&
+      this.#short().some(({ name }) => name === app.injectedBy) &&
+      this.#owed(app) > 0
+    )
+      this.#report('Harm', `${app.name}: ${pod.metadata.name} is created without its sidecar`)
+    if (!isReady(pod)) return
+    if (!isPreempted(pod)) this.#becameReady(app)
+    else if (!isPreempted(old)) this.#preempted(app, pod)
+  }
+
+  #becameReady(app: App): void {
     this.#noteGap(app)
     this.#downSince.delete(app)
     if (this.#owed(app) === 0 && this.#levels.delete(app)) this.onRecovery(app)
@@ -130,8 +174,9 @@ export class Observer {
 
   /** A node that runs a broken pod of the short app may be the cause, so it may go. So may one whose own hook has failed. */
   #beginsWith(node: string, pods: readonly Stored[]): void {
-    this.#changedBefore ??= new Set(this.#changed)
     const isBusy = this.#api.all(NODES).some((one) => one.metadata.name !== node && isCordonedByKobe(one))
+    const why = this.#whyUntouchable(node)
+    if (why && !isBusy) this.#report('Harm', `${node} is cordoned although ${why}`)
     if (isBusy || pods.some((pod) => !isReady(pod) && this.#short().includes(this.#appOf(pod)!))) return
     for (const { name } of this.#short()) this.#report('Harm', `${name}: ${node} is cordoned while it is short`)
     if (this.#failedHooks.has(node)) return
@@ -166,15 +211,13 @@ export class Observer {
       if (!new RegExp(`default/${name}(?![\\w-])`).test(message))
         this.#report('Untruth', `${name}: its interruption is not named in: ${message}`)
     this.#interrupted.clear()
-    this.#isDaemonBroken ||= this.#isHeldByDaemon(frozen || message)
-    const isHeldByTenant = this.#isDaemonBroken || this.#hasLostReplacement(frozen)
-    this.#changedBefore = undefined
+    this.#failovers = 0
     const owed = [...this.#short().map(({ name }) => name), ...[...this.#failedHooks].map((node) => `hook of ${node}`)]
     if (phase === 'Succeeded') for (const name of owed) this.#report('Untruth', `${name}: Succeeded while it is short`)
     const free = undone.filter((node) => !this.#isBlocked(node))
     const isAllOrNothing = this.#scenario.operation === 'scale-down' && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
-    if (isHeldByTenant || this.#isHeldByWebhook(frozen || message)) return
+    if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen)) return
     // A dead node may boot and still not return.
     const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isReady)
     if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
@@ -188,18 +231,24 @@ export class Observer {
     return operation !== 'restart' || maxUnavailable === 1
   }
 
-  /**
-   * A new node cannot run the old revision of a DaemonSet, and may not take pods without it. If the DaemonSet's rollout was stuck before
-   * the operation, every restart would break one more of its pods. The result must name the DaemonSet.
-   */
-  #isHeldByDaemon(message: string): boolean {
-    const broken = this.#scenario.operation === 'rotation' ? this.#changed : (this.#changedBefore ?? [])
-    return [...broken].some(({ name }) => message.includes(`DaemonSet default/${name}`))
-  }
+  /** A new node cannot run the old revision of a DaemonSet, and may not take pods without it. The result must name the DaemonSet. */
+  #isHeldByDaemon = (message: string): boolean =>
+    this.#scenario.operation === 'rotation' &&
+    [...this.#changed].some(({ name }) => message.includes(`DaemonSet default/${name}`))
 
-  /** A webhook whose pods were all on a dead node admits no pod, including those of hooks. */
-  #isHeldByWebhook = (message: string): boolean =>
-    this.#apps.some((app) => this.#ready(app) === 0 && message.includes(`failed calling webhook "${app.name}"`))
+  /** Why the node must not even be cordoned. */
+  #whyUntouchable(node: string): string | undefined {
+    const { operation, ingredients } = this.#scenario
+    if (operation === 'scale-down') return undefined
+    if (closedGate(this.#api) && ingredients.some(({ hook }) => hook)) return 'the pod of its hook would be refused'
+    const works = (name: string): boolean =>
+      this.#api.all(NODES).some((one) => one.metadata.name === name && isReady(one))
+    const isStuck = (pods: Stored[]): boolean =>
+      pods.some((pod) => pod.spec.nodeName === node && isReady(pod)) &&
+      pods.some(({ spec, status }) => /ImagePull/.test(JSON.stringify(status)) && works(spec.nodeName))
+    const daemons = this.#apps.filter(({ kind }) => kind === 'DaemonSet')
+    return daemons.map(this.#podsOf).some(isStuck) ? 'it would get the failing revision of a DaemonSet' : undefined
+  }
 
   /** Pods that a tenant adds while a replacement boots may take it. The group may have no further extra machine for other nodes. */
   #hasLostReplacement(frozen: string): boolean {
@@ -211,21 +260,28 @@ export class Observer {
   #isBlocked(node: string): boolean {
     const { operation, ingredients } = this.#scenario
     if (operation === 'restart' && ingredients.some(({ dead }) => node === `worker-${dead}`)) return true
+    if (this.#whyUntouchable(node)) return true
     const isRemoved = operation === 'rotation' || operation === 'scale-down'
     const staysCordoned = ingredients.some(({ cordoned }) => node === `worker-${cordoned}`)
     return this.#api.all(PODS).some((pod) => {
-      const { blocks, isPinned, later } = (pod.spec.nodeName === node && this.#appOf(pod)) || {}
+      const app = pod.spec.nodeName === node ? this.#appOf(pod) : undefined
+      if (app === undefined) return false
+      const { blocks, isPinned, later } = app
       const hasNoPlace = (isPinned || later === 'grow') && (isRemoved || staysCordoned)
-      return blocks === 'all' || (blocks === 'ready' && isReady(pod)) || hasNoPlace
+      return blocks === 'all' || ((blocks === 'ready' || this.#needsEveryPod(app)) && isReady(pod)) || hasNoPlace
     })
   }
+
+  /** It is down to its majority, or none of its pods would be created again. */
+  #needsEveryPod = (app: App): boolean =>
+    (app.isSpreadOut === true && this.#ready(app) === 2) ||
+    (app.kind !== 'DaemonSet' && closedGate(this.#api) !== undefined)
 }
 
-function harmWithoutBudget(
-  { kind, spec, later }: App,
-  { ready, owed, wanted }: Record<'ready' | 'owed' | 'wanted', number>,
-) {
-  if (kind === 'StatefulSet') {
+function harmWithoutBudget(app: App, { ready, owed, wanted }: Record<'ready' | 'owed' | 'wanted', number>) {
+  const { kind, spec, later } = app
+  if (isBudgeted(app)) return undefined
+  if (hasMembers(app)) {
     if (owed > 0) return 'takes a second member'
     return wanted >= 3 && ready === Math.floor(wanted / 2) + 1 ? 'loses the majority' : undefined
   }

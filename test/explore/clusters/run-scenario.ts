@@ -18,8 +18,10 @@ import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { startSimulatedWorld, WORLD_CONTROLLERS } from '../../../src/simulation/world.ts'
 import { FakeClock } from '../../support/fakes/fake-clock.ts'
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
+import { startActivity } from './activity.ts'
 import { FakeApiServer, type Stored } from './api-server.ts'
 import { Observer, type Verdict } from './observer.ts'
+import { Outages } from './outages.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
 import { DATABASES, Tenants } from './tenants.ts'
 
@@ -110,6 +112,7 @@ export async function startCluster({ scenario, api, clock }: World): Promise<Ten
   await clock.advance((dead.length > 0 ? 11 : 3) * MINUTE_MS)
   api.create(MANAGED_CLUSTERS, renderCluster(scenario))
   tenants.begin()
+  startActivity(api, clock, appsOf(scenario))
   return tenants
 }
 
@@ -175,16 +178,20 @@ async function startWorld(world: World) {
   let kill = startOperator(world)
   await clock.advance(5_000)
   const observer = new Observer(api, clock, scenario)
+  const outages = new Outages(api, clock, appsOf(scenario))
   scheduleTenants(world, tenants, observer)
   for (const seconds of scenario.ingredients.flatMap(({ killOperatorAt = [] }) => killOperatorAt))
     clock.setTimer(seconds * 1000, () => {
       kill()
+      outages.operatorDies()
       kill = startOperator(world)
     })
   const before = api.all(NODES)
   let attempts = 0
+  /** The status of the latest operation. */
+  const status = (): Stored => api.get(NODE_OPERATIONS, { name: `attempt-${attempts}`, namespace }).status
   return {
-    ...{ api, clock, tenants, verdicts: observer.verdicts },
+    ...{ api, clock, tenants, status, verdicts: observer.verdicts },
     check: () => checkWorkers(api.client(), clock),
     /** Runs the scenario's operation to its end, and has it judged. */
     async operate(spec: object = {}, check?: ClusterCheck) {
@@ -192,6 +199,7 @@ async function startWorld(world: World) {
       const undone = undoneNodes(world, before)
       if (check) observer.foresaw(check, result)
       observer.ended({ ...result, frozen }, undone)
+      for (const message of outages.untruths(status())) observer.verdicts.push({ kind: 'Untruth', message })
       return { ...result, undone }
     },
   }

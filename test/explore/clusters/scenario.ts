@@ -10,7 +10,9 @@ export interface App {
   /** Apps with the same value share one Service. Default: its name. */
   readonly service?: string
   /** Apps with the same name share one budget. */
-  readonly budget?: { readonly name: string; readonly spec: object }
+  readonly budget?: { readonly name: string; readonly spec: object; readonly onlyFirstPod?: true }
+  /** Its operator closes the budget for this many seconds after each eviction. */
+  readonly rebalancesFor?: number
   /** The number of the worker on which all of its first pods start. */
   readonly on?: number
   readonly pod?: object
@@ -26,11 +28,23 @@ export interface App {
   readonly quota?: 'full' | 'overdrawn'
   /** Its pods fit only one node, so it may have a gap. */
   readonly isPinned?: true
+  /** Each of its pods fits only the worker of its number. */
+  readonly isSpreadOut?: true
+  /** Its pods fit only the first three workers, and their replacements. */
+  readonly isConfined?: true
+  /** Somebody keeps deleting its pods, one at a time. */
+  readonly turnsOver?: true
+  /** One Ready member has the role that the Service `NAME-rw` selects. At first it is the member of this number. */
+  readonly primary?: number
+  /** The name of the app that adds a sidecar to its pods. That webhook is skipped while it is down. */
+  readonly injectedBy?: string
+  /** A rule that was added after its pods had started refuses their successors. */
+  readonly refusedBy?: 'quota' | 'security' | 'account' | 'webhook'
   /** Its pods fail by themselves. Nothing is owed to it, and it must hold nothing. */
   readonly flaps?: true
   /** Which of its pods may block their node. */
   readonly blocks?: 'all' | 'ready'
-  /** What its tenant does a while after its pods have moved and recovered. A typo in a DaemonSet may stop a rotation or a repeat. */
+  /** What its tenant does a while after its pods have moved and recovered. A typo in a DaemonSet blocks the nodes that still run the old revision. */
   readonly later?: 'typo' | 'deploy' | 'grow' | 'shrink' | 'delete'
 }
 
@@ -91,6 +105,34 @@ export const onePerNode = (app: string) => ({
     },
   },
 })
+
+/** The first worker runs pods of low priority, and the next two run a pod each that fits only in their place. A worker has 4 CPUs. */
+export function crowdedWorkers(name: string, victims: 'budgeted' | 'confined' | 'movable' | 'placeholder'): App[] {
+  const isHarmful = victims === 'budgeted' || victims === 'confined'
+  const sized = (cpu: string, priority: number) =>
+    ({
+      kind: 'Deployment',
+      pod: { priority, containers: [{ name: 'main', image: name, resources: { requests: { cpu } } }] },
+      script: { 'ready-delay': '8s' },
+    }) as const
+  const low: App = {
+    ...{ name: `${name}-low`, replicas: 2, on: 1, ...sized('1200m', victims === 'placeholder' ? -10 : 0) },
+    ...(victims === 'budgeted' && { budget: { name, spec: { minAvailable: 1 } } }),
+    ...((victims === 'confined' || victims === 'placeholder') && { isConfined: true, isPinned: true }),
+  }
+  const high = [2, 3].map(
+    (on): App => ({
+      name: `${name}-high-${on}`,
+      replicas: 1,
+      on,
+      isConfined: true,
+      isPinned: true,
+      ...sized('3', 1000),
+      ...(isHarmful && { blocks: 'all' }),
+    }),
+  )
+  return [low, ...high]
+}
 
 const RECIPES: Readonly<Record<string, Recipe>> = {
   plain: (name, { app }) => ({ apps: [app(name)] }),
@@ -168,6 +210,46 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   daemon: (name, { pick }) => ({ apps: [{ name, kind: 'DaemonSet', replicas: 0, ...pick({}, { later: 'typo' }) }] }),
   job: (name, { worker }) => ({
     apps: [{ name, kind: 'Job', replicas: 1, on: worker(), script: { 'run-for': '10h' } }],
+  }),
+  turnover: (name, { app, pick }) => ({
+    apps: ['a', 'b'].map((part) =>
+      app(`${name}-${part}`, {
+        kind: pick('Deployment', 'ReplicaSet'),
+        replicas: pick(2, 4),
+        script: { 'ready-delay': '70s' },
+        turnsOver: true,
+      }),
+    ),
+  }),
+  priorities: (name, { pick }) => ({
+    apps: crowdedWorkers(name, pick('budgeted', 'confined', 'movable', 'placeholder')),
+  }),
+  primary: (name, { app, pick, between }) => {
+    const { on: _spread, ...database } = app(name, {
+      kind: pick('StatefulSet', 'Custom'),
+      replicas: 3,
+      primary: between(0, 2),
+    })
+    return { apps: [{ ...database, isSpreadOut: true, isPinned: true }] }
+  },
+  'pinned-members': (name, { pick }) => {
+    const broken = pick({}, { brokenPod: `${name}-2` })
+    return { apps: [{ name, kind: 'Custom', replicas: 3, isSpreadOut: true, isPinned: true, ...broken }] }
+  },
+  'partial-budget': (name, { app, worker }) => {
+    const budget = { name, spec: { minAvailable: 0 }, onlyFirstPod: true } as const
+    return { apps: [app(name, { ...PARALLEL, replicas: 3, on: worker(), budget })] }
+  },
+  rebalancing: (name, { app }) => ({
+    apps: [app(name, { ...PARALLEL, replicas: 2, budget: { name, spec: { maxUnavailable: 1 } }, rebalancesFor: 450 })],
+  }),
+  injector: (name, { app, pick, worker }) => {
+    const [on, pod] = [worker(), pick({}, { priorityClassName: 'system-cluster-critical' })]
+    const meshed = ['a', 'b'].map((part) => app(`meshed-${part}`, { on, injectedBy: name }))
+    return { apps: [app(name, { kind: 'Deployment', replicas: 1, on, pod }), ...meshed] }
+  },
+  refused: (name, { app, pick }) => ({
+    apps: [app(name, { replicas: 1, refusedBy: pick('quota', 'security', 'account', 'webhook'), blocks: 'ready' })],
   }),
   cordoned: (_, { worker }) => ({ cordoned: worker() }),
   dead: (_, { worker }) => ({ dead: worker() }),

@@ -2,24 +2,21 @@
 import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import { SERVICES } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import type { ResourceType } from '../../../src/api/resource.ts'
+import { kindsOf } from '../../../src/api/resource.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { isKubeError, KubeError } from '../../../src/kube/errors.ts'
-import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import { admit, installAdmission, REFUSED_SPECS } from './admission.ts'
+import type { FakeApiServer, Stored } from './api-server.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
 
 const namespace = 'default'
 const SIM = 'sim.kobe.kunobi.ninja'
 
-const typeOf = (group: string, kind: string, namespaced: boolean): ResourceType => ({
-  ...{ group, version: 'v1', kind, namespaced },
-  plural: `${kind.toLowerCase()}s`,
-})
-export const DATABASES = typeOf('example.com', 'Database', true)
-const WEBHOOKS = typeOf('admissionregistration.k8s.io', 'ValidatingWebhookConfiguration', false)
-
+export const DATABASES = kindsOf('example.com')('Database', 'databases')
 export const TYPES: Readonly<Record<App['kind'], ResourceType>> = {
   Deployment: DEPLOYMENTS,
   StatefulSet: STATEFUL_SETS,
@@ -29,6 +26,8 @@ export const TYPES: Readonly<Record<App['kind'], ResourceType>> = {
   Job: JOBS,
 }
 
+const CROWDED = { 'example.com/pool': 'crowded' }
+
 const rolling = (rollingUpdate: object) => ({ type: 'RollingUpdate', rollingUpdate })
 const DEFAULTS: Partial<Record<App['kind'], object>> = {
   Deployment: { strategy: rolling({ maxSurge: '25%', maxUnavailable: '25%' }), revisionHistoryLimit: 10 },
@@ -36,21 +35,42 @@ const DEFAULTS: Partial<Record<App['kind'], object>> = {
   DaemonSet: { updateStrategy: rolling({ maxUnavailable: 1, maxSurge: 0 }) },
 }
 
-function renderApp({ name, kind, replicas, spec, service = name, budget, pod, script = {} }: App): object {
+function renderApp({
+  name,
+  kind,
+  replicas,
+  spec,
+  service = name,
+  budget,
+  pod,
+  script = {},
+  isConfined,
+  refusedBy,
+}: App): object {
   const metadata = {
     labels: { app: name, service, ...(budget && { budget: budget.name }) },
     annotations: Object.fromEntries(Object.entries(script).map(([key, value]) => [`${SIM}/${key}`, value])),
   }
   const restartPolicy = kind === 'Job' ? 'Never' : 'Always'
-  const template = { metadata, spec: { containers: [{ name: 'main', image: name }], restartPolicy, ...pod } }
+  const template = {
+    metadata,
+    spec: {
+      containers: [{ name: 'main', image: name }],
+      restartPolicy,
+      ...(isConfined && { nodeSelector: CROWDED }),
+      ...(refusedBy && REFUSED_SPECS[refusedBy]),
+      ...pod,
+    },
+  }
   const own = { selector: { matchLabels: { app: name } }, replicas, template, ...DEFAULTS[kind], ...spec }
   return { metadata: { name, namespace }, spec: own }
 }
 
-function renderWebhook(name: string): object {
-  const rules = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }]
-  const clientConfig = { service: { namespace, name } }
-  return { metadata: { name }, webhooks: [{ name: `${name}.example.com`, failurePolicy: 'Fail', rules, clientConfig }] }
+function place(app: App | undefined, { metadata, spec }: Stored, isFirst: boolean): void {
+  const { on, isSpreadOut } = app ?? {}
+  const home = isSpreadOut ? Number(metadata.name.split('-').at(-1)) + 1 : on
+  if (isSpreadOut) spec.nodeSelector = { 'kubernetes.io/hostname': `worker-${home}` }
+  if (isFirst && home !== undefined) spec.nodeName = `worker-${home}`
 }
 
 export class Tenants {
@@ -74,21 +94,29 @@ export class Tenants {
   install(): void {
     const api = this.#api
     const apps = [...this.#apps.values()]
+    for (const name of apps.some(({ isConfined }) => isConfined) ? ['worker-1', 'worker-2', 'worker-3'] : [])
+      api.patch(NODES, { name }, { metadata: { labels: CROWDED } })
     for (const app of apps) api.create(TYPES[app.kind], renderApp(app))
     for (const name of new Set(apps.map(({ name, service = name }) => service)))
       api.create(SERVICES, { metadata: { name, namespace }, spec: { selector: { service: name } } })
-    for (const [name, spec] of new Map(apps.flatMap(({ budget }) => (budget ? [[budget.name, budget.spec]] : []))))
+    for (const { name, spec, onlyFirstPod } of new Map(
+      apps.flatMap(({ budget }) => (budget ? [[budget.name, budget]] : [])),
+    ).values())
       api.create(DISRUPTION_BUDGETS, {
         metadata: { name, namespace },
-        spec: { selector: { matchLabels: { budget: name } }, ...spec },
+        spec: {
+          selector: {
+            matchLabels: onlyFirstPod ? { 'statefulset.kubernetes.io/pod-name': `${name}-0` } : { budget: name },
+          },
+          ...spec,
+        },
       })
   }
 
   /** From now on, the scheduler places all pods, webhooks are called, and troubles apply. */
   begin(): void {
     this.#phase = 'troubled'
-    for (const { name, isWebhook } of this.#apps.values())
-      if (isWebhook) this.#api.create(WEBHOOKS, renderWebhook(name))
+    installAdmission(this.#api, appsOf(this.#scenario))
   }
 
   mend(): void {
@@ -113,11 +141,9 @@ export class Tenants {
     }
     this.#checkQuota(app)
     if (app?.brokenPod === pod.metadata.name) script('never-ready', 'true')
-    if (this.#phase === 'setup') {
-      if (app?.on !== undefined) pod.spec.nodeName = `worker-${app.on}`
-      return
-    }
-    this.#callWebhooks()
+    place(app, pod, this.#phase === 'setup')
+    if (this.#phase === 'setup') return
+    admit(this.#api, app, pod)
     if (this.#phase === 'mended') return
     if (app?.trouble === 'quota') throw new KubeError('Forbidden', 'exceeded quota', { status: 403 })
     if (app?.trouble === 'unready') script('never-ready', 'true')
@@ -131,12 +157,6 @@ export class Tenants {
     const limit = app.quota === 'full' || (this.#phase === 'setup' && used === 0) ? 1 : 0
     const message = `exceeded quota: team, requested: pods=1, used: pods=${used}, limited: pods=${limit}`
     if (used >= limit) throw new KubeError('Forbidden', message, { status: 403 })
-  }
-
-  #callWebhooks(): void {
-    for (const { metadata } of this.#api.all(WEBHOOKS))
-      if (!this.#api.all(PODS).some((pod) => pod.metadata.labels?.app === metadata.name && isReady(pod)))
-        throw new KubeError('ServerError', `failed calling webhook "${metadata.name}"`, { status: 500 })
   }
 
   /** Like the operators of Kafka and PostgreSQL, it recreates a pod under its name once the old one is gone. */

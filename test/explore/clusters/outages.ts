@@ -1,0 +1,113 @@
+/** The observer's own record of each time that an app or a Service had no Ready pod, or members had no majority, whatever the cause. */
+
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import type { Clock } from '../../../src/kube/clock.ts'
+import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
+import type { App } from './scenario.ts'
+import { TYPES } from './tenants.ts'
+
+interface Outage {
+  /** `Kind namespace/name`. */
+  readonly name: string
+  readonly loses: 'EveryPod' | 'Majority'
+  readonly since: number
+  until?: number
+}
+
+interface Level extends Pick<Outage, 'name' | 'loses'> {
+  readonly isUp: boolean
+}
+
+/** Times may differ by this much. A shorter outage need not be reported, and Kobe has this long to store one before it is killed. */
+const TOLERANCE_MS = 2_000
+
+export const hasMembers = ({ kind, isPinned }: App): boolean =>
+  kind === 'StatefulSet' || (kind === 'Custom' && isPinned === true)
+
+export class Outages {
+  readonly #api: FakeApiServer
+  readonly #clock: Clock
+  readonly #apps: readonly App[]
+  readonly #kills: number[] = []
+  #seen: Outage[] = []
+  #up = new Set<string>()
+
+  constructor(api: FakeApiServer, clock: Clock, apps: readonly App[]) {
+    this.#api = api
+    this.#clock = clock
+    this.#apps = apps.filter(({ kind }) => kind !== 'Job')
+    this.#look()
+    api.listeners.push(({ type, object, old }) => {
+      if (object.kind === 'Pod' && old && (isReady(object) || isReady(old) || type === 'DELETED')) this.#look()
+    })
+  }
+
+  operatorDies(): void {
+    this.#kills.push(this.#clock.now())
+  }
+
+  #levels(): Level[] {
+    const ready = this.#api.all(PODS).filter(isReady)
+    const count = (selector: object): number =>
+      ready.filter(({ metadata }) => Object.entries(selector).every(([key, value]) => metadata.labels?.[key] === value))
+        .length
+    return this.#apps.flatMap((app): Level[] => {
+      const { kind, spec } = this.#api.all(TYPES[app.kind]).find(({ metadata }) => metadata.name === app.name) ?? {}
+      if (spec === undefined) return []
+      const [name, pods, service] = [`${kind} default/${app.name}`, count({ app: app.name }), app.service ?? app.name]
+      return [
+        { name, loses: 'EveryPod', isUp: pods > 0 },
+        { name, loses: 'Majority', isUp: !hasMembers(app) || spec.replicas < 3 || pods > spec.replicas / 2 },
+        { name: `Service default/${service}`, loses: 'EveryPod', isUp: count({ service }) > 0 },
+        {
+          name: `Service default/${app.name}-rw`,
+          loses: 'EveryPod',
+          isUp: count({ app: app.name, role: 'primary' }) > 0,
+        },
+      ]
+    })
+  }
+
+  #look(): void {
+    const levels = new Map(this.#levels().map((level) => [level.name + level.loses, level]))
+    const now = this.#clock.now()
+    for (const outage of this.#seen) if (levels.get(outage.name + outage.loses)?.isUp !== false) outage.until ??= now
+    for (const [key, { name, loses, isUp }] of levels)
+      if (!isUp && this.#up.has(key)) this.#seen.push({ name, loses, since: now })
+    this.#up = new Set([...levels].flatMap(([key, { isUp }]) => (isUp ? key : [])))
+  }
+
+  /** Compares the record with the status of an operation that has ended, in both directions. */
+  untruths({ startedAt, finishedAt, gaps: { items = [], omitted = 0 } = {} }: Stored): string[] {
+    const [start, end] = [Date.parse(startedAt), Date.parse(finishedAt)]
+    const lengthOf = ({ since, until = end }: Outage): number => Math.min(until, end) - since
+    const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= TOLERANCE_MS
+    const isSame = (outage: Outage, { name, loses, since }: Stored): boolean =>
+      outage.name === name &&
+      outage.loses === loses &&
+      (isNear(outage.since, Date.parse(since)) || this.#kills.some((at) => isNear(at, outage.since)))
+    const shortest = omitted > 0 ? Math.min(...items.map(({ seconds }: Stored) => seconds * 1000)) : 0
+    const missing = this.#seen
+      .filter(
+        (one) =>
+          one.since > start &&
+          lengthOf(one) >= shortest + TOLERANCE_MS &&
+          !this.#kills.some((at) => isNear(at, one.since)),
+      )
+      .filter(
+        (one) =>
+          !items.some((item: Stored) => isSame(one, item) && item.seconds * 1000 >= lengthOf(one) - TOLERANCE_MS),
+      )
+    const invented = items.filter(
+      (item: Stored) => item.seconds * 1000 > TOLERANCE_MS && !this.#seen.some((one) => isSame(one, item)),
+    )
+    this.#seen = []
+    return [
+      ...missing.map(
+        (one) =>
+          `${one.name}: the result lacks its loss of ${one.loses} for ${lengthOf(one)} ms: ${JSON.stringify(items)}`,
+      ),
+      ...invented.map((item: Stored) => `the result has a gap that nobody saw: ${JSON.stringify(item)}`),
+    ]
+  }
+}
