@@ -28,7 +28,8 @@ export async function checkWorkers(client: KubeClient, clock: Clock): Promise<Cl
     metadata: { name: 'check', uid: 'check' },
     spec: {
       connection: { inCluster: true },
-      provider: { type: 'reboot' },
+      // The check does not know how the nodes would be restarted, so it must not judge the default command.
+      provider: { type: 'reboot', reboot: { command: ['reboot'] } },
       nodeGroups: [{ name: 'workers', type: 'worker' }],
     },
   })
@@ -53,7 +54,7 @@ export async function checkWorkers(client: KubeClient, clock: Clock): Promise<Cl
       ...{ cluster, ungrouped, nodesKnown: true, machinesKnown: true, etcd: undefined, health: [], freezes: [] },
       members: members.map((one) => ({
         ...one,
-        workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], false),
+        workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], false, now),
       })),
       serving: new Set(),
       capabilities: { restart: false, reboot: true, replace: false, changes: new Set() },

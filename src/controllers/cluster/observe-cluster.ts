@@ -65,7 +65,7 @@ export async function observeCluster(
   ])
   const facts = {
     ...seen.facts,
-    members: withWorkloads(cluster, seen),
+    members: withWorkloads(cluster, seen, deps.clock.now()),
     etcd: etcd?.value,
     etcdError: etcd?.error?.message,
     serving,
@@ -77,7 +77,11 @@ export async function observeCluster(
 }
 
 /** During a batch, when passes are frequent, only its own nodes matter. */
-function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedNodes): readonly ClusterNode[] {
+function withWorkloads(
+  cluster: ManagedCluster,
+  { facts, session }: ObservedNodes,
+  now: number,
+): readonly ClusterNode[] {
   if (session === undefined) return facts.members
   const batch = lockOf(cluster)?.batch
   const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
@@ -86,7 +90,7 @@ function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedNode
       ? member
       : {
           ...member,
-          workload: workloadOf(cluster.spec, session.pods.byIndex(BY_NODE, member.name), claimed !== undefined),
+          workload: workloadOf(cluster.spec, session.pods.byIndex(BY_NODE, member.name), claimed !== undefined, now),
         },
   )
 }

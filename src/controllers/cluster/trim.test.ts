@@ -15,7 +15,7 @@ test('a pod keeps what makes its place unknown or protects it, and loses the def
   }
   const kept = trim(placementPod('a', 'n1', { ...special, annotations: { 'karpenter.sh/do-not-disrupt': 'true' } }))
   expect(kept.spec).toMatchObject({ ...special, resourceClaims: [{}], volumes: [{ name: 'disk', rbd: {} }] })
-  expect(isProtected(kept)).toBe(true)
+  expect(isProtected(kept, 0)).toBe(true)
   const usual = { schedulerName: 'default-scheduler', preemptionPolicy: 'PreemptLowerPriority' }
   expect(Object.keys(trim(placementPod('b', 'n1', usual)).spec ?? {})).toEqual(['nodeName', 'containers'])
 })
@@ -39,4 +39,15 @@ test('only a container that has been restarted keeps its start time', () => {
   const restarted = { state, lastState: { terminated: { exitCode: 1 } } }
   expect(trimmed(restarted)).toEqual({ containerStatuses: [restarted] })
   expect(trimmed({ state, lastState: {} })).toEqual({ containerStatuses: [{ state: {}, lastState: {} }] })
+})
+
+test.each([
+  ['30m', 29, true],
+  ['30m', 31, false],
+  ['true', 31, true],
+])("a cached pod with Karpenter's annotation %s, %i minutes after its start", (value, minutes, expected) => {
+  const startTime = '2026-01-01T00:00:00Z'
+  const metadata = { name: 'a', uid: 'a', annotations: { 'karpenter.sh/do-not-disrupt': value } }
+  const cached = createPodTrimmer()({ metadata, spec: { nodeName: 'n1' }, status: { startTime } })
+  expect(isProtected(cached, Date.parse(startTime) + minutes * 60_000)).toBe(expected)
 })

@@ -11,7 +11,7 @@ import { controllerOf, type KubeObject, type ResourceType } from '../../api/reso
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../base/is-record.ts'
-import { DISRUPTION_ANNOTATIONS } from '../../core/drain/do-not-disrupt.ts'
+import { DISRUPTION_ANNOTATIONS, saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { INLINE_DISKS } from '../../core/placement/model.ts'
 import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
@@ -227,7 +227,14 @@ export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
     return {
       metadata: select(pod.metadata, fields.metadata, share),
       spec: select(withoutRoutine(pod), fields.spec, share),
-      status: share(select(pod.status, statusFieldsOf(pod))),
+      status: share(
+        select(
+          pod.status,
+          saysDoNotDisrupt(pod.metadata.annotations)
+            ? { ...statusFieldsOf(pod), startTime: true }
+            : statusFieldsOf(pod),
+        ),
+      ),
     } as TrimmedPod
   }
 }

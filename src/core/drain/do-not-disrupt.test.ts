@@ -21,7 +21,7 @@ test.each<[PodInput, boolean]>([
   [{ annotations: { [AUTOSCALER]: 'false' }, labels: { [Label.managedBy]: OPERATOR_NAME } }, false],
   [{ annotations: { [KARPENTER]: 'true' }, ownerKind: 'DaemonSet' }, false],
 ])('a pod with %j is protected: %s', (input, expected) => {
-  expect(isProtected(placementPod('a', 'n1', input))).toBe(expected)
+  expect(isProtected(placementPod('a', 'n1', input), 0)).toBe(expected)
 })
 
 test('a drain waits for a protected pod, unless its node is unreachable', () => {

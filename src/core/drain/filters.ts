@@ -127,8 +127,8 @@ function labelledWait(pod: TrimmedPod, { policy, now }: FilterContext): PodVerdi
   return isLongJob(pod, policy.longJobLabels) ? { kind: 'wait', cause: 'LongJob' } : undefined
 }
 
-function doNotDisrupt(pod: TrimmedPod, { node }: FilterContext): PodVerdict | undefined {
-  return node.reachable && isProtected(pod) ? { kind: 'wait', cause: 'DoNotDisrupt' } : undefined
+function doNotDisrupt(pod: TrimmedPod, { node, now }: FilterContext): PodVerdict | undefined {
+  return node.reachable && isProtected(pod, now) ? { kind: 'wait', cause: 'DoNotDisrupt' } : undefined
 }
 
 function emptyDirData(pod: TrimmedPod, { policy }: FilterContext): PodVerdict | undefined {

@@ -63,11 +63,13 @@ export function renderRebootJob(settings: RebootSettings, node: Node, now: numbe
   const timeoutMs = parseDuration(settings.timeout) ?? 0
   const startBy = now + timeoutMs
   const labels = componentLabels(REBOOT_COMPONENT)
+  // From systemd 257 on, inhibitors apply to root too. Older versions know this option as well.
+  const more = options.ignoreLocks && settings.command[0]?.endsWith('systemctl') ? ['--ignore-inhibitors'] : []
   const container = {
     name: 'reboot',
     image: settings.image,
     command: ['sh', '-c', verbatim(SCRIPT), 'kobe'],
-    args: settings.command.map(verbatim),
+    args: [...settings.command, ...more].map(verbatim),
     env: [
       { name: 'BOOT_ID', value: node.status?.nodeInfo?.bootID ?? '' },
       { name: 'START_BY', value: String(Math.floor(startBy / 1000)) },

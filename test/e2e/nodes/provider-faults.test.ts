@@ -80,12 +80,12 @@ describe('providers', { timeout: 2 * PATIENCE_MS }, () => {
     expect(output).not.toContain('no node to update or restart')
   })
 
-  test('a plan warns of a node on which the restart command cannot work', async () => {
+  test('a plan leaves out a node on which the restart command cannot work', async () => {
     const body = { status: { nodeInfo: { osImage: 'Bottlerocket OS 1.40.0 (aws-k8s-1.33)' } } }
     await demo.client.patch(NODES, { name: 'worker-2' }, { type: 'merge', body }, { subresource: 'status' })
-    await until('the plan warns', async () =>
+    await until('the plan names it', async () =>
       (await demo.cli('node plan demo --restart --group workers')).output.includes(
-        'the restart of worker-2 would fail',
+        'a pod cannot use systemctl on Bottlerocket',
       ),
     )
   })

@@ -14,6 +14,7 @@ import {
 } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { cannotReplace } from './cannot-replace.ts'
+import { cannotRestart } from './cannot-restart.ts'
 import { dataAtRisk } from './local-data.ts'
 import { cannotLose } from './quorum.ts'
 import { isDead } from './repair.ts'
@@ -60,7 +61,7 @@ export function disruptionVeto({ node, workload }: ClusterNode, dead = node?.rea
 
 function providerLimit(facts: RunFacts, member: ClusterNode): string | undefined {
   const skipped = member.type === 'worker' ? undefined : facts.observed.capabilities.controlPlaneSkipped
-  return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : undefined)
+  return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : cannotRestart(facts, member))
 }
 
 function leavesNoWorker(facts: RunFacts, member: ClusterNode): boolean {

@@ -15,6 +15,7 @@ export function workloadOf(
   { order, drain }: ManagedClusterSpec,
   pods: readonly TrimmedPod[],
   isInBatch = true,
+  now = 0,
 ): WorkloadFacts {
   const moved = pods.filter((pod) => !isFinished(pod) && !belongsToNode(pod))
   const runsTier = (entry: string): boolean => {
@@ -27,7 +28,7 @@ export function workloadOf(
     stateful: moved.some((pod) => servedClaims(pod).length > 0),
     controllers: isInBatch ? moved.flatMap((pod) => controllerOf(pod)?.uid ?? []) : [],
     jobs: isInBatch ? moved.filter(isRunningJob) : [],
-    protectedPods: protectedPods(pods),
+    protectedPods: protectedPods(pods, now),
   }
 }
 

@@ -1,7 +1,6 @@
 /** The remarks of a plan that concern no single batch. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
@@ -15,7 +14,6 @@ import { describeInheritance } from '../state/inheritance.ts'
 import { describeLedger } from '../state/ledger.ts'
 import { describeUnreported, settingsDrift } from '../state/out-of-date.ts'
 import { overrideNotes } from '../state/overrides.ts'
-import { named } from '../state/problem.ts'
 import { isRunning, isStopped, type RunFacts, wantedOf } from '../state/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
@@ -33,7 +31,6 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...skippedMinorNotes(facts.observed),
     ...controlPlaneNotes(facts),
     ...imageNotes(facts),
-    ...rebootCommandNotes(facts, planned),
     ...unreportedNotes(facts),
     ...inheritanceNotes(facts, planned),
     ...jobCheckNotes(observed.cluster),
@@ -65,18 +62,6 @@ function controlPlaneNotes({ observed }: RunFacts): Note[] {
   return ownedBy === undefined || controlPlaneSkipped === undefined
     ? []
     : [note(NodeReason.Unsupported, controlPlaneSkipped)]
-}
-
-/** Bottlerocket's SELinux policy forbids even privileged pods to command systemd, and Talos has no systemd. */
-function rebootCommandNotes({ spec: { provider }, lock }: RunFacts, planned: readonly ClusterNode[]): Note[] {
-  const [program] = (provider.reboot ?? DEFAULT_REBOOT_SETTINGS).command
-  if (provider.type !== 'reboot' || lock.type !== 'Rollout' || !program?.endsWith('systemctl')) return []
-  const remedies = { Bottlerocket: 'set provider.reboot.command to [apiclient, reboot]', Talos: 'use provider webhook' }
-  return Object.entries(remedies).flatMap(([system, remedy]) => {
-    const nodes = planned.filter(({ node }) => node?.osImage?.startsWith(system))
-    const message = `a pod cannot use systemctl on ${system}, so the restart of ${named(nodes)} would fail after the drain: ${remedy}`
-    return nodes.length === 0 ? [] : note(NodeReason.Unsupported, message, 'Warning')
-  })
 }
 
 function unreportedNotes({ observed, spec }: RunFacts): Note[] {

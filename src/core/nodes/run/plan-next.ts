@@ -153,6 +153,7 @@ function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.lock
   const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
   if (runsCommands(facts)) return `${plural(done, 'node')} maintained`
+  if (isRestart(facts) && leftOut > 0) return `${plural(done, 'node')} restarted, ${leftOut} left out`
   if (done > 0 || leftOut > 0 || gone !== undefined)
     return `${plural(done, 'node')} ${isRestart(facts) ? 'restarted' : verb}`
   if (isRestart(facts)) return 'no node needed a restart'
