@@ -24,7 +24,7 @@ const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds
 const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, startSeconds: 0 }]
 
 const { values } = parseArgs({
-  options: { baseline: { type: 'string', default: '46461230' }, rounds: { type: 'string', default: '3' } },
+  options: { baseline: { type: 'string', default: '66ec31b0' }, rounds: { type: 'string', default: '3' } },
 })
 await using cleanup = new AsyncDisposableStack()
 const baseline = cleanup.adopt(openBaseline(values.baseline), (it) => it.remove())

@@ -4,6 +4,7 @@
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isDeleting } from '../../api/resource.ts'
 import { MAX_RECORDED } from '../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../api/v1alpha1/managed-cluster-status.ts'
 import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
@@ -91,10 +92,13 @@ export class PodWatch {
     )
     if (before && !after && isPreempted(object)) this.#preempted.push({ at, pod: before })
     if (before && after && sameStatus(before.metadata.labels, after.metadata.labels)) return
-    if (before ?? after) this.#events?.push({ at, before, after })
+    if (before ?? after) this.#events?.push({ at, before, after, isDone: hasStoppedItself({ type, object }) })
     if ((this.#events?.length ?? 0) > MAX_EVENTS) this.#events = undefined
   }
 }
 
 /** An operation may claim its cluster before the caches have synced. Its record starts when they have, which is before its first batch. */
 const hasBegun = ({ batch, batches }: OperationLock): boolean => (batch ?? batches) !== undefined
+
+const hasStoppedItself = ({ type, object }: Change<TrimmedPod>): boolean =>
+  type !== 'DELETED' && !isDeleting(object) && (object.spec?.restartPolicy ?? 'Always') !== 'Always'

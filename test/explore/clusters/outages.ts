@@ -56,7 +56,7 @@ export class Outages {
       if (spec === undefined) return []
       const [name, pods, service] = [`${kind} default/${app.name}`, count({ app: app.name }), app.service ?? app.name]
       return [
-        { name, loses: 'EveryPod', isUp: pods > 0 },
+        { name, loses: 'EveryPod', isUp: pods > 0 || spec.template.spec.restartPolicy === 'Never' },
         { name, loses: 'Majority', isUp: !hasMembers(app) || spec.replicas < 3 || pods > spec.replicas / 2 },
         { name: `Service default/${service}`, loses: 'EveryPod', isUp: count({ service }) > 0 },
         {

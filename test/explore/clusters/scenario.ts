@@ -212,10 +212,10 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
     apps: [{ name, kind: 'Job', replicas: 1, on: worker(), script: { 'run-for': '10h' } }],
   }),
   turnover: (name, { app, pick }) => ({
-    apps: ['a', 'b'].map((part) =>
+    apps: ['a', 'b', 'c'].map((part) =>
       app(`${name}-${part}`, {
         kind: pick('Deployment', 'ReplicaSet'),
-        replicas: pick(2, 4),
+        replicas: pick(2, 3),
         script: { 'ready-delay': '70s' },
         turnsOver: true,
       }),

@@ -34,7 +34,7 @@ test.for<[string, App[], RegExp]>([
   [
     'a typo after the recovery',
     [web({ later: 'typo', spec: { strategy: { type: 'Recreate' } } })],
-    /restarted. Not waited for: .*new revision/,
+    /web for \w+ so far \(not foreseen\). Not waited for: .*new revision/,
   ],
   ['more replicas than there is room for', [web({ replicas: 1, later: 'grow', pod: onePerNode('web') })], /^5 nodes/],
   ['a quota that is full', [web({ quota: 'full' })], /Without a Ready pod/],
@@ -102,7 +102,7 @@ test.for([
   ['Deployment', 'an override'],
   ['Custom', 'the annotation'],
 ] as const)('a repeat takes no further pod of a %s, until %s accepts the loss', ([kind, way]) =>
-  impatiently(restartOf({ apps: [web({ kind, trouble: 'quota' })] }), async (world) => {
+  impatiently(restartOf({ apps: [{ name: 'web', kind, replicas: 3, trouble: 'quota' }] }), async (world) => {
     const { api, operate, verdicts } = world
     await operate()
     const { phase, message } = await operate()
@@ -128,7 +128,7 @@ test('a repeat does a repaired node before one that stays blocked, which it name
   })
 })
 
-test('a typo in a DaemonSet holds nothing, although the restart has not reached its nodes yet', () => {
+test('a typo in a DaemonSet during a restart blocks only the node that still runs its old revision', () => {
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['worker-4', 'worker-5'] }]
   const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } }
   const daemon: App = {
@@ -138,8 +138,11 @@ test('a typo in a DaemonSet holds nothing, although the restart has not reached 
     later: 'typo',
     pod: { affinity: { nodeAffinity } },
   }
-  return inWorld(restartOf({ apps: [daemon] }), async ({ operate }) => {
-    expect(await operate()).toMatchObject({ phase: 'Succeeded', undone: [] })
+  return impatiently(restartOf({ apps: [daemon] }), async ({ operate }) => {
+    expect(await operate()).toMatchObject({
+      message: expect.stringContaining('DaemonSet default/agent'),
+      undone: ['worker-5'],
+    })
   })
 })
 

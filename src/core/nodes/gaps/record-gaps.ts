@@ -23,6 +23,8 @@ export interface PodEvent {
   readonly at: number
   readonly before: TrimmedPod | undefined
   readonly after: TrimmedPod | undefined
+  /** It runs to completion, and has stopped by itself. */
+  readonly isDone?: boolean
 }
 
 const MOST_NODES = 10
@@ -88,9 +90,11 @@ export function recordGaps(facts: RunFacts, record: GapRecord, events: readonly 
 }
 
 /** The subjects that gain or lose a Ready pod through the event. */
-function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after }: PodEvent) {
+function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after, isDone }: PodEvent) {
   const of = (pod: TrimmedPod | undefined, change: number) =>
-    pod === undefined ? [] : subjectsOfPod(facts, scheduling, pod).map((subject) => ({ subject, pod, change, at }))
+    pod === undefined
+      ? []
+      : subjectsOfPod(facts, scheduling, pod).map((subject) => ({ subject, pod, change, at, isDone }))
   const bySubject = Map.groupBy([...of(before, -1), ...of(after, 1)], ({ subject }) => keyOf(subject))
   return [...bySubject.values()].filter(({ length }) => length === 1).flat()
 }
@@ -104,10 +108,10 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
     return count
   }
   for (const { subject, change } of steps) move(subject, -change)
-  for (const { subject, pod, change, at } of steps) {
+  for (const { subject, pod, change, at, isDone } of steps) {
     const [ready, needed] = [move(subject, change), subject.majority ?? 1]
     if (ready >= needed) ledger.end(subject, at)
-    else if (ready - change === needed && !isDismissed(scheduling, pod)) ledger.begin(subject, at)
+    else if (ready - change === needed && !isDone && !isDismissed(scheduling, pod)) ledger.begin(subject, at)
   }
 }
 

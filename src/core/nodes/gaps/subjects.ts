@@ -37,8 +37,7 @@ const podsOf = ({ pods }: SchedulingFacts, uid: string): TrimmedPod[] => podsByC
 
 /** A Ready pod counts for each of these. */
 export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
-  const runsOnce = (pod.spec?.restartPolicy ?? 'Always') !== 'Always'
-  if (runsOnce || indexOf(scheduling).closing.has(pod.metadata.namespace)) return []
+  if (controllerOf(pod)?.kind === 'Job' || indexOf(scheduling).closing.has(pod.metadata.namespace)) return []
   const own = ownerSubjects(facts, scheduling, pod)
   const services = servicesOf(pod, scheduling.services).filter(
     (service) => !controllerOf(pod) || !namesMember(service, pod),
