@@ -37,3 +37,10 @@ function download(packages: readonly string[], quiet: object): void {
   if (attempt(packages)) return
   execFileSync('apt-get', ['download', '-q', ...offered], quiet)
 }
+
+/** The packages, and all that they depend on, as for a system on which nothing is installed. */
+export function withDependencies(packages: readonly string[]): string[] {
+  const args = ['install', '--simulate', '--no-install-recommends', '-o', 'Dir::State::status=/dev/null', ...packages]
+  if (spawnSync('apt-get', args).status !== 0) spawnSync('apt-get', ['update', '-q'])
+  return execFileSync('apt-get', args, { encoding: 'utf8' }).match(/(?<=^Inst )\S+/gm) ?? []
+}

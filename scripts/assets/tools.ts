@@ -25,6 +25,7 @@ import { ensureMetricsServer, metricsServerPath } from './metrics-server.ts'
 import { ensureNpmPackage, type NpmPackage, npmPackageDir } from './npm-tarball.ts'
 import { ensureOpenssh, opensshProgram } from './openssh.ts'
 import { actPath, ensureAct, GITLAB_CI_LOCAL, WINDOWS_NODE } from './other-systems.ts'
+import { ensurePatroniImage, patroniImage } from './patroni.ts'
 import { ensurePolicyEngine, policyEngineDir } from './policy-engine.ts'
 import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
 import { ensurePrometheus, ensurePromtool, prometheusPath, promtoolPath } from './prometheus.ts'
@@ -154,6 +155,10 @@ export const TOOLS = {
   'metrics-server': {
     whyMissing: () => unless(metricsServerPath(), '`npm run e2e -- vkobe` builds it'),
     fetch: () => whyNoCluster() ?? ensureMetricsServer(),
+  },
+  patroni: {
+    whyMissing: () => unless(existsSync(patroniImage()), '`npm run e2e -- nodes/databases` packs it'),
+    fetch: () => whyNoCluster() ?? ensurePatroniImage(),
   },
   openssh: { whyMissing: () => unless(opensshProgram('ssh-keygen'), 'install openssh-client'), fetch: ensureOpenssh },
   actionlint: {

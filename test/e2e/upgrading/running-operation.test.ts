@@ -35,6 +35,7 @@ async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
 }
 
 test.runIf(needs('kubectl', 'git-history')).each([
+  ['Restart', '66ec31b0'],
   ['Restart', '46461230'],
   ['Replace', 'c80f35c0'],
 ] as const)(

@@ -94,8 +94,8 @@ async function operateDatabases({ client }: BareNodes, pods: Informer<Pod>): Pro
   }
 }
 
-export async function startServiceNodes(cleanup: AsyncDisposableStack): Promise<BareNodes> {
-  const bare = await startBareNodes(cleanup, [CLIENT_NODE, ...FIRST_WORKERS])
+export async function startServiceNodes(cleanup: AsyncDisposableStack, images?: readonly string[]): Promise<BareNodes> {
+  const bare = await startBareNodes(cleanup, [CLIENT_NODE, ...FIRST_WORKERS], images)
   await bare.cluster.kubectl(['taint', 'node', CLIENT_NODE, 'example.com/client:NoSchedule'])
   await bare.cluster.kubectl(['apply', '-f', join(ROOT, 'deploy/rbac/start-first.yaml')])
   return bare

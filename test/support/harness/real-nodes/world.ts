@@ -45,8 +45,12 @@ export const startRealNodes = async (cleanup: AsyncDisposableStack, names: reado
   await addKobe(cleanup, await startBareNodes(cleanup, names))
 
 /** The cluster and an account for Kobe, which does not run yet. */
-export async function startBareNodes(cleanup: AsyncDisposableStack, names: readonly string[]) {
-  const cluster = cleanup.adopt(await startRealCluster({ nodes: names.length }), (it) => it.dispose())
+export async function startBareNodes(
+  cleanup: AsyncDisposableStack,
+  names: readonly string[],
+  images: readonly string[] = [],
+) {
+  const cluster = cleanup.adopt(await startRealCluster({ nodes: names.length, images }), (it) => it.dispose())
   const client = cleanup.adopt(createKubeClient({ kubeconfigPath: cluster.kubeconfigPath }), (it) => it.close())
   await requireRestartGuard(client)
   const machines = cleanup.adopt(superviseMachines(cluster, names), (it) => it.stop())
