@@ -76,7 +76,7 @@ test('a role that may only list volumes still protects their data, and the plan 
   expect(plan.leftOut).toMatchObject([
     { node: 'worker-2', reason: 'LocalData', message: expect.stringContaining('volume ledger (claim default/ledger)') },
   ])
-  expect(missingIn(plan.notes)).toEqual(['persistentvolumeclaims', 'services'])
+  expect(missingIn(plan.notes)).toEqual(['persistentvolumeclaims', 'namespaces', 'services'])
   expect(missingIn((await planOf(world.client, ROTATION)).notes)).toEqual([])
 })
 

@@ -95,7 +95,9 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     addOns: allGaps.filter(({ workload }) => addOns.has(workload)),
     accepted: [],
     jobs: jobs.filter((job) => !bare.has(job)).map((job) => ({ job, fix: JOB_FIX })),
-    unreadable: scheduling.unreadable.map(({ resource }) => resource),
+    unreadable: scheduling.unreadable.flatMap(({ resource, forbidden }) =>
+      forbidden && OPTIONAL_KINDS.has(resource) ? [] : resource,
+    ),
     notChecked: [
       ...notChecked(scheduling, batches, unjudged),
       ...about('whether these recover, because they are short of Ready pods already', alreadyShort(facts)),
@@ -140,6 +142,9 @@ export function acceptFindings(
   const unmatched = names.filter((name) => ![...accepted].some((subject) => matches(subject, name)))
   return { ...check, ...left, accepted: [...accepted], unmatched }
 }
+
+/** The role that release 0.4 documents lacks these, and pipelines with it must keep passing. `notChecked` still names them. */
+const OPTIONAL_KINDS: ReadonlySet<string> = new Set(['limitranges', 'resourcequotas', 'serviceaccounts'])
 
 const NOT_READY = {
   reason: 'NotReady',
