@@ -40,8 +40,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a stop does not look at the rest of the cluster',
     breaks: 'N1',
     file: `${NODES}/run/plan-batch.ts`,
-    find: 'if (hold.length > 0) return `paused',
-    replace: 'if (hold.length > 99) return `paused',
+    find: 'if (hold[0] !== undefined) return describeHold',
+    replace: 'if (hold.length > 99) return describeHold',
     worlds: ['nodes-quorum-flap', 'nodes-flap', 'nodes-etcd-sick'],
   },
   {

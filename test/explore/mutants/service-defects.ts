@@ -12,11 +12,11 @@ const DAMAGE = 'availability/damage'
 export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
   ...breaking('N14', [
     [
-      'a missing successor holds nothing',
+      'a successor that is not Ready holds nothing',
       RECOVERY,
       'shortageProblem(facts, acceptsNoRoom) ??',
       '',
-      'nodes-web-refused',
+      'nodes-web-unready',
     ],
     [
       'a drained machine goes at once',

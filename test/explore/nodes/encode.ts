@@ -116,7 +116,11 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
 }
 
 const ofRecords = (world: World, { batch, evicted, workloads, daemons, gaps, soakUntil, repairs }: OperationLock) => [
-  JSON.stringify([evicted, workloads, daemons]),
+  JSON.stringify([
+    evicted,
+    workloads?.map(({ recoveredAt: _at, shortSince, ...record }) => [record, age(world, shortSince)]),
+    daemons,
+  ]),
   gaps?.map(({ uid, since }) => [uid, since !== undefined]),
   soakUntil && Date.parse(soakUntil) > world.now,
   repairs,

@@ -42,6 +42,7 @@ const IGNORED = new Set([
   'capacity',
   'surplus',
   'seconds',
+  'recoveredAt',
 ])
 const encoded = new WeakMap<RotationWorld, string>()
 
