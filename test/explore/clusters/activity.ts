@@ -29,6 +29,8 @@ export function startActivity(api: FakeApiServer, clock: Clock, apps: readonly A
 /** An app loses a pod a few seconds after it has become whole. The deletions are apart, so that the apps are never whole together. */
 function turnOver(api: FakeApiServer, clock: Clock, apps: readonly App[]): void {
   let [wasWhole, deletedAt]: [App[], number] = [[], 0]
+  // It outlasts one `nodeTimeout`. Time cannot jump meanwhile, which makes long waits expensive.
+  const until = clock.now() + 45 * 60_000
   const tick = (): void => {
     const whole = apps.filter(({ name, replicas }) => podsOfApp(api, name).filter(isReady).length === replicas)
     const due = whole.find((app) => wasWhole.includes(app))
@@ -37,7 +39,7 @@ function turnOver(api: FakeApiServer, clock: Clock, apps: readonly App[]): void 
       deletedAt = clock.now()
     }
     wasWhole = whole.filter((app) => app !== due)
-    clock.setTimer(6_007, tick)
+    if (clock.now() < until) clock.setTimer(6_007, tick)
   }
   if (apps.length > 0) tick()
 }

@@ -99,7 +99,8 @@ export async function startCluster({ scenario, api, clock }: World): Promise<Ten
     clock,
     controllers,
     nodes: demoNodes(size),
-    timings: { leaseRenewMs: 35_000 },
+    // A jump in time must not make a node's lease look expired.
+    timings: { leaseRenewMs: 35_000, nodeGraceMs: 40_000 + IDLE_MS },
   })
   await startSimulatedCloud({ client, clock, configMap: MACHINES })
   await clock.advance(5_000)
