@@ -268,3 +268,43 @@ describe('starting the new pod first', () => {
     expect(keptPods({ ...facts, batch: { ...facts.batch!, startedFirst } }).size).toBe(size)
   })
 })
+
+describe('after a recovery', () => {
+  const ago = (seconds: number) => formatTimestamp(T0 - seconds * 1000)
+  const aged = (seconds: number, one: TrimmedPod) => ({
+    ...one,
+    metadata: { ...one.metadata, creationTimestamp: ago(seconds) },
+  })
+  const recovered = (record = {}, more = {}) => ({
+    lock: {
+      ...lock,
+      lastBatchAt: ago(200),
+      workloads: [{ uid: 'web', ready: 2, recovered: true, recoveredAt: ago(600), ...record }],
+      ...more,
+    },
+  })
+  const second = pod('b', 'w2')
+
+  test.each([
+    ['a young successor holds nothing', aged(100, starting(second)), undefined],
+    ['nor does one without a node yet', aged(1, pod('b')), undefined],
+    ['nor a slow one from after the batch', aged(150, starting(second)), undefined],
+    ['a slow one from before its end holds', aged(250, starting(second)), 'PodsNotReady'],
+    ['so does one that fails', aged(10, crashing(second)), 'PodsFailing'],
+    ['and an earlier pod that is not Ready any more', aged(700, starting(second)), 'PodsNotReady'],
+  ])('%s', (_title, other, reason) => {
+    expect(recoveryProblem(factsOf([pod('a', 'w3'), other], {}, recovered()))?.reason).toBe(reason)
+  })
+
+  test.each([
+    [60, /^waiting/],
+    [1_900, /^blocked for/],
+  ])('a shortage of %i s has its own clock', (seconds, message) => {
+    const { observed } = factsOf(
+      [pod('a', 'w3'), crashing(second)],
+      {},
+      recovered({ shortSince: ago(seconds) }, { holdSince: ago(2_000) }),
+    )
+    expect(planNodeOperation(observed, T0).status.message).toMatch(message)
+  })
+})

@@ -148,7 +148,9 @@ function shortageOf(
   const { recovered, shortSince } = workloadRecords(facts.lock).get(pods.workload.uid) ?? {}
   const isExcused = (pod: TrimmedPod): boolean =>
     turnover.includes(pod) || excusedPods(facts).has(pod) || isGivenUp(facts, pod)
-  if (shortfall(pods, baseline, isExcused) <= (recovered && !creationRefusal(facts, pods.workload) ? pods.due : 0))
+  // Turnover also has a time before the successor exists, and one in which it is Ready but not yet available.
+  const changing = pods.due + pods.ready.length - pods.available
+  if (shortfall(pods, baseline, isExcused) <= (recovered && !creationRefusal(facts, pods.workload) ? changing : 0))
     return undefined
   return {
     isForRoom: shortfall(pods, baseline, (pod) => isExcused(pod) || displacedPods(facts).includes(pod)) === 0,
