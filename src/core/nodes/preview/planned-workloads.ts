@@ -90,7 +90,7 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
     ),
     ...listing(
       Interruption,
-      'evicted pods of these workloads would not come back, which stops the operation',
+      'the pods of these workloads would not come back after an eviction, which holds the operation',
       unrecoverable(facts, pods).map(({ workload, cause }) => `${workload} (${cause})`),
       'Warning',
     ),
