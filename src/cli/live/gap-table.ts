@@ -1,6 +1,5 @@
 /** Prints the gaps of an operation in the order in which they began. */
 
-import { someOf } from '../../core/some-of.ts'
 import type { CommandContext } from '../define-command.ts'
 import { clockTime, elapsed } from './elapsed.ts'
 import type { OperationView } from './operation-view.ts'
@@ -13,7 +12,7 @@ export function printGaps(output: CommandContext['output'], { gaps }: Pick<Opera
       loses === 'Majority' ? `the majority of ${name}` : name,
       clockTime(since, now),
       `${elapsed(seconds === undefined ? now - Date.parse(since) : seconds * 1000)}${ongoing ? ', not over' : ''}`,
-      someOf(nodes) || '-',
+      nodes.join(', ') || '-',
       { true: 'yes', false: 'no', undefined: '-' }[`${foreseen}`],
     ])
   output.section(['GAP', 'BEGAN', 'LASTED', 'NODES', 'FORESEEN'], rows)

@@ -161,7 +161,7 @@ export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
     const problems = podsOn(facts, name).flatMap((pod) => (mayBeMended(pod) ? [] : (whyHeld(facts, pod) ?? [])))
     return problems.map(({ message }) => `${name}: ${message}`)
   })
-  return held.length === 0 ? undefined : { reason: NodeReason.PodMustStay, message: someOf(held) }
+  return held.length === 0 ? undefined : { reason: NodeReason.PodMustStay, message: someOf(held.sort()) }
 }
 
 /** The nodes that must go in a later batch, because pods of one set would wait for several nodes at once. */

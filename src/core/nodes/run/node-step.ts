@@ -78,7 +78,7 @@ function withoutMachine(
   { name, machineId }: BatchNode,
   member: ClusterNode | undefined,
 ): NextStep {
-  const step = observed.operation.status?.nodes?.find((node) => node.name === name)?.step ?? 'Claimed'
+  const step = shownStep(observed, name)
   const unreadable = missingData(observed)
   if (unreadable !== undefined) return { step, waits: unreadable.message }
   if (observed.ungrouped.includes(name)) return { step, waits: 'it no longer belongs to a node group' }
@@ -92,13 +92,22 @@ function withoutMachine(
   }
 }
 
+/** While the Nodes cannot be read, the batch is paused, and a node that was draining must not be shown as stopping. */
+function withoutNode(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
+  const next = takeDown(facts, entry, on)
+  return facts.observed.nodesKnown || next.change ? next : { ...next, step: shownStep(facts.observed, entry.name) }
+}
+
+const shownStep = ({ operation }: RunFacts['observed'], name: string): NextStep['step'] =>
+  operation.status?.nodes?.find((node) => node.name === name)?.step ?? 'Claimed'
+
 function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { member } = on
   if (!neverWentDown(facts, entry, member)) {
     if (!hasNode(member)) return verify(facts, entry, member)
     return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
   }
-  if (member.node === undefined) return takeDown(facts, entry, on)
+  if (member.node === undefined) return withoutNode(facts, entry, on)
   // A run that is resumed on another machine may find that machine in its batch.
   const skipped = on.machine.command?.leftOut
   if (skipped !== undefined) return { step: 'Skipped', change: { skipped } }

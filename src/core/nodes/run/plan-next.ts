@@ -149,13 +149,16 @@ function awaitRestartAnswers({ lock, now }: RunFacts, { leftOut }: Work): Step |
   return { reason: first.reason, message: `waiting for ${named(undecided)}: ${first.message}`, wakeAt: [now + POLL_MS] }
 }
 
+function verbOf(facts: RunFacts): string {
+  if (isRestart(facts)) return 'restarted'
+  return isReplace(facts.observed) ? 'replaced' : 'updated'
+}
+
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.lock
-  const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
   if (runsCommands(facts)) return `${plural(done, 'node')} maintained`
   if (isRestart(facts) && leftOut > 0) return `${plural(done, 'node')} restarted, ${leftOut} left out`
-  if (done > 0 || leftOut > 0 || gone !== undefined)
-    return `${plural(done, 'node')} ${isRestart(facts) ? 'restarted' : verb}`
+  if (done > 0 || leftOut > 0 || gone !== undefined) return `${plural(done, 'node')} ${verbOf(facts)}`
   if (isRestart(facts)) return 'no node needed a restart'
   const selected = facts.observed.members.filter((member) => isSelected(facts.observed, member))
   return describeUnreported(selected, facts.lock.wanted ?? []) ?? 'every node was up to date'
