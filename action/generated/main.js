@@ -64,7 +64,7 @@ var UserError = class extends Error {
 	}
 };
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.notFound, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/standard-streams.ts
 const READER_LEFT = [

@@ -147,6 +147,10 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
     exitCode: EXIT.refused,
     fix: 'watch the running operation with `kobe node status <cluster> --follow`, or stop it with `kobe node cancel <cluster>`',
   },
+  maintenance_unfinished: {
+    exitCode: EXIT.refused,
+    fix: 'wait for that process, or stop it with Ctrl-C; `kobe node maintain --dry-run` names it and its machine. If it is gone, use --resume or --abort',
+  },
   frozen_by_policy: {
     exitCode: EXIT.refused,
     fix: 'edit its manifest, or run `kubectl edit managedcluster <cluster>`',

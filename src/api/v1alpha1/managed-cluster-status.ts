@@ -22,6 +22,9 @@ import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 /** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
 
+/** How many pods are named for a node that has lost its cordon. */
+export const MAX_EXPOSED_PODS = 5
+
 const FAILURE = {
   reason: name('Stable reason code.', { maxLength: 64 }),
   message: text('Human-readable message.', { maxLength: 512 }),
@@ -137,6 +140,19 @@ const LockSchema = object('The operation that holds the cluster.', {
     keyedList(
       'Nodes of the current or last batch whose `AfterNode` hooks have yet to run.',
       object('One node.', { name: name('Name of the node.', { maxLength: 253 }), group: name('Name of its group.') }),
+      ['name'],
+      { maxItems: MAX_BATCH },
+    ),
+  ),
+  lostCordons: optional(
+    keyedList(
+      'Nodes that somebody uncordoned during their restart or upgrade.',
+      object('One node.', {
+        name: name('Name of the node.', { maxLength: 253 }),
+        pods: list('The first pods that were on it afterwards.', name('`namespace/name`.', { maxLength: 317 }), {
+          maxItems: MAX_EXPOSED_PODS,
+        }),
+      }),
       ['name'],
       { maxItems: MAX_BATCH },
     ),

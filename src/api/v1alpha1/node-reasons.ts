@@ -5,6 +5,8 @@ export const NodeReason = {
   Entered: 'Entered',
   /** Another operation holds the cluster. */
   ClusterBusy: 'ClusterBusy',
+  /** A run of `kobe node maintain` holds the cluster or the node. */
+  MaintenanceUnfinished: 'MaintenanceUnfinished',
   /** The ManagedCluster that the operation names does not exist. */
   ClusterMissing: 'ClusterMissing',
   /** The operation cannot start from the cluster's current state. */
@@ -87,6 +89,8 @@ export const NodeReason = {
   Restoring: 'Restoring',
   /** Someone else cordoned the node, so it stays cordoned. */
   ForeignCordon: 'ForeignCordon',
+  /** Someone uncordoned the node before it was back, so Kobe cordons it again. */
+  CordonLost: 'CordonLost',
 
   // Why nothing new starts
   /** A freeze object exists, or `policy.freeze` is set. */

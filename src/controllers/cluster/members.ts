@@ -13,7 +13,7 @@ import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
 import { comparisonOf } from '../../core/nodes/state/version.ts'
-import { cordonAnnotation, foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
+import { cordonAnnotation, foreignOwnerOf, isInMaintenance, markAnnotation, markOwnerOf } from './node-mark.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 
@@ -154,6 +154,8 @@ function nodeFacts(
 ): NodeFacts {
   const { metadata, status } = node
   const { nodeInfo = {} } = status ?? {}
+  const inMaintenance = isInMaintenance(node, cluster) || undefined
+  const isHeldByOthers = inMaintenance || foreignOwnerOf(node, cluster, now) !== undefined
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
@@ -168,7 +170,8 @@ function nodeFacts(
     kubeletVersion: nodeInfo.kubeletVersion,
     osImage: nodeInfo.osImage,
     ...ownership(node, cluster, now),
-    keepsCordon: machine?.command?.keepsCordon,
+    inMaintenance,
+    keepsCordon: isHeldByOthers || machine?.command?.keepsCordon,
     guards: guardsOf(metadata.labels, metadata.annotations),
     doNotDisrupt: saysDoNotDisrupt(metadata.annotations) || undefined,
     holdsOperator: metadata.name === ownNode || undefined,

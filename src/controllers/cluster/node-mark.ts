@@ -30,6 +30,9 @@ export function markAnnotation({ spec }: ManagedCluster): string {
 export const cordonAnnotation = (cluster: ManagedCluster): string =>
   runsCommands(cluster) ? Annotation.maintenanceCordon : Annotation.cordonedBy
 
+export const isInMaintenance = ({ metadata }: Node, cluster: ManagedCluster): boolean =>
+  !runsCommands(cluster) && metadata.annotations?.[Annotation.maintenanceBootId] !== undefined
+
 export function renderMark(observed: NodesObserved, bootId: string): Record<string, string> {
   const { cluster, operation } = observed
   const until = formatTimestamp(momentOf(lockOf(cluster)?.batch?.startedAt, 0) + nodeTimeoutMs(cluster))

@@ -68,8 +68,10 @@ export interface NodeFacts {
   readonly kubeletVersion?: string
   readonly osImage?: string
   readonly cordon: Cordon
-  /** A user's command may have left it half changed, so nothing releases it. */
+  /** A user's command may have left it half changed, or somebody else's run holds it, so nothing releases it. */
   readonly keepsCordon?: boolean
+  /** A run of `kobe node maintain` has not finished with it. Never set within such a run. */
+  readonly inMaintenance?: boolean
   /** Absent if the guards were not observed. */
   readonly guards?: NodeGuards
   /** The boot ID in a run's mark. Absent if the node has no mark. */

@@ -20,6 +20,7 @@ const BY_REASON: Partial<Record<ApiErrorReason, typeof INTERNAL_ERROR>> = {
   internal: INTERNAL_ERROR,
   cluster_forbidden: codes(531, 4365),
   cluster_busy: CONCURRENT_OPERATION,
+  maintenance_unfinished: CONCURRENT_OPERATION,
   conflict_retryable: CONCURRENT_OPERATION,
 }
 

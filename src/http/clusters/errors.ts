@@ -26,6 +26,11 @@ export const CLUSTER_ERRORS = {
     'An operation holds the cluster',
     '`detail` names the operation. Wait for it to finish, or cancel it.',
   ),
+  maintenance_unfinished: define(
+    409,
+    'A maintenance run holds the cluster',
+    'Wait for `kobe node maintain` to finish. If it was killed, resume or abort it.',
+  ),
   cluster_state_refused: define(
     409,
     'The state of the cluster does not allow it',

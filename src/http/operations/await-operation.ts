@@ -47,6 +47,7 @@ export function holds({ clusters }: Pick<Stores, 'clusters'>, { metadata, spec }
 /** API errors for an operation that ended before it started, by reason. */
 const REFUSALS: Readonly<Record<string, ApiErrorReason>> = {
   [NodeReason.ClusterBusy]: 'cluster_busy',
+  [NodeReason.MaintenanceUnfinished]: 'maintenance_unfinished',
   [NodeReason.StateRefused]: 'cluster_state_refused',
   [NodeReason.Unsupported]: 'operation_unsupported',
   [NodeReason.SettingsRefused]: 'settings_refused',

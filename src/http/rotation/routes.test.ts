@@ -44,6 +44,7 @@ test.each([
   [{ image: 'v2', zones: ['a'] }, 'invalid_request'],
   [{ image: 'v2', selector: { zone: 'a' } }, 'invalid_request'],
   [{ image: 'refuse:ClusterBusy' }, 'cluster_busy'],
+  [{ image: 'refuse:MaintenanceUnfinished' }, 'maintenance_unfinished'],
   [{ image: 'refuse:SettingsRefused' }, 'settings_refused'],
   [{ image: 'refuse:NoData' }, 'cluster_unreachable'],
 ])('rotate %j is refused as %s', async (body, reason) => {

@@ -30,6 +30,7 @@ const ROTATE_SCHEMA = clusterRoute('rotateCluster', {
     'invalid_idempotency_key',
     'cluster_forbidden',
     'cluster_busy',
+    'maintenance_unfinished',
     'plan_changed',
     'cluster_state_refused',
     'idempotency_mismatch',

@@ -6,6 +6,7 @@ import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
 import { listInPages } from '../../controllers/cluster/list-in-pages.ts'
 import { markOwnerOf } from '../../controllers/cluster/node-mark.ts'
 import { trimNode } from '../../controllers/cluster/trim.ts'
+import { currentBootId } from '../../core/maintain/command-stage.ts'
 import { isFinished, type RunRecord } from '../../core/maintain/record.ts'
 import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
 import type { Guard } from '../../core/nodes/state/action.ts'
@@ -31,7 +32,10 @@ const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
 
 /** Between two batches, an operator's rollout has no owner mark, but its taints and annotations are still there. */
 export const hasTraces = (node: Node): boolean =>
-  isTainted(node) || has(node, Annotation.scaleDownDisabledBy) || has(node, Annotation.maintenanceCordon)
+  isTainted(node) ||
+  has(node, Annotation.scaleDownDisabledBy) ||
+  has(node, Annotation.maintenanceCordon) ||
+  has(node, Annotation.maintenanceBootId)
 
 async function patch(client: KubeClient, node: Node, metadata: object, spec: object = {}): Promise<void> {
   const { name, uid, resourceVersion } = node.metadata
@@ -89,13 +93,19 @@ function guardsToRemove(node: Node, { record, isFinal }: Cleanup): Guard[] {
   ]
 }
 
-function annotationsToRemove(node: Node, { record, isFinal }: Cleanup): string[] {
+function annotationChanges(node: Node, { record, isFinal }: Cleanup): Record<string, string | null> {
   const keepsMark = !isFinal && staysCordoned(node, record)
-  return [
+  const removed = [
     ...(keepsMark ? [] : [Annotation.maintenanceBootId, Annotation.maintenanceCordon]),
     ...(markedUntil(node, 'run') > 0 ? [Annotation.rolloutOwner] : []),
     ...(node.metadata.annotations?.[Annotation.restartId] === record?.id ? [Annotation.restartId] : []),
   ].filter((key) => has(node, key))
+  // A node that somebody else had cordoned has no mark yet, and operators must leave it out too.
+  const needsMark = keepsMark && !has(node, Annotation.maintenanceBootId)
+  return {
+    ...Object.fromEntries(removed.map((key) => [key, null])),
+    ...(needsMark && { [Annotation.maintenanceBootId]: currentBootId(node) }),
+  }
 }
 
 /** Takes off what the run has set, and uncordons the nodes that no command has touched. @throws KubeError */
@@ -103,20 +113,15 @@ export async function cleanUpNodes(client: KubeClient, nodes: readonly Node[], c
   // Operators set the same taints and guards, and remove them all when they finish.
   const isAlone = !isOperatorAtWork(nodes, cleanup.now)
   for (const node of nodes) {
-    const keys = annotationsToRemove(node, cleanup)
+    const changes = annotationChanges(node, cleanup)
     const remove = isAlone ? guardsToRemove(node, cleanup) : []
     const uncordons = has(node, Annotation.maintenanceCordon) && !staysCordoned(node, cleanup.record)
     const spec = {
       ...(uncordons && { unschedulable: null }),
       ...(isAlone && isTainted(node) && { taints: node.spec?.taints?.filter(({ key }) => key !== Label.rotation) }),
     }
-    if (keys.length + remove.length + Object.keys(spec).length === 0) continue
+    if (Object.keys(changes).length + remove.length + Object.keys(spec).length === 0) continue
     const { labels, annotations } = renderGuards({ remove }, cleanup.now)
-    await patch(
-      client,
-      node,
-      { labels, annotations: { ...annotations, ...Object.fromEntries(keys.map((key) => [key, null])) } },
-      spec,
-    )
+    await patch(client, node, { labels, annotations: { ...annotations, ...changes } }, spec)
   }
 }

@@ -47,6 +47,15 @@ async function kill(run: Run): Promise<void> {
   await run.exited
 }
 
+const setCordon = ({ client }: World, name: string, unschedulable: boolean) =>
+  client.patch(NODES, { name }, { type: 'merge', body: { spec: { unschedulable } } })
+
+const addBarePod = ({ client }: World, nodeName: string) =>
+  client.create(PODS, {
+    metadata: { name: 'bare', namespace: 'default' },
+    spec: { nodeName, containers: [{ name: 'bare', image: 'bare' }] },
+  })
+
 const WITH_RETRY = ['worker-1', 'worker-2', 'worker-2', 'worker-3']
 
 describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
@@ -163,6 +172,62 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], ['worker-1: cordon']])
   })
 
+  test('a lost cordon is set again, and the result names the pods that arrived', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'hold')
+    const run = world.maintain('--node worker-1')
+    await run.runsFor('worker-1')
+    await setCordon(world, 'worker-1', false)
+    await run.reaches('the cordon is back', async () => (await world.cordoned()).includes('worker-1'))
+    await addBarePod(world, 'worker-1')
+    const named = 'worker-1 (pods that may be interrupted: default/bare)'
+    await run.says(`somebody uncordoned a node in progress: ${named}`)
+    world.release('worker-1')
+    await expectEnd(run, 0, `Uncordoned too early by somebody else: ${named}`)
+    expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], []])
+  })
+
+  test('a node with an earlier cordon is reported while it is unfinished, and as cordoned when it is done', async () => {
+    await using world = await startMaintainWorld(cli)
+    await setCordon(world, 'worker-1', true)
+    world.script('worker-1', 'exit 1')
+    await expectEnd(world.maintain('--node worker-1'), 9)
+    expect((await world.shell('kobe node check -o json').ended).output).toMatch(/unfinished run.*--resume.*--abort/)
+    world.script('worker-1', '')
+    const output = await expectEnd(world.maintain('--resume'), 0, 'worker-1 stays cordoned: it is done')
+    expect(output).not.toContain('Uncordoning')
+    expect(await world.leftovers()).toEqual(['worker-1: cordon'])
+  })
+
+  test('the options --if-annotation and --if-condition choose the nodes', async () => {
+    await using world = await startMaintainWorld(cli)
+    await world.annotate('worker-1', { 'example.com/patch': 'true' })
+    const body = { status: { conditions: [{ type: 'Outdated', status: 'True' }] } }
+    await world.client.patch(NODES, { name: 'worker-3' }, { type: 'strategic', body }, { subresource: 'status' })
+    await expectEnd(world.maintain('--if-annotation example.com/patch --if-condition Outdated'), 0, '2 of 2 nodes done')
+    expect(world.ran()).toEqual(['worker-1', 'worker-3'])
+  })
+
+  test('the options --force and --load-balancer-delay reach the drain', async () => {
+    await using world = await startMaintainWorld(cli)
+    await addBarePod(world, 'worker-1')
+    await expectEnd(world.maintain('--node worker-1'), 9, 'default/bare')
+    await world.abort()
+    await world.maintain('--node worker-1 --force --load-balancer-delay 10m').says('load balancers get 10m')
+    const { items } = await world.client.list(PODS, { fieldSelector: 'metadata.name=bare' })
+    expect([world.ran(), items]).toEqual([[], []])
+  })
+
+  test('the option --allow-unready-workers goes on beside a NotReady worker', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 4 })
+    await world.power('worker-4', 'off')
+    const body = { status: { conditions: [{ type: 'Ready', status: 'False' }] } }
+    await world.client.patch(NODES, { name: 'worker-4' }, { type: 'strategic', body }, { subresource: 'status' })
+    const flags = '--node worker-1 --max-unavailable 2'
+    await expectEnd(world.maintain(`${flags} --node-timeout 2s`), 9, 'not Ready: worker-4')
+    await expectEnd(world.maintain(`${flags} --allow-unready-workers`), 0, '1 of 1 node done')
+  })
+
   test('with --reboots, exit code 255 needs a new boot ID, and so does exit code 0', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-1', 'exit 255')
@@ -214,7 +279,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectFinished(world, runs.find((run) => run !== loser)!)
   })
 
-  test("a run and an operator's rollout exclude each other, and the operator keeps a failed node cordoned", async () => {
+  test("a run and an operator's rollout exclude each other, and the operator leaves a failed node out", async () => {
     await using world = await startServicesWorld()
     await using user = createMaintainer(cli, world.kubeconfig)
     await world.run('web', { replicas: 3 })
@@ -231,11 +296,17 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       phase: 'Failed',
       message: expect.stringContaining('`kobe node maintain` is working'),
     })
+    const { refused, notes } = await world.plan()
+    expect(refused?.reason).toBe('MaintenanceUnfinished')
+    expect(notes.map(({ reason }) => reason)).not.toContain('LeftoverReleased')
     const marked = (await world.nodes()).filter(({ metadata }) => metadata.annotations?.[Annotation.rolloutOwner])
     expect(marked.map(({ metadata }) => metadata.name)).toEqual(['worker-1', 'worker-3'])
     user.release('worker-1')
     await expectEnd(run, 9)
-    expect(await world.operate('third')).toMatchObject({ phase: 'Succeeded' })
+    expect(await world.operate('third')).toMatchObject({
+      phase: 'Succeeded',
+      result: { leftOut: [{ name: 'worker-1', reason: 'MaintenanceUnfinished' }] },
+    })
     expect((await world.nodes()).map(({ spec }) => spec?.unschedulable === true)).toEqual([true, false, false])
   })
 

@@ -109,6 +109,7 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     lock.done ?? 0,
     lock.restarted,
     lock.gone,
+    JSON.stringify(lock.lostCordons),
     ...ofRecords(world, lock),
     (lock.skipped ?? []).map(({ name }) => name).join(),
     lock.outcome === undefined ? '' : lock.outcome.phase + lock.outcome.reason,

@@ -2059,6 +2059,35 @@ spec:
                         required:
                           - name
                           - group
+                    lostCordons:
+                      description: Nodes that somebody uncordoned during their restart or upgrade.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      maxItems: 250
+                      type: array
+                      items:
+                        description: One node.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          pods:
+                            description: The first pods that were on it afterwards.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 5
+                            type: array
+                            items:
+                              description: "`namespace/name`."
+                              minLength: 1
+                              maxLength: 317
+                              type: string
+                        required:
+                          - name
+                          - pods
                     evicted:
                       description: Controllers of the pods that this operation evicted most recently. Each is stored before the eviction.
                       x-kubernetes-list-type: map

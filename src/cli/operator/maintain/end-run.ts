@@ -6,7 +6,7 @@ import { isFinished, type RunRecord, unfinishedCommands } from '../../../core/ma
 import { someOf } from '../../../core/some-of.ts'
 import { leaderClient } from '../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
-import { cleanUpNodes, listNodes } from '../../../operator/maintain/node-marks.ts'
+import { cleanUpNodes, listNodes, staysCordoned } from '../../../operator/maintain/node-marks.ts'
 import { interruptCode } from '../../interrupt.ts'
 import { printResult } from '../../live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
@@ -49,7 +49,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Resu
   const { record } = store
   const cordoned = cordonedNodes(nodes, record)
   const isUntouched = run.request.mode === 'start' && record.lastBatch === undefined
-  const isFinal = isUntouched || (ended?.phase === 'Succeeded' && cordoned.length === 0)
+  const isFinal = isUntouched || (ended?.phase === 'Succeeded' && !nodes.some((node) => staysCordoned(node, record)))
   await cleanUpNodes(client, nodes, { record, isFinal, now: Date.now() })
   if (isFinal) await store.remove()
   const present = new Set(nodes.map(({ metadata }) => metadata.name))

@@ -1,7 +1,7 @@
 /** What starting, resuming and aborting a run have in common. */
 import type { Node } from '../../../api/builtin/node.ts'
 import { describeOutcome, mayStillRun } from '../../../core/maintain/command-stage.ts'
-import type { RunRecord } from '../../../core/maintain/record.ts'
+import { isFinished, type RunRecord } from '../../../core/maintain/record.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { staysCordoned } from '../../../operator/maintain/node-marks.ts'
@@ -73,10 +73,17 @@ export interface CordonedNode {
 
 export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefined): CordonedNode[] {
   return nodes
-    .filter((node) => staysCordoned(node, record))
+    .filter(
+      (node) => staysCordoned(node, record) || (node.spec?.unschedulable && record?.commands.has(node.metadata.name)),
+    )
     .map(({ metadata: { name } }) => {
       const command = record?.commands.get(name)
       if (command === undefined) return { node: name, why: 'there is no record of its command' }
+      if (isFinished(command))
+        return {
+          node: name,
+          why: `it is done, but the cordon is not from this run; \`kubectl uncordon ${name}\` removes it`,
+        }
       return {
         node: name,
         why: describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : ''),

@@ -44,7 +44,8 @@ export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, '
 
 function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const veto = disruptionVeto(member, isDead(facts, member))
-  if (veto !== undefined) return { reason: NodeReason.DoNotDisrupt, message: `it ${veto}` }
+  const reason = member.node?.inMaintenance ? NodeReason.MaintenanceUnfinished : NodeReason.DoNotDisrupt
+  if (veto !== undefined) return { reason, message: `it ${veto}` }
   const data = dataAtRisk(facts.observed, [member])
   // The caller puts the name of the node before this message.
   return data && { ...data, message: data.message.replace(member.name, 'it') }
@@ -52,6 +53,8 @@ function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'>
 
 /** Returns why the node must not be disrupted, as a clause that follows its name. Pods on a dead node do not count. */
 export function disruptionVeto({ node, workload }: ClusterNode, dead = node?.ready === false): string | undefined {
+  if (node?.inMaintenance)
+    return 'belongs to an unfinished run of `kobe node maintain`, whose command may still be working on it: if that run has stopped, continue it with --resume or give it up with --abort'
   if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
   const pods = dead ? [] : (workload?.protectedPods ?? [])
   return pods.length === 0

@@ -24,7 +24,7 @@ export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesO
   const { operation, node, until } = foreignMark
   if (isMaintenanceOwner(foreignMark)) {
     const message = `\`kobe node maintain\` is working on this cluster; if it was killed, resume or abort it, or wait until ${until}`
-    return { reason: NodeReason.ClusterBusy, message }
+    return { reason: NodeReason.MaintenanceUnfinished, message }
   }
   return busy(
     `operation ${operation} of ManagedCluster ${foreignMark.cluster} holds node ${node} until ${until} at the latest`,

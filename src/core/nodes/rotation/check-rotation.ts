@@ -38,7 +38,11 @@ export function rotationRefusal(observed: RolloutObserved, request: RotateReques
   const isNew = problem.reason === NodeReason.StateRefused && stateOf(cluster) === 'Created'
   return {
     ...problem,
-    temporary: isNew || problem.reason === NodeReason.NoData || problem.reason === NodeReason.ClusterBusy,
+    temporary:
+      isNew ||
+      problem.reason === NodeReason.NoData ||
+      problem.reason === NodeReason.ClusterBusy ||
+      problem.reason === NodeReason.MaintenanceUnfinished,
   }
 }
 

@@ -190,18 +190,25 @@ export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): Next
   return { ...waiting, action: { ...releaseNode(node), remove: [] } }
 }
 
+/** Somebody else's cordon stays. */
+const lastStep = (node: NodeFacts | undefined): NextStep['step'] =>
+  node?.cordon === 'foreign' ? 'Verifying' : 'Uncordoning'
+
 function finish(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
   const sameBoot = member.node?.bootId === entry.bootId
   const restartId = restartIdOf(facts)
   if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
-    return { step: 'Uncordoning', action: { ...releaseNode(member.node), restartId, ...(sameBoot && { sameBoot }) } }
+    return {
+      step: lastStep(member.node),
+      action: { ...releaseNode(member.node), restartId, ...(sameBoot && { sameBoot }) },
+    }
   return uncordon(member)
 }
 
 export const uncordon = ({ node }: ClusterNode): NextStep =>
   node !== undefined && isHeld(node)
-    ? { step: 'Uncordoning', action: releaseNode(node) }
-    : { step: 'Uncordoning', done: true }
+    ? { step: lastStep(node), action: releaseNode(node) }
+    : { step: lastStep(node), done: true }
 
 function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'

@@ -144,6 +144,24 @@ describe('the steps of a node, in order', () => {
   })
 })
 
+describe('a node that somebody uncordons after its stop was requested', () => {
+  const entry = { name: 'w1', bootId: 'boot-1', stopRequestedAt: '2026-01-01T00:00:00Z' }
+  const lock = { lostCordons: [{ name: 'w1', pods: [] }] }
+  it.each<[string, MemberOptions, string]>([
+    ['while it stops', { node: marked, machine: { state: 'Stopping' } }, 'CordonNode w1'],
+    ['before its new boot ID', { node: marked, machine: back }, 'CordonNode w1'],
+    ['before it is Ready', { node: { ...marked, bootId: 'boot-2', ready: false }, machine: back }, 'CordonNode w1'],
+    ['if the cordon was not ours', { machine: { state: 'Stopping' } }, 'MarkNode w1'],
+    ['when it is back', { node: { ...marked, bootId: 'boot-2' }, machine: back }, 'ReleaseNode w1'],
+  ])('%s', (_name, over, action) => {
+    expect(plan([...rest, aMember('w1', over)], { batch: [entry] })).toMatchObject({
+      actions: [{ status: { operation: lock } }],
+      notes: [{ reason: 'CordonLost', level: 'Warning' }],
+    })
+    expect(next(over, entry, { lock })).toEqual([action])
+  })
+})
+
 describe('a node that somebody else cordoned', () => {
   const foreign = { cordon: 'foreign' as const }
   it.each<[string, MemberOptions, string[]]>([

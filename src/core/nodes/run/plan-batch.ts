@@ -33,17 +33,18 @@ import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.t
 import { failStep, type StepView } from '../state/step-view.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
+import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { stepOf } from './node-step.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const fatal = rivalOperation(facts.observed) ?? lateReboot(facts.observed)
-  const steps = batch.nodes.map((entry) => nextStepOf(facts, entry))
+  const steps = batch.nodes.map((entry) => withCordon(nextStepOf(facts, entry)))
   const views = steps
     .map((view) => withCause(facts, steps, view, withDeadline(facts, view)))
     .map((view) => (fatal !== undefined && view.beforeStop ? failed(view, fatal) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
-  return remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)
+  return recordLostCordons(facts, settled) ?? remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)
 }
 
 /** Fails a node that has passed its deadline, at whatever step it is. */

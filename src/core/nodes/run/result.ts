@@ -23,6 +23,7 @@ import { restartIdOf } from '../state/restart.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
 import { isReplace } from '../state/strategy.ts'
+import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { unrepairedNodes } from './unrepaired.ts'
 
@@ -162,6 +163,7 @@ export const describeInterruptions = (facts: RunFacts): string[] => [
   ...describeGaps(facts.observed.gaps, facts.now),
   ...titled('Ended while running', endedJobs(facts)),
   ...titled('Preempted', preemptedWorkloads(facts)),
+  ...titled('Uncordoned too early by somebody else', facts.lock.lostCordons?.map(nameWithPods) ?? []),
   ...titled('Not waited for', notAwaited(facts)),
 ]
 

@@ -44,6 +44,7 @@ const CREATE_SCHEMA = collectionRoute('createOperation', {
     'cluster_not_found',
     'operation_not_found',
     'cluster_busy',
+    'maintenance_unfinished',
     'plan_changed',
     'cluster_state_refused',
     'operation_ended',

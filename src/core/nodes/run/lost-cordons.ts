@@ -1,0 +1,75 @@
+/** Somebody may uncordon a node when its restart can no longer be held back. It is cordoned again, and the result names its pods. */
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import { MAX_BATCH, MAX_EXPOSED_PODS, type OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { belongsToNode } from '../../drain/pod.ts'
+import { isLive, nodeNameOf } from '../availability/workloads.ts'
+import { setLock } from '../state/held-cluster.ts'
+import { hasRestarted } from '../state/node-progress.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { aboutNode, note, type Step } from '../state/step.ts'
+import type { StepView } from '../state/step-view.ts'
+import { nodeOf, summary } from './batch-report.ts'
+import { markAndCordon } from './node-step.ts'
+
+type LostCordon = NonNullable<OperationLock['lostCordons']>[number]
+
+/** Before its stop, a node is simply cordoned and drained again. Kobe's own uncordon removes the mark too. */
+function mustStayCordoned({ entry, member, beforeStop }: StepView): boolean {
+  if (member?.node === undefined || beforeStop) return false
+  if ((entry.failed ?? entry.skipped) !== undefined) return member.machine?.command?.stage === 'Running'
+  const isMarked = member.node.mark !== undefined
+  if (entry.upgrade !== undefined) return isMarked
+  return entry.stopRequestedAt !== undefined && (isMarked || !hasRestarted(entry, member))
+}
+
+const hasLostCordon = (view: StepView): boolean => view.member?.node?.cordon === 'none' && mustStayCordoned(view)
+
+/** The cordon takes the place of a wait. It also precedes the failure of a command, whose node has to stay cordoned. */
+export function withCordon(view: StepView): StepView {
+  const { entry, member, action, change } = view
+  if (member?.node === undefined || !hasLostCordon(view) || action || (change && !member.node.keepsCordon)) return view
+  const next = markAndCordon(entry, member.node)
+  return next === undefined ? view : { entry, member, ...next }
+}
+
+const podsOn = ({ observed }: RunFacts, node: string): string[] =>
+  (observed.scheduling?.pods ?? [])
+    .filter((pod) => nodeNameOf(pod) === node && isLive(pod) && !belongsToNode(pod))
+    .filter(({ metadata }) => metadata.labels?.[Label.managedBy] !== OPERATOR_NAME)
+    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
+
+/** Undefined if there is nothing new. Pods may show up only after the cordon is back. */
+export function recordLostCordons(facts: RunFacts, views: readonly StepView[]): Step | undefined {
+  const { lock, observed, byName } = facts
+  const { lostCordons: stored = [] } = lock
+  const changed = views.filter(mustStayCordoned).flatMap((view): LostCordon[] => {
+    const { name } = view.entry
+    const before = stored.find((one) => one.name === name)
+    if (before === undefined && !hasLostCordon(view)) return []
+    const pods = [...new Set([...(before?.pods ?? []), ...podsOn(facts, name)])].slice(0, MAX_EXPOSED_PODS)
+    return pods.length === before?.pods.length ? [] : [{ name, pods }]
+  })
+  if (changed.length === 0) return undefined
+  const kept = stored.filter(({ name }) => !changed.some((one) => one.name === name))
+  return {
+    actions: [setLock(observed.cluster, { ...lock, lostCordons: [...kept, ...changed].slice(-MAX_BATCH) })],
+    notes: changed.map((one) => {
+      const about = aboutNode(one.name, byName.get(one.name)?.node?.uid)
+      return note(
+        NodeReason.CordonLost,
+        `somebody uncordoned a node in progress: ${nameWithPods(one)}`,
+        'Warning',
+        about,
+      )
+    }),
+    reason: NodeReason.BatchClaimed,
+    message: summary(views),
+    nodes: views.map(nodeOf),
+  }
+}
+
+export function nameWithPods({ name, pods }: LostCordon): string {
+  if (pods.length === 0) return name
+  return `${name} (pods that may be interrupted${pods.length < MAX_EXPOSED_PODS ? ':' : ' include'} ${pods.join(', ')})`
+}
