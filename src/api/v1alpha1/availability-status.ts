@@ -19,7 +19,7 @@ export const MAX_SERVICES = 8
 
 const revision = (description: string) => name(description, { maxLength: 317 })
 
-/** What recognizes a workload while it has no pod. */
+/** What cannot be read from the cluster while a workload lacks pods. */
 const IDENTITY = {
   owner: optional(
     object('Set for a controller other than a Deployment, StatefulSet or ReplicaSet.', {
@@ -32,6 +32,9 @@ const IDENTITY = {
     list('Services that select its pods, if it has an `owner`, shares them, or serves a webhook.', uid, {
       maxItems: MAX_SERVICES,
     }),
+  ),
+  primaryOf: optional(
+    list('Services whose primary was evicted. Each must select a Ready pod again.', uid, { maxItems: MAX_SERVICES }),
   ),
 }
 

@@ -1,6 +1,7 @@
 /** Operations beside databases, priorities, admission rules and turnover, on a virtual clock. The observer judges each run too. */
 import { expect, test } from 'vitest'
 import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { SERVICES } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
@@ -118,6 +119,22 @@ test('a primary fails over once, as the check foresees, and no two members share
     expect((await world.operate()).message).toBe('5 nodes restarted. Without a Ready pod: Service default/db-rw for 5s')
     expect(world.status().gaps.items).toMatchObject([{ seconds: 5, nodes: ['worker-1'], foreseen: true }])
     expect(world.verdicts).toEqual([])
+  }))
+
+test('a database that elects no new primary stops this operation and the next', () =>
+  watching(restartOf({ apps: [members({ kind: 'StatefulSet' })] }), async ({ api, operate, cordons }) => {
+    const [namespace, labels] = ['default', { role: 'master' }]
+    const promote = (name: string) => api.patch(PODS, { namespace, name }, { metadata: { labels } })
+    api.create(SERVICES, { metadata: { namespace, name: 'writes' }, spec: { selector: labels } })
+    promote('db-0')
+    for (const node of ['worker-1', 'worker-2'])
+      expect(await operate(only(node))).toMatchObject({
+        phase: 'Failed',
+        message: expect.stringContaining('Service default/writes has no Ready pod, because no member of StatefulSet'),
+      })
+    expect(cordons).toEqual(['worker-1'])
+    promote('db-2')
+    expect((await operate(only('worker-2'))).phase).toBe('Succeeded')
   }))
 
 test('members that no budget covers go one at a time', () => {

@@ -2201,6 +2201,16 @@ spec:
                               minLength: 1
                               maxLength: 64
                               type: string
+                          primaryOf:
+                            description: Services whose primary was evicted. Each must select a Ready pod again.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 8
+                            type: array
+                            items:
+                              description: Its UID.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
                         required:
                           - uid
                           - ready
@@ -2733,6 +2743,16 @@ spec:
                           - name
                       services:
                         description: Services that select its pods, if it has an `owner`, shares them, or serves a webhook.
+                        x-kubernetes-list-type: atomic
+                        maxItems: 8
+                        type: array
+                        items:
+                          description: Its UID.
+                          minLength: 1
+                          maxLength: 64
+                          type: string
+                      primaryOf:
+                        description: Services whose primary was evicted. Each must select a Ready pod again.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array

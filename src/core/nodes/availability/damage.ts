@@ -24,8 +24,10 @@ import { lacksNode } from './pod-health.ts'
 import { bounded, merged } from './records.ts'
 import { optsIn } from './start-first.ts'
 import {
+  describeMissingPrimary,
   describeShortage,
   disturbedWorkloads,
+  serviceWithoutPrimary,
   shortfall,
   type WorkloadHealth,
   workloadHealth,
@@ -43,7 +45,10 @@ import {
 const generationOf = ({ metadata }: DaemonSet): string => String(metadata.generation ?? 0)
 
 /** Undefined if the workload has recovered, was deleted or has a new revision. */
-function describeDamage(facts: RunFacts, { uid, name, revision, ready = 0, nodes }: Damage): string | undefined {
+function describeDamage(
+  facts: RunFacts,
+  { uid, name, revision, ready = 0, nodes, primaryOf }: Damage,
+): string | undefined {
   if (nodes !== undefined) {
     const sets = awaitedDaemonSets(facts).filter((set) => set.metadata.uid === uid && generationOf(set) === revision)
     const lacking = nodes.filter((node) => absentDaemons(facts, node, sets).length > 0)
@@ -54,7 +59,9 @@ function describeDamage(facts: RunFacts, { uid, name, revision, ready = 0, nodes
   const health = workloadHealth(facts, workload)
   const isExcused = (pod: TrimmedPod): boolean =>
     (overridesOf(facts.observed).allowNoRoom === true && lacksNode(pod)) || isGivenUp(facts, pod)
-  return shortfall(health, ready, isExcused) > 0 ? describeShortage(facts, health, ready) : undefined
+  if (shortfall(health, ready, isExcused) > 0) return describeShortage(facts, health, ready)
+  const service = serviceWithoutPrimary(facts, workload, primaryOf)
+  return service && describeMissingPrimary(workload, service)
 }
 
 /** The records of earlier operations that still apply. */
@@ -69,10 +76,10 @@ export const remainingDamage = memoize((facts: RunFacts): Damage[] => {
 
 function damageTo(facts: RunFacts, { workload, baseline: ready, broken }: WorkloadHealth): Damage {
   const { uid, name } = workload
-  const { owner, services, revision } = workloadRecords(facts.lock).get(uid) ?? {}
+  const { owner, services, primaryOf, revision } = workloadRecords(facts.lock).get(uid) ?? {}
   const changed = broken.flatMap((pod) => facts.byName.get(nodeNameOf(pod)) ?? [])
   return omitUndefined<Damage>({
-    ...{ uid, name, ready, owner, services },
+    ...{ uid, name, ready, owner, services, primaryOf },
     // Starting the new pod first is a revision that the operation has made itself.
     revision: (optsIn(facts, workload) ? undefined : revision) ?? workload.revision ?? UNKNOWN_REVISION,
     since: facts.lock.startedAt,

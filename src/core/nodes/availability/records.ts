@@ -28,6 +28,7 @@ import { controllerRecords, newVictims } from './evicted-pods.ts'
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 import { awaitsSuccessors } from './kept-pods.ts'
+import { primaryServices } from './members.ts'
 import { isFlapping } from './pod-health.ts'
 import { soakProblem, strandedProblem } from './recovery.ts'
 import { newRestarts, restartActions, restartNotes } from './start-first.ts'
@@ -122,7 +123,20 @@ function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): Workloa
   if (ready + flapping === 0 && known === undefined) return undefined
   // Only a revision that is made after the last eviction clears the damage of a failed operation.
   const revision = workload.revision ?? record?.revision
-  return omitUndefined({ uid, ready, revision, flapping: flapping || undefined, ...identityOf(facts, workload) })
+  const primaryOf = leavingPrimaries(facts, workload, record?.primaryOf)
+  return omitUndefined({
+    uid,
+    ready,
+    revision,
+    primaryOf,
+    flapping: flapping || undefined,
+    ...identityOf(facts, workload),
+  })
+}
+
+function leavingPrimaries(facts: RunFacts, { pods }: Workload, known: readonly string[] = []): string[] | undefined {
+  const services = pods.flatMap((pod) => (leavingNodes(facts).has(nodeNameOf(pod)) ? primaryServices(facts, pod) : []))
+  return bounded([...new Set([...known, ...services.map(({ metadata }) => metadata.uid)])], MAX_SERVICES)
 }
 
 const isShared = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): boolean =>
@@ -190,7 +204,7 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
   )
   const back = open.filter((one) => {
     const health = workloadHealth(facts, one)
-    return !hasPodsToEvict(facts, one) && shortfall(health, health.baseline) === 0
+    return !hasPodsToEvict(facts, one) && shortfall(health, health.baseline) === 0 && !health.withoutPrimary
   })
   if (back.length === 0) return { lock }
   const dueAt = momentOf(lock.recoveriesAt, 0) + Math.min(POLL_MS, (open.length - back.length) * PAUSE_PER_WORKLOAD_MS)
@@ -203,6 +217,7 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
       ? omitUndefined<WorkloadRecord>({
           ...record,
           ...revisions.get(record.uid),
+          primaryOf: undefined,
           recovered: true,
           recoveredAt: formatTimestamp(facts.now),
         })

@@ -3,6 +3,7 @@
  * and do not count pods themselves.
  */
 
+import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -10,6 +11,7 @@ import { memoize } from '../../../base/memoize.ts'
 import { plural } from '../../../base/plural.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
+import { podsByService } from '../../drain/services.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { someOf } from '../../some-of.ts'
 import { overridesOf } from '../state/overrides.ts'
@@ -20,11 +22,13 @@ import { createdAt, failureOf, isStarting, isStoppingInTime, isUnready } from '.
 import { creationRefusal } from './refusals.ts'
 import {
   findWorkload,
+  isEndpoint,
   isLive,
   isNodeDown,
   isReadyPod,
   isRevised,
   leavingNodes,
+  nameWithKind,
   nodeNameOf,
   type Workload,
   workloadOfPod,
@@ -52,7 +56,9 @@ export interface WorkloadHealth extends PodsByState {
   readonly baseline: number
   /** Successors of pods that somebody else deleted, which hold nothing. */
   readonly turnover: readonly TrimmedPod[]
-  /** Set while it is below its baseline for a reason that holds the operation. */
+  /** A Service whose primary the operation has evicted, and for which no member has taken over yet. */
+  readonly withoutPrimary: Service | undefined
+  /** Set while it lacks a primary, or is below its baseline for a reason that holds the operation. */
   readonly shortage: Shortage | undefined
   /** Evicted pods whose successors can become Ready while the batch is cordoned. */
   readonly owed: number
@@ -72,12 +78,13 @@ interface Shortage {
 const healthIn = memoize((facts: RunFacts) =>
   memoize((workload: Workload): WorkloadHealth => {
     const pods = podsByState(facts, workload)
-    const baseline = isRevised(facts, workload) ? 0 : (workloadRecords(facts.lock).get(workload.uid)?.ready ?? 0)
+    const record = isRevised(facts, workload) ? undefined : workloadRecords(facts.lock).get(workload.uid)
+    const [baseline, withoutPrimary] = [record?.ready ?? 0, serviceWithoutPrimary(facts, workload, record?.primaryOf)]
     const [turnover, owed] = [turnoverOf(facts, pods), owedTo(facts, pods, baseline)]
     return {
       ...pods,
-      ...{ baseline, turnover, owed },
-      shortage: shortageOf(facts, pods, baseline, turnover),
+      ...{ baseline, turnover, owed, withoutPrimary },
+      shortage: withoutPrimary ? { isForRoom: false, since: 0 } : shortageOf(facts, pods, baseline, turnover),
       coming: Math.max(owed, startingCount(facts, pods)),
       mayBlock: !workload.optsOut && !overridesOf(facts.observed).allowPendingPods,
     }
@@ -122,6 +129,18 @@ export function shortfall(
   // A StatefulSet creates no further member while an earlier one is not Ready.
   const queued = workload.kind === 'StatefulSet' && excused > 0 ? uncreated : 0
   return Math.max(0, lacking - excused - queued)
+}
+
+/** All members can be Ready while nothing promotes one, for example because their operator is down. */
+export function serviceWithoutPrimary(
+  { observed: { scheduling } }: RunFacts,
+  { optsOut, wanted }: Workload,
+  uids: readonly string[] | undefined,
+): Service | undefined {
+  if (uids === undefined || optsOut || wanted === 0) return undefined
+  return scheduling?.services?.find(
+    (service) => uids.includes(service.metadata.uid) && !podsByService(scheduling).get(service)?.some(isEndpoint),
+  )
 }
 
 function turnoverOf({ lock, batch, now }: RunFacts, { workload, ready, unready }: PodsByState): TrimmedPod[] {
@@ -196,11 +215,12 @@ function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFa
   )
 }
 
-export function describeShortage(
-  facts: RunFacts,
-  { workload, ready, baseline }: WorkloadHealth,
-  before = baseline,
-): string {
+export const describeMissingPrimary = ({ name }: Workload, service: Service): string =>
+  `${nameWithKind('Service', service)} has no Ready pod, because no member of ${name} has become the primary`
+
+export function describeShortage(facts: RunFacts, health: WorkloadHealth, before = health.baseline): string {
+  const { workload, ready, withoutPrimary } = health
+  if (withoutPrimary && shortfall(health, before) === 0) return describeMissingPrimary(workload, withoutPrimary)
   const count = `${ready.length} of ${plural(Math.min(before, workload.wanted), 'pod')}`
   return `${workload.name} has ${count} Ready (${causeOfShortage(facts, workload).message})`
 }
