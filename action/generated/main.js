@@ -1704,6 +1704,8 @@ const kindsOf = (group, version = "v1") => (kind, plural, namespaced = true) => 
 // src/api/builtin/pod.ts
 const containerStatusesOf = ({ status }) => [...status?.initContainerStatuses ?? [], ...status?.containerStatuses ?? []];
 kindsOf("")("Pod", "pods");
+kindsOf("scheduling.k8s.io")("PriorityClass", "priorityclasses", false);
+kindsOf("node.k8s.io")("RuntimeClass", "runtimeclasses", false);
 // src/api/pod-causes.ts
 const WAITING_REASONS = new Map([
 	["ContainerCreating", "Starting"],

@@ -38,6 +38,12 @@ rules:
   - apiGroups: [""]
     resources: [limitranges, resourcequotas, serviceaccounts]
     verbs: [list, watch]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
+    verbs: [list, watch]
+  - apiGroups: [node.k8s.io]
+    resources: [runtimeclasses]
+    verbs: [list, watch]
   # A node is stopped when its volumes have let go.
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]

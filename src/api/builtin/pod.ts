@@ -44,3 +44,6 @@ export const isFinished = ({ status }: TrimmedPod): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
 export const PODS = kindsOf('')<Pod>('Pod', 'pods')
+
+export const PRIORITY_CLASSES = kindsOf('scheduling.k8s.io')('PriorityClass', 'priorityclasses', false)
+export const RUNTIME_CLASSES = kindsOf('node.k8s.io')('RuntimeClass', 'runtimeclasses', false)

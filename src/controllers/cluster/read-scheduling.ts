@@ -15,6 +15,7 @@ import {
 } from '../../api/builtin/core.ts'
 import { MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS } from '../../api/builtin/extensions.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { PRIORITY_CLASSES, RUNTIME_CLASSES } from '../../api/builtin/pod.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
 import { kindKey, type OwnerKind, servingKinds } from '../../core/nodes/availability/other-owners.ts'
@@ -28,7 +29,6 @@ import { isKubeError } from '../../kube/errors.ts'
 import type { Selectors } from './list-in-pages.ts'
 import { listIfServed } from './list-in-pages.ts'
 import {
-  trimAccount,
   trimClaim,
   trimCsiNode,
   trimEvent,
@@ -37,6 +37,7 @@ import {
   trimOwner,
   trimQuota,
   trimService,
+  trimToName,
   trimVolume,
   trimWebhooks,
   trimWorkload,
@@ -100,7 +101,9 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     services: createReader(sources, SERVICES, trimService),
     quotas: createReader(sources, RESOURCE_QUOTAS, trimQuota),
     limitRanges: createReader(sources, LIMIT_RANGES, trimLimitRange),
-    accounts: createReader(sources, SERVICE_ACCOUNTS, trimAccount),
+    accounts: createReader(sources, SERVICE_ACCOUNTS, trimToName),
+    priorityClasses: createReader(sources, PRIORITY_CLASSES, trimToName),
+    runtimeClasses: createReader(sources, RUNTIME_CLASSES, trimToName),
     deployments: createReader(sources, DEPLOYMENTS, trimWorkload),
     statefulSets: createReader(sources, STATEFUL_SETS, trimWorkload),
     replicaSets: createReader(sources, REPLICA_SETS, trimWorkload, { labelSelector: '!pod-template-hash' }),
@@ -139,6 +142,15 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       read.events({ isNeeded: () => apps.statefulSets?.some(lacksPods) === true }),
       read.limitRanges({ isNeeded }),
     ])
+    const isUsed = (field: 'priorityClassName' | 'runtimeClassName') => (): boolean =>
+      isNeeded() &&
+      [apps.deployments, apps.statefulSets, replicaSets.objects].some((list) =>
+        list?.some(({ spec }) => spec.template?.spec?.[field]),
+      )
+    const [priorityClasses, runtimeClasses] = await Promise.all([
+      read.priorityClasses({ isNeeded: isUsed('priorityClassName') }),
+      read.runtimeClasses({ isNeeded: isUsed('runtimeClassName') }),
+    ])
     const owners = await readOwners(() => [...ownerKinds, ...(isNeeded() ? servingKinds(pods, services.objects) : [])])
     return {
       ...apps,
@@ -146,6 +158,8 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       quotas: quotas.objects,
       limitRanges: limitRanges.objects,
       serviceAccounts: accounts.objects,
+      priorityClasses: priorityClasses.objects,
+      runtimeClasses: runtimeClasses.objects,
       owners: owners.objects,
       replicaSets: replicaSets.objects,
       failedCreations: events.objects,
@@ -156,7 +170,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       services: services.objects,
       unreadable: [
         ...problemsOf([volumes, claims, csiNodes, namespaces, services, replicaSets, events, ...hooks]),
-        ...problemsOf([quotas, limitRanges, accounts]),
+        ...problemsOf([quotas, limitRanges, accounts, priorityClasses, runtimeClasses]),
         ...apps.unreadable,
         ...owners.unreadable,
       ],

@@ -167,7 +167,7 @@ export const trimNamespace = trimmer<KubeObject>({
 })
 export const trimQuota = trimmer<ResourceQuota>({ metadata: IDENTITY, spec: true, status: true })
 export const trimLimitRange = trimmer<LimitRange>({ metadata: IDENTITY, spec: true })
-export const trimAccount = trimmer<KubeObject>({ metadata: IDENTITY })
+export const trimToName = trimmer<KubeObject>({ metadata: IDENTITY })
 
 export const trimWebhooks = trimmer<WebhookConfiguration>({
   metadata: IDENTITY,
@@ -192,7 +192,10 @@ const WORKLOAD_FIELDS: Fields = {
     ...each(['replicas', 'paused', 'strategy', 'podManagementPolicy', 'minReadySeconds']),
     template: {
       metadata: { annotations: each([Annotation.restartedAt, Annotation.startFirst]) },
-      spec: { nodeName: true },
+      spec: {
+        ...each(['nodeName', 'priorityClassName', 'runtimeClassName']),
+        ...each(['containers', 'initContainers'], each(['name', 'resources'])),
+      },
     },
   },
   status: {

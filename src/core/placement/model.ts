@@ -61,6 +61,8 @@ export interface SchedulingFacts {
   readonly quotas?: readonly ResourceQuota[] | undefined
   readonly limitRanges?: readonly LimitRange[] | undefined
   readonly serviceAccounts?: readonly KubeObject[] | undefined
+  readonly priorityClasses?: readonly KubeObject[] | undefined
+  readonly runtimeClasses?: readonly KubeObject[] | undefined
   /** Other controllers of pods that serve, by `apiVersion/kind` and then by UID. A kind that could not be listed is absent. */
   readonly owners?: ReadonlyMap<string, ReadonlyMap<string, KubeObject>> | undefined
   readonly unreadable: readonly Unreadable[]

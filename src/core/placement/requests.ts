@@ -8,7 +8,7 @@ import { quantityOf } from '../../api/quantity.ts'
 export type Amounts = Map<string, number>
 
 /** The scheduler rounds up. The margin keeps `0.1` from becoming 101 thousandths. */
-const amountOf = (resource: string, quantity: string | undefined): number =>
+export const amountOf = (resource: string, quantity: string | undefined): number =>
   Math.ceil(quantityOf(quantity) * (resource === 'cpu' ? 1000 : 1) - 1e-6)
 
 export function addQuantities(to: Amounts, quantities: Quantities = {}): Amounts {
@@ -23,16 +23,16 @@ const isSidecar = ({ restartPolicy }: TrimmedContainer): boolean => restartPolic
  * The peak of the pod's life, plus its overhead. An init container runs beside the sidecars that are listed before it, and the
  * containers run beside all sidecars. Requests of the pod as a whole replace those of its containers.
  */
-export function requestsOf({ spec = {} }: TrimmedPod): Amounts {
+export function requestsOf({ spec = {} }: TrimmedPod, side: 'requests' | 'limits' = 'requests'): Amounts {
   const total: Amounts = new Map()
   const initPeaks = (spec.initContainers ?? []).map((container) =>
-    addQuantities(isSidecar(container) ? total : new Map(total), container.resources?.requests),
+    addQuantities(isSidecar(container) ? total : new Map(total), container.resources?.[side]),
   )
-  for (const { resources } of spec.containers ?? []) addQuantities(total, resources?.requests)
+  for (const { resources } of spec.containers ?? []) addQuantities(total, resources?.[side])
   for (const peak of initPeaks)
     for (const [resource, amount] of peak) total.set(resource, Math.max(amount, total.get(resource) ?? 0))
-  for (const resource in spec.resources?.requests) total.delete(resource)
-  addQuantities(total, spec.resources?.requests)
+  for (const resource in spec.resources?.[side]) total.delete(resource)
+  addQuantities(total, spec.resources?.[side])
   return addQuantities(total, spec.overhead).set('pods', 1)
 }
 

@@ -1,10 +1,11 @@
 /** Operations beside databases, priorities, admission rules and turnover, on a virtual clock. The observer judges each run too. */
 import { expect, test } from 'vitest'
 import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
-import { SERVICES } from '../../../src/api/builtin/core.ts'
+import { LIMIT_RANGES, RESOURCE_QUOTAS, SERVICES } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { PODS } from '../../../src/api/builtin/pod.ts'
+import { PODS, PRIORITY_CLASSES, RUNTIME_CLASSES } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { isReady, podsOfApp, type Stored } from '../../explore/clusters/api-server.ts'
 import { CLUSTER, inWorld, type MessyWorld } from '../../explore/clusters/run-scenario.ts'
@@ -87,6 +88,51 @@ test.for([
     expect(cordons).toEqual([])
   }),
 )
+
+const TEAM = { name: 'team', namespace: 'default' }
+const sized = (requests: object, limits = {}) => ({
+  containers: [{ name: 'main', image: 'web', resources: { requests, limits } }],
+})
+
+test.for<[string, object]>([
+  ['PriorityClass gone does not exist', { priorityClassName: 'gone' }],
+  ['RuntimeClass gone does not exist', { runtimeClassName: 'gone' }],
+  ['at least 50m of cpu, not 10m', sized({ cpu: '10m' })],
+  ['at most 500m of cpu, not 1', sized({}, { cpu: '1' })],
+  ['below the request of 300m', sized({ cpu: '300m' })],
+  ['4 times the request', sized({ cpu: '100m' }, { cpu: '500m' })],
+  ['admitted', { ...sized({ cpu: '50m' }), priorityClassName: 'known', runtimeClassName: 'known' }],
+])('the template of a last pod is checked against classes and a LimitRange: %s', ([cause, pod]) =>
+  watching(restartOf({ apps: [app('web', { pod })] }), async ({ api, check }) => {
+    const bounds = { min: { cpu: '50m' }, max: { cpu: '500m' }, maxLimitRequestRatio: { cpu: '4' } }
+    api.create(LIMIT_RANGES, {
+      metadata: TEAM,
+      spec: { limits: [{ type: 'Container', default: { cpu: '200m' }, ...bounds }] },
+    })
+    for (const type of [PRIORITY_CLASSES, RUNTIME_CLASSES]) api.create(type, { metadata: { name: 'known' } })
+    expect((await check()).blocked[0]?.message ?? 'admitted').toContain(cause)
+  }),
+)
+
+test('a new pod starts first only if its quota has room', () =>
+  watching(
+    restartOf({ apps: [app('web', { pod: sized({ cpu: '100m' }) })] }),
+    async ({ api, check, operate, cordons }) => {
+      api.create(RESOURCE_QUOTAS, { metadata: TEAM, status: { hard: { cpu: '199m' }, used: { cpu: '100m' } } })
+      expect((await check()).gaps[0]?.fix).toMatch(/^raise ResourceQuota default\/team, and then run two/)
+      api.patch(
+        DEPLOYMENTS,
+        { ...TEAM, name: 'web' },
+        { metadata: { annotations: { [Annotation.startFirst]: 'true' } } },
+      )
+      expect((await check()).blocked).toMatchObject([{ node: 'worker-1' }])
+      expect((await operate(only('worker-1'))).message).toContain('ResourceQuota default/team has no room')
+      expect(cordons).toEqual([])
+      api.delete(RESOURCE_QUOTAS, TEAM)
+      api.create(RESOURCE_QUOTAS, { metadata: TEAM, status: { hard: { cpu: '200m' }, used: { cpu: '100m' } } })
+      expect(await check()).toMatchObject({ blocked: [], gaps: [] })
+    },
+  ))
 
 test.for<[string, object, string[]]>([
   ['first, although it is critical', { priorityClassName: 'system-cluster-critical' }, ['injector', 'a', 'z']],

@@ -81,6 +81,20 @@ rules:
       - list
       - watch
   - apiGroups:
+      - scheduling.k8s.io
+    resources:
+      - priorityclasses
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - node.k8s.io
+    resources:
+      - runtimeclasses
+    verbs:
+      - list
+      - watch
+  - apiGroups:
       - storage.k8s.io
     resources:
       - volumeattachments

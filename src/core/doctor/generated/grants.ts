@@ -38,6 +38,8 @@ export const GRANTS = {
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["apps"],"resources":["deployments","replicasets","statefulsets"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["admissionregistration.k8s.io"],"resources":["mutatingwebhookconfigurations","validatingwebhookconfigurations"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["limitranges","resourcequotas","serviceaccounts"],"verbs":["list","watch"]},
+    {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["scheduling.k8s.io"],"resources":["priorityclasses"],"verbs":["list","watch"]},
+    {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["node.k8s.io"],"resources":["runtimeclasses"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":["storage.k8s.io"],"resources":["volumeattachments"],"verbs":["list"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["persistentvolumes"],"verbs":["list","watch"]},
     {"role":"ClusterRole kobe-nodes","namespaced":false,"apiGroups":[""],"resources":["persistentvolumeclaims","namespaces","services"],"verbs":["list","watch"]},

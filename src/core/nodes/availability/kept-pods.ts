@@ -17,7 +17,7 @@ import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
 import { isPrimary } from './members.ts'
 import { hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
 import { ownPodsRefusal } from './refusals.ts'
-import { awaitingRestart, keptByDrain, startsFirst } from './start-first.ts'
+import { awaitingRestart, keptByDrain, startsFirst, stuckRestart } from './start-first.ts'
 import { webhookOrder } from './webhook-order.ts'
 import { causeOfShortage, healthOfPod, workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
@@ -144,7 +144,7 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
 
 /** Why the pod's node cannot go down until the pod's owner changes something; undefined if it can. */
 export function whyHeld(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
-  const why = reachedFloor(facts, pod)?.why ?? doomedDaemons(facts).get(pod)
+  const why = reachedFloor(facts, pod)?.why ?? doomedDaemons(facts).get(pod) ?? stuckRestart(facts, pod)
   return why === undefined ? undefined : mustStay(pod, why)
 }
 

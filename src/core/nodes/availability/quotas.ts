@@ -1,18 +1,24 @@
-/** Whether a ResourceQuota would refuse the successor of a pod, once the pod itself no longer counts. */
+/** Whether a ResourceQuota would refuse the successor of a pod. */
 
 import type { ResourceQuota } from '../../../api/builtin/core.ts'
 import type { TrimmedContainer, TrimmedPod } from '../../../api/builtin/pod.ts'
 import { selectorMatches } from '../../../api/label-selector.ts'
 import { quantityOf } from '../../../api/quantity.ts'
+import type { KubeObject } from '../../../api/resource.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { amountOf, requestsOf } from '../../placement/requests.ts'
 import { nameWithKind } from './workloads.ts'
 
-const inNamespace = memoize((quotas: readonly ResourceQuota[]) =>
-  Map.groupBy(quotas, ({ metadata }) => metadata.namespace),
+const byNamespace = memoize((objects: readonly KubeObject[]) =>
+  Map.groupBy(objects, ({ metadata }) => metadata.namespace),
 )
 
-const containersOf = ({ spec }: TrimmedPod): TrimmedContainer[] => [
+/** The objects in the namespace of another. */
+export const inNamespace = <T extends KubeObject>(objects: readonly T[] | undefined, { metadata }: KubeObject): T[] =>
+  ((objects && byNamespace(objects).get(metadata.namespace)) ?? []) as T[]
+
+export const containersOf = ({ spec }: Pick<TrimmedPod, 'spec'>): TrimmedContainer[] => [
   ...(spec?.initContainers ?? []),
   ...(spec?.containers ?? []),
 ]
@@ -57,15 +63,29 @@ function isUnstated({ limitRanges }: SchedulingFacts, pod: TrimmedPod, key: stri
   const [side, resource] = parseKey(key)
   if (!['cpu', 'memory'].includes(resource) || limitRanges === undefined || pod.spec?.resources) return false
   if (containersOf(pod).every(({ resources }) => resources?.[side]?.[resource] !== undefined)) return false
-  return !limitRanges
-    .flatMap(({ metadata, spec }) => (metadata.namespace === pod.metadata.namespace && spec?.limits) || [])
+  return !inNamespace(limitRanges, pod)
+    .flatMap(({ spec }) => spec?.limits ?? [])
     .some((limit) => (side === 'limits' ? limit.default : { ...limit.default, ...limit.defaultRequest })?.[resource])
+}
+
+const quotasOf = (scheduling: SchedulingFacts | undefined, pod: TrimmedPod): ResourceQuota[] =>
+  inNamespace(scheduling?.quotas, pod).filter((quota) => isInScope(quota, pod))
+
+/** The name of a quota that has no room for a second such pod beside this one. */
+export function fullQuota(scheduling: SchedulingFacts | undefined, pod: TrimmedPod): string | undefined {
+  const full = quotasOf(scheduling, pod).find(({ status: { hard = {}, used = {} } = {} }) =>
+    Object.keys(hard).some((key) => {
+      const [side, resource] = parseKey(key === 'count/pods' ? 'pods' : key)
+      const needed = requestsOf(pod, side).get(resource) ?? 0
+      return needed > 0 && amountOf(resource, used[key]) + needed > amountOf(resource, hard[key])
+    }),
+  )
+  return full && nameWithKind('ResourceQuota', full)
 }
 
 /** A quota that is only full admits the successor, because the eviction frees what it needs. */
 export function quotaRefusal(scheduling: SchedulingFacts, pod: TrimmedPod): string | undefined {
-  const quotas = (scheduling.quotas && inNamespace(scheduling.quotas).get(pod.metadata.namespace)) ?? []
-  for (const quota of quotas.filter((one) => isInScope(one, pod))) {
+  for (const quota of quotasOf(scheduling, pod)) {
     const { hard = {}, used = {} } = quota.status ?? {}
     const name = nameWithKind('ResourceQuota', quota)
     const unstated = Object.keys(hard).filter((key) => isUnstated(scheduling, pod, key))

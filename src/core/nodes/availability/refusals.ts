@@ -16,6 +16,7 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
 import { createdAt } from './pod-health.ts'
 import { quotaRefusal } from './quotas.ts'
+import { templateRefusal } from './template-refusals.ts'
 import { type PodWebhook, podWebhooks, selectsByLabel, selectsPod } from './webhooks.ts'
 import {
   isEndpoint,
@@ -49,7 +50,13 @@ export function lastingRefusal(facts: RunFacts, workload: Workload): string | un
   const gate = gateRefusal(facts, ({ webhook }) => selectsPod(scheduling, webhook, pod.metadata))
   if (workload.kind === 'StatefulSet' && isNewRevision(pod.metadata.labels?.[REVISION_HASH], workload.revision))
     return gate
-  return gate ?? accountRefusal(scheduling, pod) ?? securityRefusal(scheduling, pod) ?? quotaRefusal(scheduling, pod)
+  return (
+    gate ??
+    accountRefusal(scheduling, pod) ??
+    securityRefusal(scheduling, pod) ??
+    quotaRefusal(scheduling, pod) ??
+    templateRefusal(scheduling, workload)
+  )
 }
 
 /** A webhook that the running batch has taken down is not among them: it comes back with that batch. */

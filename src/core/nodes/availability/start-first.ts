@@ -5,7 +5,7 @@
  *   nodes cordoned -> restart stored in the batch -> template annotated -> the old pods go
  */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import { controllerOf } from '../../../api/resource.ts'
 import type { StartFirst } from '../../../api/v1alpha1/availability-status.ts'
@@ -22,6 +22,7 @@ import type { NodeAction } from '../state/action.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
+import { fullQuota } from './quotas.ts'
 import { creationRefusal } from './refusals.ts'
 import { causeOfShortage, workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
@@ -182,10 +183,7 @@ export function restartActions(facts: RunFacts): NodeAction[] {
 
 export const startFirstNote = ({ name }: Workload, obstacle: string | undefined): Note =>
   obstacle === undefined
-    ? note(
-        NodeReason.StartFirst,
-        `${name} is restarted, so that its new pod is Ready before the old one stops; its quota must allow an additional pod`,
-      )
+    ? note(NodeReason.StartFirst, `${name} is restarted, so that its new pod is Ready before the old one stops`)
     : note(NodeReason.StartFirst, `${name} cannot start its new pod first, so it is evicted: ${obstacle}`, 'Warning')
 
 export const restartNotes = (facts: RunFacts): Note[] =>
@@ -203,4 +201,19 @@ export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
     workloadHealth(facts, workload).ready.every((one) => nodeNameOf(one) === node) &&
     !whyNotFirst(facts, workload, [node])
   )
+}
+
+/** Why the restart of the pod's Deployment would never finish. An eviction would cause the gap that its owner has opted to avoid. */
+export function stuckRestart(facts: RunFacts, pod: TrimmedPod): string | undefined {
+  const workload = workloadOfPod(facts, pod)
+  // A further pod is already counted in the quota.
+  if (
+    workload === undefined ||
+    !optsIn(facts, workload) ||
+    workload.pods.filter((one) => !isFinished(one)).length > workload.wanted
+  )
+    return undefined
+  const quota = fullQuota(facts.observed.scheduling, pod)
+  if (quota === undefined || !workloadHealth(facts, workload).mayBlock || !startsFirst(facts, pod)) return undefined
+  return `is to start its successor first, for which ${quota} has no room: raise it, or annotate ${workload.name} with ${Annotation.startFirst}=false`
 }

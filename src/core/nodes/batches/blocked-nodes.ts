@@ -16,7 +16,7 @@ import { hasMembers, isPrimary } from '../availability/members.ts'
 import { isUnready, lacksNode } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
 import { lastingRefusal } from '../availability/refusals.ts'
-import { startsFirst } from '../availability/start-first.ts'
+import { optsIn, startsFirst } from '../availability/start-first.ts'
 import { podWebhooks } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
 import { allWorkloads, budgetsCovering, nodeNameOf } from '../availability/workloads.ts'
@@ -106,6 +106,7 @@ export function heldFindings(facts: RunFacts): Finding[] {
   const sets = allWorkloads(facts).filter(
     (workload) =>
       (hasMembers(workload) && workloadHealth(facts, workload).ready.length < Math.max(workload.wanted, 3)) ||
+      optsIn(facts, workload) ||
       lastingRefusal(facts, workload),
   )
   const webhooks = podWebhooks(scheduling).flatMap(

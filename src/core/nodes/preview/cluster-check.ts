@@ -144,7 +144,13 @@ export function acceptFindings(
 }
 
 /** The role that release 0.4 documents lacks these, and pipelines with it must keep passing. `notChecked` still names them. */
-const OPTIONAL_KINDS: ReadonlySet<string> = new Set(['limitranges', 'resourcequotas', 'serviceaccounts'])
+const OPTIONAL_KINDS: ReadonlySet<string> = new Set([
+  'limitranges',
+  'priorityclasses',
+  'resourcequotas',
+  'runtimeclasses',
+  'serviceaccounts',
+])
 
 const NOT_READY = {
   reason: 'NotReady',

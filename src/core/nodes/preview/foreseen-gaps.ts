@@ -10,6 +10,7 @@ import { awaitedDaemonSets } from '../availability/daemons.ts'
 import { whyHeld } from '../availability/kept-pods.ts'
 import { primaryServices } from '../availability/members.ts'
 import { budgetOfWorkload, majorityOf } from '../availability/pod-sets.ts'
+import { fullQuota } from '../availability/quotas.ts'
 import { exclusiveClaim, optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
 import { healthOfPod, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, isReadyPod, nameWithKind, type Workload, workloadOfPod } from '../availability/workloads.ts'
@@ -149,7 +150,9 @@ function singleReplica(facts: RunFacts, workload: Workload, placements: readonly
       workload,
       placements.map(({ from }) => from),
     ) === undefined
-  return { cause, fix: `run two replicas${mayStartFirst ? `, or annotate it with ${Annotation.startFirst}=true` : ''}` }
+  const fix = `run two replicas${mayStartFirst ? `, or annotate it with ${Annotation.startFirst}=true` : ''}`
+  const [quota] = workload.pods.flatMap((pod) => fullQuota(facts.observed.scheduling, pod) ?? [])
+  return { cause, fix: quota === undefined ? fix : `raise ${quota}, and then ${fix}` }
 }
 
 export const failovers = (facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] =>
