@@ -276,9 +276,9 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await tab.go('leases')
     await tab.see('Number 1, waiting for')
     expect(await tab.page.getByRole('link', { name: JOB.job }).getAttribute('href')).toBe(JOB.run)
-    await atBothWidths('leases', async () =>
-      expect((await row('first').locator('p').first().boundingBox())!.width).toBeGreaterThan(200),
-    )
+    // The paragraph has no box at the moment when an update of the lease replaces it.
+    const width = async () => (await row('first').locator('p').first().boundingBox())?.width ?? 0
+    await atBothWidths('leases', () => expect.poll(width, PATIENT).toBeGreaterThan(200))
     expect(await row('first').textContent()).toContain(MARKUP)
     expect(await row('first').getByRole('button').allInnerTexts()).toEqual(['Release'])
     await row('second').getByRole('button', { name: 'Release' }).click()
