@@ -71,6 +71,9 @@ export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<O
 
 export function summary(views: readonly StepView[]): string {
   const steps = [...Map.groupBy(views, ({ step }) => step)].map(([step, own]) => `${own.length} ${step}`).join(', ')
-  const waits = views.find(({ forPods }) => forPods)?.waits
+  // The row of a failed node gives its failure, so only this line can say why it is not released yet.
+  const unreleased = views.find(({ entry, waits }) => entry.failed && waits)
+  const waits =
+    views.find(({ forPods }) => forPods)?.waits ?? (unreleased && `${unreleased.entry.name} waits: ${unreleased.waits}`)
   return `${plural(views.length, 'node')} in progress: ${steps}${waits === undefined ? '' : `; ${waits}`}`
 }

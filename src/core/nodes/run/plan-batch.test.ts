@@ -376,6 +376,9 @@ describe('a stop request survives the operator', () => {
   it('keeps a failed node cordoned until the stop would have shown', () => {
     const entry = { name: 'w1', bootId: 'boot-1', stopRequestedAt, failed: { reason: 'NodeTimeout', message: '' } }
     expect(next({ node: ours }, entry)).toEqual([])
+    expect(JSON.stringify(plan([...rest, aMember('w1', { node: ours })], { batch: [entry] }))).toContain(
+      '1 Failed; w1 waits: the provider may still take the machine down',
+    )
     expect(next({ node: ours, machine: { undisturbed: true } }, entry)).toEqual(['ReleaseNode w1'])
   })
 })
