@@ -347,6 +347,11 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectEnd(run, 130)
     await expectEnd(world.maintain('--resume --node-timeout 2s'), 9, 'Deployment default/pinned has 0 of 1 pod Ready')
     expect(world.ran()).toEqual(['worker-1'])
+    await expectEnd(
+      world.shell('kobe node maintain --abort --dry-run'),
+      0,
+      'had not recovered: Deployment default/pinned',
+    )
     await expectFinished(world, world.maintain('--resume --node-timeout 5m --accept-damage'))
   })
 

@@ -6,7 +6,7 @@ import { leaderClient } from '../../../kube/election/leader-client.ts'
 import { cleanUpNodes, hasTraces, listNodes } from '../../../operator/maintain/node-marks.ts'
 import type { StoredRun } from '../../../operator/maintain/run-store.ts'
 import { EXIT, type ExitCode } from '../../user-error.ts'
-import { cordonedNodes, printCordoned, requireConsent, type Session, withRetries } from './session.ts'
+import { cordonedNodes, isText, printCordoned, requireConsent, type Session, withRetries } from './session.ts'
 
 export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<ExitCode> {
   const { context, request, cluster, lock } = session
@@ -15,6 +15,12 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   const record = stored?.record && withFinishedNodes(stored.record, nodes)
   const found = stored !== undefined || nodes.some(hasTraces)
   const aborted = found && !request.isDryRun
+  const { output } = context
+  const damage = (record?.cluster?.damage ?? []).map(({ name }) => name)
+  if (damage.length > 0 && isText(context))
+    output.line(
+      `When the run stopped, these had not recovered: ${damage.join(', ')}. Check them, because no run waits for them after an abort.`,
+    )
   if (aborted) {
     await requireConsent(session, `Give up the run in ${cluster.context}, and forget which nodes are done?`)
     await withRetries(session, async () => {
@@ -24,8 +30,7 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
     })
   }
   const cordoned = cordonedNodes(nodes, record)
-  const { output } = context
-  await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned }, () => {
+  await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, damage }, () => {
     output.line(
       found
         ? `The run's marks, taints and records ${aborted ? 'are' : 'would be'} removed.`
