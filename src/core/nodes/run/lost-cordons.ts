@@ -15,8 +15,8 @@ import { markAndCordon } from './node-step.ts'
 type LostCordon = NonNullable<OperationLock['lostCordons']>[number]
 
 /** Before its stop, a node is simply cordoned and drained again. Kobe's own uncordon removes the mark too. */
-function mustStayCordoned({ entry, member, beforeStop }: StepView): boolean {
-  if (member?.node === undefined || beforeStop) return false
+function mustStayCordoned({ entry, member, beforeStop, done }: StepView): boolean {
+  if (member?.node === undefined || beforeStop || done) return false
   if ((entry.failed ?? entry.skipped) !== undefined) return member.machine?.command?.stage === 'Running'
   const isMarked = member.node.mark !== undefined
   if (entry.upgrade !== undefined) return isMarked
