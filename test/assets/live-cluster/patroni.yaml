@@ -1,28 +1,28 @@
 # Three PostgreSQL members in strict synchronous mode, without a disruption budget, and a writer that logs each acknowledged write.
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: pg}
+metadata: { name: pg }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {name: pg}
+metadata: { name: pg }
 rules:
-  - {apiGroups: [""], resources: [configmaps, pods], verbs: [get, list, watch, create, patch, update, delete]}
+  - { apiGroups: [""], resources: [configmaps, pods], verbs: [get, list, watch, create, patch, update, delete] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {name: pg}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: pg}
-subjects: [{kind: ServiceAccount, name: pg}]
+metadata: { name: pg }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: pg }
+subjects: [{ kind: ServiceAccount, name: pg }]
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: pg-rw}
-spec: {selector: {app: pg, role: master}, ports: [{port: 5432}]}
+metadata: { name: pg-rw }
+spec: { selector: { app: pg, role: master }, ports: [{ port: 5432 }] }
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: patroni}
+metadata: { name: patroni }
 data:
   patroni.yaml: |
     scope: pg
@@ -42,36 +42,42 @@ data:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: pg}
+metadata: { name: pg }
 spec:
   replicas: 3
-  selector: {matchLabels: {app: pg}}
+  selector: { matchLabels: { app: pg } }
   template:
-    metadata: {labels: {app: pg, cluster-name: pg}}
+    metadata: { labels: { app: pg, cluster-name: pg } }
     spec:
       serviceAccountName: pg
-      volumes: [{name: config, configMap: {name: patroni}}]
+      volumes: [{ name: config, configMap: { name: patroni } }]
       initContainers:
-        - {name: owner, image: "patroni:test", command: [chown, "999:999", /data], volumeMounts: [{name: data, mountPath: /data}]}
+        - {
+            name: owner,
+            image: "patroni:test",
+            command: [chown, "999:999", /data],
+            volumeMounts: [{ name: data, mountPath: /data }],
+          }
       containers:
         - name: pg
           image: patroni:test
           command: [patroni, /config/patroni.yaml]
-          securityContext: {runAsUser: 999, runAsGroup: 999}
+          securityContext: { runAsUser: 999, runAsGroup: 999 }
           env:
-            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            - {name: PATRONI_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: PATRONI_RESTAPI_CONNECT_ADDRESS, value: "$(POD_IP):8008"}
-            - {name: PATRONI_POSTGRESQL_CONNECT_ADDRESS, value: "$(POD_IP):5432"}
-          readinessProbe: {httpGet: {path: /readiness, port: 8008}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10}
-          volumeMounts: [{name: data, mountPath: /data}, {name: config, mountPath: /config}]
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: PATRONI_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: PATRONI_RESTAPI_CONNECT_ADDRESS, value: "$(POD_IP):8008" }
+            - { name: PATRONI_POSTGRESQL_CONNECT_ADDRESS, value: "$(POD_IP):5432" }
+          readinessProbe:
+            { httpGet: { path: /readiness, port: 8008 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10 }
+          volumeMounts: [{ name: data, mountPath: /data }, { name: config, mountPath: /config }]
   volumeClaimTemplates:
-    - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], storageClassName: local, resources: {requests: {storage: 1Gi}}}
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], storageClassName: local, resources: { requests: { storage: 1Gi } } }
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: writer}
+metadata: { name: writer }
 spec:
   nodeName: node1
   terminationGracePeriodSeconds: 1
