@@ -53,7 +53,12 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
 
 export const UNREADY_ADVICE = 'repair the pods that are not Ready, or set unhealthyPodEvictionPolicy: AlwaysAllow'
 
-export const ZERO_BUDGET_ADVICE = 'never allows an eviction: raise the replicas or relax it'
+/** More replicas help only a budget that asks for a fixed number of pods, or for less than all of them. */
+export function zeroBudgetAdvice(budget?: DisruptionBudget): string {
+  const { maxUnavailable, minAvailable } = budget?.spec ?? {}
+  if (maxUnavailable !== undefined) return 'never allows an eviction: raise its maxUnavailable'
+  return `never allows an eviction: ${minAvailable === '100%' ? 'lower its minAvailable' : 'raise the replicas or relax it'}`
+}
 
 const isReportedUnready = ({ status }: TrimmedPod): boolean =>
   status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'False') === true
@@ -62,7 +67,8 @@ const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'Several
 
 function adviceOn(budgets: readonly DisruptionBudget[], pods: readonly TrimmedPod[]): string | undefined {
   if (pods.some(isReportedUnready)) return UNREADY_ADVICE
-  return budgets.some((budget) => budgetState(budget) === 'never') ? `it ${ZERO_BUDGET_ADVICE}` : undefined
+  const closed = budgets.find((budget) => budgetState(budget) === 'never')
+  return closed && `it ${zeroBudgetAdvice(closed)}`
 }
 
 function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly ClassifiedPod[]): Blocker {

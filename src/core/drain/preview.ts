@@ -9,7 +9,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
-import { UNMANAGED_ADVICE, UNREADY_ADVICE, ZERO_BUDGET_ADVICE } from './blockers.ts'
+import { UNMANAGED_ADVICE, UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
@@ -179,8 +179,11 @@ function allowsUnready({ spec, status }: DisruptionBudget): boolean {
   return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)
 }
 
+const whyZeroBudget = (budget?: DisruptionBudget): string =>
+  `${zeroBudgetAdvice(budget)}, or let a Deployment start its new pod first`
+
 const WHY: Readonly<Record<DrainFindingKind, string>> = {
-  ZeroBudget: `${ZERO_BUDGET_ADVICE}, or let a Deployment start its new pod first`,
+  ZeroBudget: whyZeroBudget(),
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
   Unmanaged: UNMANAGED_ADVICE,
@@ -224,7 +227,8 @@ function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): 
     return `allows no eviction now: the drain waits for the operator of ${ownerName(pod)} to move the pod or to lift the budget`
   if (!hasReadyCondition(pod)) return `allows no eviction now: ${UNREADY_ADVICE}`
   const unready = input.unready.get(budget) ?? []
-  return unready.length === 0 ? WHY[kind] : `${WHY[kind]}, so repair ${someOf(unready)}`
+  const why = kind === 'ZeroBudget' ? whyZeroBudget(budget) : WHY[kind]
+  return unready.length === 0 ? why : `${why}, so repair ${someOf(unready)}`
 }
 
 function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): boolean {

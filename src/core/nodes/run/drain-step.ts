@@ -46,8 +46,11 @@ export const timedOut = (facts: RunFacts, { reason, message }: Problem): NextSte
 
 const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: truncate(why) } })
 
+/** Without the node's name, which stands before every message about a node. */
+const detailsOf = ({ progress, message }: DrainFacts): string => progress?.details ?? message
+
 const abandon = (drain: DrainFacts | undefined): NextStep =>
-  skip(`drain cancelled${drain === undefined ? '' : `: ${drain.message}`}`)
+  skip(`drain cancelled${drain === undefined ? '' : `: ${detailsOf(drain)}`}`)
 
 /** Returns a node to service unchanged, as long as its provider has not been asked to take it down. */
 export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: ClusterNode): NextStep | undefined {
@@ -66,9 +69,9 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
       return afterDrain(facts, member)
     case 'Failed':
       if (isCancelled(facts.observed)) return abandon(drain)
-      return failStep(NodeReason.DrainFailed, `drain: ${drain.message}`)
+      return failStep(NodeReason.DrainFailed, `drain: ${detailsOf(drain)}`)
     case 'Skipped':
-      return skip(`drain: ${drain.message}`)
+      return skip(`drain: ${detailsOf(drain)}`)
     default: {
       if (isDrainAbandoned(facts, drain)) return abandon(drain)
       const action = {
