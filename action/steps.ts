@@ -228,9 +228,11 @@ async function finish(runner: Runner, folder: string, held: Held): Promise<void>
   const say = (level: 'error' | 'warning' | 'info') => (line: string) => runner.report(level, line)
   const levels = { fail: say('error'), warn: say('warning'), inform: say('info') }
   const { bound, isStrict } = held
-  const failure = loss === undefined && bound !== undefined && (await reportSimulation(bound, levels, { isStrict }))
+  const told = new Set<string>()
+  const failure =
+    loss === undefined && bound !== undefined && (await reportSimulation(bound, levels, { isStrict, told }))
   const status = failure && runner.input('job-status') !== 'cancelled' ? 'failure' : runner.input('job-status')
-  const isKept = loss === undefined && (await afterFailure(runner, api, folder, { ...held, status }))
+  const isKept = loss === undefined && (await afterFailure(runner, api, folder, { ...held, status, told }))
   rmSync(join(folder, HELD))
   if (!isKept) await release(runner, api, held.id)
   if (loss !== undefined) throw new KobeError('ended', 'the cluster was lost while the job ran', { why: loss })
@@ -247,11 +249,16 @@ async function release(runner: Runner, api: KobeApi, id: string): Promise<void> 
   }
 }
 
-export async function report(runner: Runner, folder: string, dir: string | undefined): Promise<void> {
+export async function report(
+  runner: Runner,
+  folder: string,
+  dir: string | undefined,
+  told?: Set<string>,
+): Promise<void> {
   const bound = heldIn(folder)?.bound
   if (bound === undefined) return
   const stop = runner.input('job-status') === 'cancelled' ? AbortSignal.timeout(CANCELLED_REPORT_MS) : undefined
-  await reportFailure(bound, dir, (line) => runner.report('info', line), stop)
+  await reportFailure(bound, dir, (line) => runner.report('info', line), { stop, told })
   writePrivate(join(folder, REPORTED), '')
 }
 
@@ -260,11 +267,11 @@ async function afterFailure(
   runner: Runner,
   api: KobeApi,
   folder: string,
-  job: Held & { status: string | undefined },
+  job: Held & { status: string | undefined; told: Set<string> },
 ): Promise<boolean> {
   const { id, bound, keepFor, target, status } = job
   if ((status !== 'failure' && status !== 'cancelled') || bound === undefined) return false
-  if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir)
+  if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir, job.told)
   if (keepFor === undefined || status === 'cancelled') return false
   const say = (line: string) => runner.report('warning', line)
   if (target.source !== LOCAL) return await reportKeeping(id, keepLease(api, id, keepFor), say)

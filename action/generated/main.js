@@ -1750,6 +1750,11 @@ function kindOf({ state = {} }, exit) {
 	if (state.terminated) return "Completed";
 	return state.running ? "NotReady" : "Starting";
 }
+// src/base/some-of.ts
+function someOf(names, most = 3) {
+	const more = names.length - most;
+	return more > 0 ? `${names.slice(0, most).join(", ")} and ${more} more` : names.join(", ");
+}
 // src/diagnostics/summary.ts
 init_is_record();
 const MOST_OBJECTS = 10;
@@ -1760,7 +1765,7 @@ const fields = (value) => isRecord(value) ? value : {};
 const each = (value) => Array.isArray(value) ? value.filter(isRecord) : [];
 const texts = (separator, ...parts) => parts.filter((part) => typeof part === "string" && part !== "").join(separator);
 const nameOf = ({ namespace, name }) => texts("/", namespace, name);
-function summarize({ resources, logs = [], withStatus = [] }) {
+function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 	const events = lastEvents(each(resources["events"]));
 	const troubled = Object.entries(resources).reverse().flatMap(([kind, objects]) => each(objects).flatMap((object) => {
 		const isUntouched = withStatus.includes(kind) && Object.keys(fields(object["status"])).length === 0;
@@ -1772,16 +1777,26 @@ function summarize({ resources, logs = [], withStatus = [] }) {
 			why
 		} : [];
 	}));
+	const known = told.map((cause) => cause.replace(/^its pods are/, ""));
+	const isNews = (text) => !known.some((cause) => cause !== "" && String(text).includes(cause));
 	const shown = troubled.slice(0, MOST_OBJECTS);
-	const lines = shown.map(({ kind, metadata, status, why }) => {
+	const causes = shown.map(({ kind, metadata, status, why }) => {
 		const event = events.find((one) => isAbout(one, metadata));
 		const cause = event === void 0 || why.includes(String(event["message"]).replace(/^Error: /, "")) ? [] : [event["reason"], event["message"]];
 		const words = kind === "pods" ? lastWords(status, metadata, logs) : void 0;
-		return texts(": ", "not ready", `${kind} ${nameOf(metadata)}`, why, ...words ?? cause);
+		return {
+			kind,
+			name: nameOf(metadata),
+			why: texts(": ", why, ...words ?? cause)
+		};
+	});
+	const lines = causes.filter(({ why }) => isNews(why)).flatMap((one) => {
+		const same = causes.filter(({ kind, why }) => kind === one.kind && why === one.why);
+		return same[0] === one ? `not ready: ${one.kind} ${someOf(same.map(({ name }) => name), 2)}: ${one.why}` : [];
 	});
 	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
 	const isPlacedSince = (event) => event["reason"] === "FailedScheduling" && each(resources["pods"]).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)["nodeName"]);
-	const others = events.filter((event) => event["type"] === "Warning" && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)));
+	const others = events.filter((event) => event["type"] === "Warning" && isNews(event["message"]) && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)));
 	return [
 		...lines,
 		...more,
@@ -1927,7 +1942,7 @@ init_error_code();
 init_error_message();
 init_errors();
 init_transport();
-async function reportFailure(lease, dir, say, stop) {
+async function reportFailure(lease, dir, say, { stop, told = [] } = {}) {
 	const logLines = dir === void 0 ? void 0 : LIMITS$1.logLines;
 	const start = new Date();
 	const late = new AbortController();
@@ -1940,10 +1955,11 @@ async function reportFailure(lease, dir, say, stop) {
 			deadline
 		});
 		const { omitted } = collected;
-		const summary = [...summarize(collected), ...omitted.slice(0, 2).map((what) => `not read: ${what}`)];
-		for (const line of summary) say(line);
+		const unread = omitted.slice(0, 2).map((what) => `not read: ${what}`);
+		for (const line of [...summarize(collected, [...told]), ...unread]) say(line);
 		if (dir === void 0) return;
 		const folder = join(dir, plainName(lease.id));
+		const summary = [...summarize(collected), ...unread];
 		writeBundle(folder, bundleFiles({
 			lease_id: lease.id,
 			captured_at: start.toISOString(),
@@ -2048,7 +2064,16 @@ async function readReport(lease, query, signal) {
 	}
 }
 const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
-const describe = ({ subject, reason, message }) => `${subject}: ${reason}: ${message}`;
+function describe(findings, told) {
+	const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]));
+	const lines = [...byCause].slice(0, MOST_LINES).map(([cause, { reason, message }]) => {
+		const subjects = findings.filter((one) => one.reason === reason && one.message === message).map(({ subject }) => subject);
+		const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MOST_LINES)})`;
+		told.add(message);
+		return line;
+	});
+	return byCause.size > MOST_LINES ? [...lines, `and ${byCause.size - MOST_LINES} more`] : lines;
+}
 async function isStrictCluster(lease, signal) {
 	const report = await readReport(lease, "", signal);
 	return report instanceof KobeError ? void 0 : report?.strict === true;
@@ -2057,30 +2082,27 @@ const STRICT_FAILURES = {
 	podCannotStart: "a pod could not start, which fails a job on a strict cluster",
 	noVerdict: "not every pod was checked, which fails a job on a strict cluster"
 };
-async function reportSimulation(lease, levels, { isStrict, signal }) {
+async function reportSimulation(lease, levels, { isStrict, signal, told = new Set() }) {
 	const report = await readReport(lease, "?final", signal);
 	if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`);
 	if (report === void 0 || report instanceof KobeError) return isStrict ? "noVerdict" : void 0;
-	if (printReport(report, levels)) return "podCannotStart";
+	if (printReport(report, levels, told)) return "podCannotStart";
 	return report.strict && report.isIncomplete ? "noVerdict" : void 0;
 }
-function printReport(report, { fail, warn, inform }) {
+function printReport(report, { fail, warn, inform }, told) {
 	const { notice, strict, isIncomplete, passed, jobs, tests } = report;
 	if (notice !== void 0) warn(notice);
 	const waiting = strict ? report.waiting : [];
 	const stopped = waiting.filter(({ cannotStart }) => cannotStart);
-	sayFirst(warn, [...waiting.filter(({ cannotStart }) => !cannotStart).map(describeWaiting), ...passed.map(describe)]);
+	const others = waiting.filter(({ cannotStart }) => !cannotStart);
+	for (const line of [...describeWaiting(others, told), ...describe(passed, told)]) warn(line);
 	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; in strict mode (--strict) it does not start here either");
 	if (isIncomplete) warn("the cluster was still changing, so not every pod was checked; let the job wait for its pods");
 	if (jobs + tests > 0) inform(describeCounts(report));
-	sayFirst(fail, stopped.map(describeWaiting));
+	for (const line of describeWaiting(stopped, told)) fail(line);
 	return stopped.length > 0;
 }
-const describeWaiting = (one) => `${one.isDeleted ? "deleted while it waited" : "still waiting"}: ${describe(one)}`;
-function sayFirst(say, lines) {
-	for (const line of lines.slice(0, MOST_LINES)) say(line);
-	if (lines.length > MOST_LINES) say(`and ${lines.length - MOST_LINES} more`);
-}
+const describeWaiting = (waiting, told) => [...describe(waiting.filter(({ isDeleted }) => !isDeleted), told).map((line) => `still waiting: ${line}`), ...describe(waiting.filter(({ isDeleted }) => isDeleted), told).map((line) => `deleted while it waited: ${line}`)];
 function describeCounts({ jobs, tests }) {
 	return `${[...jobs > 0 ? [plural(jobs, "Job")] : [], ...tests > 0 ? [plural(tests, "Helm test")] : []].join(" and ")} ${jobs + tests === 1 ? "was" : "were"} only simulated: no container ran`;
 }
@@ -2160,6 +2182,10 @@ var init_routes = __esmMin((() => {
 		explainPool: {
 			method: "GET",
 			path: "/v1/pools/{name}/explain"
+		},
+		getPoolUsage: {
+			method: "GET",
+			path: "/v1/pools/{name}/usage"
 		},
 		planPool: {
 			method: "GET",
@@ -2248,6 +2274,10 @@ var init_routes = __esmMin((() => {
 		explainOperation: {
 			method: "GET",
 			path: "/v1/operations/{name}/explain"
+		},
+		getOperationReport: {
+			method: "GET",
+			path: "/v1/operations/{name}/report"
 		},
 		cancelOperation: {
 			method: "POST",
@@ -2916,11 +2946,16 @@ async function finish(runner, folder, held) {
 		inform: say("info")
 	};
 	const { bound, isStrict } = held;
-	const failure = loss === void 0 && bound !== void 0 && await reportSimulation(bound, levels, { isStrict });
+	const told = new Set();
+	const failure = loss === void 0 && bound !== void 0 && await reportSimulation(bound, levels, {
+		isStrict,
+		told
+	});
 	const status = failure && runner.input("job-status") !== "cancelled" ? "failure" : runner.input("job-status");
 	const isKept = loss === void 0 && await afterFailure(runner, api, folder, {
 		...held,
-		status
+		status,
+		told
 	});
 	rmSync(join(folder, HELD));
 	if (!isKept) await release(runner, api, held.id);
@@ -2936,16 +2971,19 @@ async function release(runner, api, id) {
 		runner.report("warning", `${id} could not be released, and ends at its idle timeout: ${explain(error)}`);
 	}
 }
-async function report(runner, folder, dir) {
+async function report(runner, folder, dir, told) {
 	const bound = heldIn(folder)?.bound;
 	if (bound === void 0) return;
-	await reportFailure(bound, dir, (line) => runner.report("info", line), runner.input("job-status") === "cancelled" ? AbortSignal.timeout(CANCELLED_REPORT_MS) : void 0);
+	await reportFailure(bound, dir, (line) => runner.report("info", line), {
+		stop: runner.input("job-status") === "cancelled" ? AbortSignal.timeout(CANCELLED_REPORT_MS) : void 0,
+		told
+	});
 	writePrivate(join(folder, REPORTED), "");
 }
 async function afterFailure(runner, api, folder, job) {
 	const { id, bound, keepFor, target, status } = job;
 	if (status !== "failure" && status !== "cancelled" || bound === void 0) return false;
-	if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir);
+	if (!existsSync(join(folder, REPORTED))) await report(runner, folder, runner.reportDir, job.told);
 	if (keepFor === void 0 || status === "cancelled") return false;
 	const say = (line) => runner.report("warning", line);
 	if (target.source !== LOCAL) return await reportKeeping(id, keepLease(api, id, keepFor), say);

@@ -322,12 +322,13 @@ describe('explain and plan of a lease', () => {
 
   test('explain shows the cause and the deadlines, and debug notes with -o wide', async () => {
     const because = { reason: 'Warming', message: 'members are being created' }
-    answers[`GET /v1/leases/${ID}/explain`] = json(200, { ...PENDING, because, at, notes, upcoming })
+    const all = [...notes, { reason: 'Probing', message: 'a detail', level: 'Debug' }]
+    answers[`GET /v1/leases/${ID}/explain`] = json(200, { ...PENDING, because, at, notes: all, upcoming })
     const { stdout } = await kobe('explain', 'lease', ID)
     expect(stdout).toMatch(/^Reason +Warming: members are being created$/m)
     expect(stdout).toMatch(/^QueueTimeout +2026-01-05T12:05:00Z +5m +it gives up$/m)
-    expect(stdout).not.toContain('OBJECT')
-    expect((await kobe('explain', 'lease', ID, '-o', 'wide')).stdout).toMatch(/^Warming +- +members are/m)
+    expect(stdout).not.toContain('a detail')
+    expect((await kobe('explain', 'lease', ID, '-o', 'wide')).stdout).toMatch(/it gives up\n\n- Probing: a detail\n$/)
   })
 
   test('plan lists the steps of the next reconcile', async () => {

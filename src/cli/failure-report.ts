@@ -21,12 +21,12 @@ interface Lease {
   readonly kubeconfig: string
 }
 
-/** When `stop` aborts, the report is written with what has been read by then. */
+/** When `stop` aborts, the report is written with what has been read by then. The log does not repeat the causes in `told`. */
 export async function reportFailure(
   lease: Lease,
   dir: string | undefined,
   say: Say,
-  stop?: AbortSignal,
+  { stop, told = [] }: { readonly stop?: AbortSignal | undefined; readonly told?: Iterable<string> | undefined } = {},
 ): Promise<void> {
   const logLines = dir === undefined ? undefined : LIMITS.logLines
   const start = new Date()
@@ -36,10 +36,11 @@ export async function reportFailure(
   try {
     const collected = await collect(guestOf(lease, deadline), { maxBytes: LIMITS.maxBytes, logLines, deadline })
     const { omitted } = collected
-    const summary = [...summarize(collected), ...omitted.slice(0, 2).map((what) => `not read: ${what}`)]
-    for (const line of summary) say(line)
+    const unread = omitted.slice(0, 2).map((what) => `not read: ${what}`)
+    for (const line of [...summarize(collected, [...told]), ...unread]) say(line)
     if (dir === undefined) return
     const folder = join(dir, plainName(lease.id))
+    const summary = [...summarize(collected), ...unread]
     const head = { lease_id: lease.id, captured_at: start.toISOString(), complete: omitted.length === 0, summary }
     writeBundle(folder, bundleFiles({ ...head, ...collected }), true)
     say(`the cluster's objects, Events and logs are in ${folder}`)

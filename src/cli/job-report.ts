@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import type { LeasedCluster } from '../client/lease-cluster.ts'
 import type { CommandContext } from './define-command.ts'
 import { interruptCode } from './interrupt.ts'
-import { followSimulation, reportSimulation, STRICT_FAILURES } from './simulation-report.ts'
+import { followSimulation, reportSimulation, STRICT_FAILURES, type Told } from './simulation-report.ts'
 import { EXIT } from './user-error.ts'
 
 interface FailureOptions {
@@ -38,10 +38,13 @@ export function watchJob(
   const say = (line: string) => output.note(`kobe: ${line}`)
   const load = () => import('./failure-report.ts')
   const stop = new AbortController()
+  const told: Told = new Set()
   let report: Promise<void> | undefined
   let timer: NodeJS.Timeout | undefined
   const start = (): Promise<void> => {
-    report ??= load().then(({ reportFailure }) => reportFailure(cluster, dir && resolve(cwd, dir), say, stop.signal))
+    report ??= load().then(({ reportFailure }) =>
+      reportFailure(cluster, dir && resolve(cwd, dir), say, { stop: stop.signal, told }),
+    )
     return report
   }
   const onSignal = (): void => {
@@ -51,7 +54,7 @@ export function watchJob(
     if (isWanted) report = start()
   }
   signal.addEventListener('abort', onSignal)
-  const stopFollowing = followSimulation(cluster, say)
+  const stopFollowing = followSimulation(cluster, say, told)
   /** A signal leaves no time for a verdict, so only a cluster that is known not to be strict lets the job pass. */
   const withoutVerdict = (exitCode: number, isStrict: boolean | undefined): number => {
     if (exitCode !== EXIT.ok || isStrict === false) return exitCode
@@ -65,7 +68,7 @@ export function watchJob(
       const fail = (line: string) => say(`error: ${line}`)
       const warn = (line: string) => say(`warning: ${line}`)
       const inform = (line: string) => output.hint(`kobe: ${line}`)
-      const failure = await reportSimulation(cluster, { fail, warn, inform }, { isStrict, signal })
+      const failure = await reportSimulation(cluster, { fail, warn, inform }, { isStrict, signal, told })
       if (exitCode !== EXIT.ok) return exitCode
       if (signal.aborted) return interruptCode(signal)
       if (failure === undefined) return EXIT.ok

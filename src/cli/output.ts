@@ -1,5 +1,5 @@
 /** CLI output: data on stdout, everything else on stderr, and colour only on a terminal. All text is made printable here. */
-import { type Line, painted, plainText } from './live/line.ts'
+import { type Line, painted, plainText, type Tone, textColumns, wrapped } from './live/line.ts'
 import { jsonLine, printable, printableData } from './printable.ts'
 import {
   createJsonProgress,
@@ -18,6 +18,8 @@ export type { Sink }
 export interface Output {
   /** A line of text (stdout). */
   line(text?: string | Line): void
+  /** Text after a label, wrapped at 80 columns unless the format is `wide` (stdout). */
+  wrap(label: string, text: string, tone?: Tone): void
   /** The content of a file, whose line breaks and tabs stay (stdout). */
   file(text: string): void
   /** An aligned table (stdout). */
@@ -62,10 +64,12 @@ export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Ou
     const text = as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`
     stdout.write(printableData(text))
   }
+  const line: Output['line'] = (text = '') => {
+    stdout.write(`${typeof text === 'string' ? printable(text) : (inColor ? painted : plainText)(text)}\n`)
+  }
   return {
-    line: (text = '') => {
-      stdout.write(`${typeof text === 'string' ? printable(text) : (inColor ? painted : plainText)(text)}\n`)
-    },
+    line,
+    wrap: (label, text, tone) => wrapped(label, text, textColumns(format ?? 'text'), tone).forEach(line),
     file: (text) => {
       stdout.write(`${text.trimEnd().replace(/[^\n\t]+/g, printable)}\n`)
     },

@@ -1,20 +1,49 @@
 /** What `kobe plan` and `kobe explain` share: a planner's notes and deadlines, and the arguments. */
 
 import { shortDuration } from '../base/short-duration.ts'
+import { someOf } from '../base/some-of.ts'
 import type { Answer } from '../client/api.ts'
+import { repeats } from './causes.ts'
 import type { ArgumentDefinition } from './define-command.ts'
+import { clockTime } from './live/elapsed.ts'
 import type { Output } from './output.ts'
 
 type PlannerNote = Answer<'planPool'>['notes'][number]
 
-/** Without `details` the notes of level Debug are left out. */
 export function printNotes(output: Output, notes: readonly PlannerNote[], details: boolean): void {
-  const shown = notes.filter(({ level }) => details || level !== 'Debug')
+  const shown = shownNotes(notes, details)
   output.section(
     ['REASON', 'OBJECT', 'MESSAGE'],
     shown.map(({ reason, about = '-', message }) => [reason, about, message]),
   )
 }
+
+const withObjects = (text: string, names: readonly string[]): string =>
+  names.length === 0 ? text : `${text} (${someOf(names)})`
+
+/** Prints each message once, followed by its objects. It leaves out those that repeat one of `told`. */
+export function printCauses(
+  output: Output,
+  notes: readonly PlannerNote[],
+  told: readonly (string | undefined)[],
+): void {
+  const byMessage = new Map<string, PlannerNote[]>()
+  for (const note of notes.filter(({ message }) => !repeats(message, told))) {
+    const text = `${note.reason}: ${note.message}`
+    byMessage.set(text, [...(byMessage.get(text) ?? []), note])
+  }
+  if (byMessage.size > 0) output.line()
+  for (const [text, same] of byMessage) {
+    const objects = same.map(({ about = '' }) => about).filter((name) => !text.includes(name))
+    const { at, level } = same[0] ?? {}
+    const label = at === undefined ? '- ' : `${clockTime(at, Date.now())}  `
+    output.wrap(label, withObjects(text, objects), level === 'Warning' ? 'busy' : 'plain')
+  }
+}
+
+/** Without `details` the notes of level Debug are left out. */
+export const shownNotes = (notes: readonly PlannerNote[], details: boolean): PlannerNote[] =>
+  notes.filter(({ level }) => details || level !== 'Debug')
 
 /** Prints the upcoming deadlines of a lease. */
 export function printMoments(

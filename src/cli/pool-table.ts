@@ -1,21 +1,34 @@
 /** One row per pool, as `kobe status` and `kobe pools` show it. */
+
 import { plural } from '../base/plural.ts'
 import type { PoolView } from '../client/api.ts'
+import type { Attention } from '../client/describe-attention.ts'
 import type { Output, OutputFormat } from './output.ts'
 
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
 const WIDE_HEADER = [...HEADER, 'MODE', 'WARM', 'LIMIT', 'TTL', 'QUEUE TIMEOUT']
 
-export function printPools(output: Output, format: OutputFormat, pools: readonly PoolView[]): void {
+/** A notice that is among `printed` is not repeated. */
+export function printPools(
+  output: Output,
+  format: OutputFormat,
+  pools: readonly PoolView[],
+  printed: readonly Attention[] = [],
+): void {
   const wide = format === 'wide'
   const rows = pools.map((pool) => [...poolRow(pool), ...(wide ? wideCells(pool) : [])])
   output.table(wide ? WIDE_HEADER : HEADER, rows)
-  for (const pool of pools) printNotice(output, pool)
+  for (const pool of pools) printNotice(output, pool, printed)
 }
 
-function printNotice(output: Output, { name, stalled, notice, outdated }: PoolView): void {
-  if (stalled !== undefined) output.note(`pool ${name} is stalled (${stalled.reason}): ${stalled.message}`)
-  else if (notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
+function printNotice(
+  output: Output,
+  { name, stalled, notice, outdated }: PoolView,
+  printed: readonly Attention[],
+): void {
+  const isNew = !printed.some(({ pool, reason }) => pool === name && reason === (stalled ?? notice)?.reason)
+  if (isNew && stalled !== undefined) output.note(`pool ${name} is stalled (${stalled.reason}): ${stalled.message}`)
+  else if (isNew && notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
   if (outdated)
     output.note(
       `pool ${name} has ${plural(outdated, 'outdated member')}: \`kobe explain pool ${name}\` shows what changed`,

@@ -242,9 +242,11 @@ describe('explain pool', () => {
     const { code, stdout } = await kobe('explain', 'pool', 'ci')
     expect(code).toBe(0)
     expect(stdout).toMatch(/Spec hash +b{16}/)
-    expect(stdout).toMatch(/^spec +c{16}/m)
+    expect((await kobe('explain', 'pool', 'ci', '-o', 'wide')).stdout).toMatch(/^spec +c{16}/m)
     expect(stdout).toMatch(/pool-ci-1 +Ready +a{16} +outdated +spec/)
-    expect(stdout).toContain('  cluster.version: "v1.35.0" -> "v1.36.0"\n  cluster.serverArgs[0] changed\n')
+    expect(stdout).toContain(
+      '  cluster.version: "v1.35.0" -> "v1.36.0" (pool-ci-1)\nChange     cluster.serverArgs[0] changed',
+    )
     expect(JSON.parse((await kobe('explain', 'pool', 'ci', '-o', 'json')).stdout)).toEqual(explanation)
   })
 

@@ -1,4 +1,5 @@
 /** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   FINAL_WAIT_MS,
@@ -10,6 +11,7 @@ import {
 } from '../api/simulation-report.ts'
 import { isRecord } from '../base/is-record.ts'
 import { plural } from '../base/plural.ts'
+import { someOf } from '../base/some-of.ts'
 import { KobeError } from '../client/errors.ts'
 import { accessOf } from '../client/keep-alive.ts'
 import { targetOf } from '../client/probe-cluster.ts'
@@ -45,7 +47,22 @@ async function readReport(
 const isReport = (body: unknown): body is SimulationReport =>
   isRecord(body) && Array.isArray(body['waiting']) && Array.isArray(body['passed'])
 
-const describe = ({ subject, reason, message }: Finding): string => `${subject}: ${reason}: ${message}`
+/** The messages of the causes that a job's log has already. */
+export type Told = Set<string>
+
+/** One line for each cause, followed by the objects that it affects. A cause that was told before is only referred to. */
+function describe(findings: readonly Finding[], told: Told): string[] {
+  const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]))
+  const lines = [...byCause].slice(0, MOST_LINES).map(([cause, { reason, message }]) => {
+    const subjects = findings
+      .filter((one) => one.reason === reason && one.message === message)
+      .map(({ subject }) => subject)
+    const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MOST_LINES)})`
+    told.add(message)
+    return line
+  })
+  return byCause.size > MOST_LINES ? [...lines, `and ${byCause.size - MOST_LINES} more`] : lines
+}
 
 /** Returns undefined if the cluster does not answer. */
 export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promise<boolean | undefined> {
@@ -57,12 +74,14 @@ export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promis
  * Says once what holds up each workload of a strict cluster, until the returned function is called. That function returns whether the
  * cluster is strict, or undefined if it has never answered.
  */
-export function followSimulation(lease: Lease, say: Say): () => Promise<boolean | undefined> {
+export function followSimulation(lease: Lease, say: Say, told: Told = new Set()): () => Promise<boolean | undefined> {
   const stop = new AbortController()
-  const said = new Set<string>()
-  const sayOnce = (line: string): void => {
-    if (!said.has(line)) say(`waiting: ${line}`)
-    said.add(line)
+  const sayNews = ({ waiting }: SimulationReport): void => {
+    for (const line of describe(
+      waiting.filter(({ message }) => !told.has(message)),
+      told,
+    ))
+      say(`waiting: ${line}`)
   }
   let isStrict: boolean | undefined
   let timer: NodeJS.Timeout | undefined
@@ -73,7 +92,7 @@ export function followSimulation(lease: Lease, say: Say): () => Promise<boolean 
     if (!(report instanceof KobeError)) {
       isStrict ??= report?.strict === true
       if (!report?.strict) return
-      report.waiting.map(describe).forEach(sayOnce)
+      sayNews(report)
     }
     timer = setTimeout(poll, POLL_MS)
   }
@@ -98,38 +117,46 @@ type Levels = Record<'fail' | 'warn' | 'inform', Say>
 export async function reportSimulation(
   lease: Lease,
   levels: Levels,
-  { isStrict, signal }: { readonly isStrict: boolean | undefined; readonly signal?: AbortSignal },
+  {
+    isStrict,
+    signal,
+    told = new Set(),
+  }: { readonly told?: Told; readonly isStrict: boolean | undefined; readonly signal?: AbortSignal },
 ): Promise<StrictFailure | undefined> {
   const report = await readReport(lease, '?final', signal)
   if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`)
   if (report === undefined || report instanceof KobeError) return isStrict ? 'noVerdict' : undefined
-  if (printReport(report, levels)) return 'podCannotStart'
+  if (printReport(report, levels, told)) return 'podCannotStart'
   return report.strict && report.isIncomplete ? 'noVerdict' : undefined
 }
 
 /** Returns whether a strict cluster has a pod that could not start. */
-function printReport(report: SimulationReport, { fail, warn, inform }: Levels): boolean {
+function printReport(report: SimulationReport, { fail, warn, inform }: Levels, told: Told): boolean {
   const { notice, strict, isIncomplete, passed, jobs, tests } = report
   if (notice !== undefined) warn(notice)
   // Helm does not wait for every pod, so a command can succeed while one is held up.
   const waiting = strict ? report.waiting : []
   const stopped = waiting.filter(({ cannotStart }) => cannotStart)
-  sayFirst(warn, [...waiting.filter(({ cannotStart }) => !cannotStart).map(describeWaiting), ...passed.map(describe)])
+  const others = waiting.filter(({ cannotStart }) => !cannotStart)
+  for (const line of [...describeWaiting(others, told), ...describe(passed, told)]) warn(line)
   if (passed.some(({ reason }) => reason === WOULD_NOT_START))
     warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
   if (isIncomplete) warn('the cluster was still changing, so not every pod was checked; let the job wait for its pods')
   if (jobs + tests > 0) inform(describeCounts(report))
-  sayFirst(fail, stopped.map(describeWaiting))
+  for (const line of describeWaiting(stopped, told)) fail(line)
   return stopped.length > 0
 }
 
-const describeWaiting = (one: Waiting): string =>
-  `${one.isDeleted ? 'deleted while it waited' : 'still waiting'}: ${describe(one)}`
-
-function sayFirst(say: Say, lines: readonly string[]): void {
-  for (const line of lines.slice(0, MOST_LINES)) say(line)
-  if (lines.length > MOST_LINES) say(`and ${lines.length - MOST_LINES} more`)
-}
+const describeWaiting = (waiting: readonly Waiting[], told: Told): string[] => [
+  ...describe(
+    waiting.filter(({ isDeleted }) => !isDeleted),
+    told,
+  ).map((line) => `still waiting: ${line}`),
+  ...describe(
+    waiting.filter(({ isDeleted }) => isDeleted),
+    told,
+  ).map((line) => `deleted while it waited: ${line}`),
+]
 
 function describeCounts({ jobs, tests }: SimulationReport): string {
   const counts = [...(jobs > 0 ? [plural(jobs, 'Job')] : []), ...(tests > 0 ? [plural(tests, 'Helm test')] : [])]

@@ -17,7 +17,9 @@ import type { ChartSettings } from './instance/setup/charts/helm.ts'
 import type { DiagnosticsStore } from './lease/diagnostics/store.ts'
 import type { LeaseActivity } from './lease/lease-activity.ts'
 import type { OperatorMetrics } from './metrics.ts'
+import type { Timelines } from './node-operation/timelines.ts'
 import type { SpecInputs } from './pool/spec-inputs.ts'
+import type { UsageLog } from './pool/usage-log.ts'
 
 export { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches } from './caches.ts'
 
@@ -34,6 +36,7 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   /** The latest probes from any controller, by instance UID. */
   readonly probes: Map<string, LastProbe>
   readonly activity: LeaseActivity
+  readonly usage: UsageLog
   readonly departures: Departures
   /** The backends that create clusters, by type. */
   readonly backends: ReadonlyMap<string, Backend>
@@ -61,6 +64,7 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly providerLinks: ProviderLinks
   /** Runs the health checks of the managed clusters. */
   readonly health: HealthMonitor
+  readonly timelines: Timelines
   readonly meter: NodeMeter
   /** The Node that this process runs on; it is rolled last. */
   readonly ownNode?: string

@@ -25,10 +25,21 @@ test.each([
 
 test('it stays short, and ends with the newest warning', () => {
   const events = [9, 1, 2, 3, 4, 5].map((n) => ({ type: 'Warning', message: `${n}`, lastTimestamp: `202${n}-01-01` }))
-  const pods = Array(30).fill({ metadata, status: { phase: 'Pending' } })
+  const pods = Array.from({ length: 30 }, (_, index) => ({
+    metadata,
+    status: { phase: 'Pending', message: `${index}` },
+  }))
   expect(summarize({ resources: { events, pods } }).slice(10)).toEqual([
     'not ready: 20 more',
     ...[2, 3, 4, 5, 9].map((n) => `warning: ${n}`),
+  ])
+})
+
+test('each cause appears once, and not at all if the log has it already', () => {
+  const pods = ['a', 'b'].map((name) => ({ metadata: { name }, status: { phase: 'Pending', message: 'no room' } }))
+  const events = [{ type: 'Warning', message: 'pods "a" is forbidden: no account' }]
+  expect(summarize({ resources: { events, pods } }, ['its pods are forbidden: no account'])).toEqual([
+    'not ready: pods a, b: Pending: no room',
   ])
 })
 

@@ -2,6 +2,7 @@
 
 import { causesOf, type PodCause } from '../api/pod-causes.ts'
 import { isRecord } from '../base/is-record.ts'
+import { someOf } from '../base/some-of.ts'
 import type { Collected } from './collect.ts'
 
 const MOST_OBJECTS = 10
@@ -19,12 +20,11 @@ const texts = (separator: string, ...parts: unknown[]): string =>
   parts.filter((part) => typeof part === 'string' && part !== '').join(separator)
 const nameOf = ({ namespace, name }: Fields): string => texts('/', namespace, name)
 
-/** Empty if nothing is known to be wrong. */
-export function summarize({
-  resources,
-  logs = [],
-  withStatus = [],
-}: Pick<Collected, 'resources'> & Partial<Collected>): string[] {
+/** Empty if nothing is known to be wrong. It leaves out what has one of the causes in `told`. */
+export function summarize(
+  { resources, logs = [], withStatus = [] }: Pick<Collected, 'resources'> & Partial<Collected>,
+  told: readonly string[] = [],
+): string[] {
   const events = lastEvents(each(resources['events']))
   // Custom resources come last in a bundle and first here, because pods are mostly their consequence.
   const troubled = Object.entries(resources)
@@ -37,16 +37,30 @@ export function summarize({
         return why ? { kind, metadata: fields(object['metadata']), status: fields(object['status']), why } : []
       }),
     )
+  // The simulation says "its pods are" where an Event names one pod.
+  const known = told.map((cause) => cause.replace(/^its pods are/, ''))
+  const isNews = (text: unknown): boolean => !known.some((cause) => cause !== '' && String(text).includes(cause))
   const shown = troubled.slice(0, MOST_OBJECTS)
-  const lines = shown.map(({ kind, metadata, status, why }) => {
+  const causes = shown.map(({ kind, metadata, status, why }) => {
     const event = events.find((one) => isAbout(one, metadata))
     const cause =
       event === undefined || why.includes(String(event['message']).replace(/^Error: /, ''))
         ? []
         : [event['reason'], event['message']]
     const words = kind === 'pods' ? lastWords(status, metadata, logs) : undefined
-    return texts(': ', 'not ready', `${kind} ${nameOf(metadata)}`, why, ...(words ?? cause))
+    return { kind, name: nameOf(metadata), why: texts(': ', why, ...(words ?? cause)) }
   })
+  const lines = causes
+    .filter(({ why }) => isNews(why))
+    .flatMap((one) => {
+      const same = causes.filter(({ kind, why }) => kind === one.kind && why === one.why)
+      return same[0] === one
+        ? `not ready: ${one.kind} ${someOf(
+            same.map(({ name }) => name),
+            2,
+          )}: ${one.why}`
+        : []
+    })
   const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : []
   // A correct pod often waits a moment for its claim.
   const isPlacedSince = (event: Fields): boolean =>
@@ -54,7 +68,10 @@ export function summarize({
     each(resources['pods']).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)['nodeName'])
   const others = events.filter(
     (event) =>
-      event['type'] === 'Warning' && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)),
+      event['type'] === 'Warning' &&
+      isNews(event['message']) &&
+      !isPlacedSince(event) &&
+      !shown.some(({ metadata }) => isAbout(event, metadata)),
   )
   return [...lines, ...more, ...others.slice(-MOST_WARNINGS).map(describeWarning)].map((line) =>
     line.replace(/\s+/g, ' ').slice(0, LONGEST_LINE),

@@ -9,10 +9,13 @@ import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
+import type { Attention } from '../core/attention/entry.ts'
 import type { Finding } from '../core/doctor/finding.ts'
 import type { LeaseObserved } from '../core/lease/observed.ts'
 import type { ClusterInsight } from '../core/nodes/state/cluster-insight.ts'
 import type { PoolObserved } from '../core/pool/observed.ts'
+import type { Timeline } from '../core/timeline/timeline.ts'
+import type { UsageRecord } from '../core/usage/record.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -131,6 +134,10 @@ export interface HttpDeps {
   observePool(name: string): PoolObserved | undefined
   /** What a reconcile of the lease would observe now; undefined if it is not cached. */
   observeLease(name: string): Promise<LeaseObserved | undefined>
+  /** The leases and members that the pool had in the last day. @throws KubeError */
+  readUsage(pool: ClusterPool): Promise<UsageRecord>
+  /** Undefined if nothing was recorded. @throws KubeError */
+  readTimeline(operation: NodeOperation): Promise<Timeline | undefined>
   /** Read-only queries about managed clusters. */
   readonly insight: ClusterInsight
   /** Returns why a cluster cannot be read with this kubeconfig, if it cannot. */
@@ -147,6 +154,8 @@ export interface HttpDeps {
   readonly supportsFork?: (pool: ClusterPool) => boolean
   /** Why this replica is not ready, such as an unsynced cache. The Kubernetes API is checked separately. */
   readonly notReady?: () => string | undefined
+  /** What this process needs a person for, such as a full disk. */
+  readonly ownAttention?: () => readonly Attention[]
   /** Names the status fields that an outdated CRD drops, if any. */
   readonly crdProblem?: () => Promise<string | undefined>
   readonly onStatusPruned?: (error: StatusPrunedError) => void

@@ -41,6 +41,8 @@ export async function describeApi(version: string): Promise<object> {
     observePool: () => undefined,
     providerTypes: [],
     examine: unused,
+    readTimeline: unused,
+    readUsage: unused,
     tryKubeconfig: unused,
     insight: { plan: unused, validateSettings: unused, checkRotation: unused, nodes: unused },
     observeLease: async () => undefined,

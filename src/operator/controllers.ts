@@ -20,9 +20,11 @@ import { createLeaseController } from '../controllers/lease/controller.ts'
 import { followLeaseActivity } from '../controllers/lease/lease-activity.ts'
 import { controllerMetrics, createOperatorMetrics } from '../controllers/metrics.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
+import { Timelines } from '../controllers/node-operation/timelines.ts'
 import { createNotificationController } from '../controllers/notifications/controller.ts'
 import { createPoolController } from '../controllers/pool/controller.ts'
 import { createSpecInputs } from '../controllers/pool/spec-inputs.ts'
+import { UsageLog } from '../controllers/pool/usage-log.ts'
 import { createRotationController } from '../controllers/rotation/controller.ts'
 import { createIgnoredTriggerController } from '../controllers/rotation/ignored-triggers.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -86,12 +88,14 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     metrics,
     meter,
     sessions,
+    timelines: new Timelines({ client, clock, log }),
     controllerMetrics: (name) => controllerMetrics(metrics, name),
     random: { uuid: () => randomUUID(), hex: randomHex },
     jitter: Math.random,
     probes: new Map(),
     departures: new Departures(),
     activity: followLeaseActivity(caches.leases, clock),
+    usage: new UsageLog({ client, caches, clock, log, backends: byType(backends) }),
     backends: byType(backends),
     providers: byType(providers),
     providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.notify }),
@@ -158,9 +162,21 @@ export async function runControllers(deps: ControllerDeps, signal: AbortSignal):
   deps.health.start()
   const stopMeter = deps.meter.follow(deps.caches)
   signal.addEventListener('abort', deps.providerLinks.close, { once: true })
-  await Promise.all(CONTROLLERS.map((create) => create(deps).run(signal)))
+  await Promise.all([
+    ...CONTROLLERS.map((create) => create(deps).run(signal)),
+    deps.usage.keepSaving(deps.client, signal),
+  ])
   stopMeter()
   deps.providerLinks.close()
   await deps.health.stop()
   await deps.sessions.close()
+}
+
+const SAVE_MS = 2_000
+
+/** Stores the usage and the timelines that are only in memory. An API server that does not answer must not hold up the stop. */
+export async function saveHistory({ usage, timelines, clock }: ControllerDeps): Promise<void> {
+  const saved = new AbortController()
+  await Promise.race([Promise.all([usage.save(), timelines.save()]), clock.after(SAVE_MS, saved.signal)])
+  saved.abort()
 }

@@ -26,7 +26,7 @@ import { secretText } from '../kube/secret-data.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, requiredCaches, startCaches, unsyncedCaches } from './caches.ts'
 import { tryKubeconfig } from './connect-cluster.ts'
-import { createControllerDeps, runControllers } from './controllers.ts'
+import { createControllerDeps, runControllers, saveHistory } from './controllers.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { examineInstallation } from './doctor/examine-installation.ts'
 import { readHostFeatures } from './host-features.ts'
@@ -36,7 +36,7 @@ import { tailoredCrds } from './tailored-crds.ts'
 import { type CertificateEnds, createCertificateMetric } from './tls/certificate-ends.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
 
-export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
+export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<HttpDeps, 'ownAttention'> {
   readonly client: KubeClient
   readonly namespace: string
   /** Leader election identity; unique among running processes. */
@@ -173,6 +173,8 @@ async function lead(
 ): Promise<void> {
   const { client, namespace, identity, clock, log } = options
   const { signal, ...election } = electionOf(options, stop)
+  const saves: Promise<void>[] = []
+  signal.addEventListener('abort', () => role.isLeader && saves.push(saveHistory(deps)))
   while (!signal.aborted) {
     log.info({ identity }, 'waiting to lead')
     let hasLost = (): boolean => false
@@ -209,6 +211,7 @@ async function lead(
     await recorder.flush()
     recorder.close()
   }
+  await Promise.all(saves)
   // A pod that has given up leadership keeps serving HTTP.
   if (!stop.aborted) await once(stop, 'abort')
 }
@@ -260,6 +263,9 @@ async function serve(
       onNodesChange: deps.sessions.on,
       metricsAuth: options.metricsAuth,
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
+      readUsage: (pool) => deps.usage.read(pool),
+      readTimeline: (operation) => deps.timelines.read(operation),
+      ownAttention: options.ownAttention,
       observeLease: (name) => inspectLease(deps, { namespace, name }),
     }),
   )

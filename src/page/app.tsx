@@ -11,6 +11,7 @@ import { Clusters } from './views/clusters.tsx'
 import { Events } from './views/events.tsx'
 import { Leases } from './views/leases.tsx'
 import { Login } from './views/login.tsx'
+import { Report } from './views/operation-report.tsx'
 import { Pool, Pools } from './views/pools.tsx'
 
 const SECTIONS = { pools: 'Pools', leases: 'Leases', clusters: 'Clusters', events: 'Events' }
@@ -46,6 +47,7 @@ export function App() {
 function Section({ section, name }: { section: string; name: string }) {
   if (section === 'pools') return name ? <Pool name={name} /> : <Pools />
   if (section === 'clusters') return name ? <Cluster name={name} /> : <Clusters />
+  if (section === 'operations' && name) return <Report name={name} />
   if (section === 'leases') return <Leases />
   if (section === 'events') return <Events />
   return (

@@ -37,6 +37,36 @@ export function useOverview(query: Query): Overview {
   return overview
 }
 
+/** Reads what no stream carries: at once, whenever `version` changes, and again after the time that `pauseMs` returns, if any. */
+export function usePolled<T>(
+  read: () => Promise<T>,
+  pauseMs: (answer: T) => number | undefined,
+  version = '',
+): { answer?: T; problem?: string } {
+  const [state, setState] = useState<{ answer?: T; problem?: string }>({})
+  const isVisible = tabIsVisible.value
+  useEffect(() => {
+    let [isWanted, timer]: [boolean, ReturnType<typeof setTimeout>?] = [isVisible]
+    const show = (next: typeof state, ms: number | undefined): void => {
+      if (!isWanted) return
+      setState(({ answer }) => ({ ...(answer && { answer }), ...next }))
+      if (ms !== undefined) timer = setTimeout(poll, ms)
+    }
+    const poll = (): void => {
+      read().then(
+        (answer) => show({ answer }, pauseMs(answer)),
+        (error) => show({ problem: errorMessage(error) }, RETRY_MS.most),
+      )
+    }
+    if (isWanted) poll()
+    return () => {
+      isWanted = false
+      clearTimeout(timer)
+    }
+  }, [version, isVisible])
+  return state
+}
+
 async function follow(query: Query, leaving: AbortSignal, onChange: (changed: Overview) => void): Promise<void> {
   let delayMs = RETRY_MS.first
   while (!leaving.aborted) {

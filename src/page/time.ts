@@ -15,3 +15,13 @@ export function setServerTime(header: string | null): void {
   offsetMs = Math.abs(difference) > 2_000 ? difference : 0
   now.value = Date.now() + offsetMs
 }
+
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
+const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
+
+/** The local time, with the day unless that is today. */
+export function momentOf(at: string | number): string {
+  const date = new Date(at)
+  if (Number.isNaN(date.getTime())) return `${at}`
+  return DAY.format(date) === DAY.format() ? TIME.format(date) : `${DAY.format(date)} ${TIME.format(date)}`
+}

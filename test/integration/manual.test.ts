@@ -15,6 +15,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'back-up-and-restore.md': 'test/e2e/docs/backup.test.ts',
   'test-a-chart.md': 'test/e2e/charts/strict.test.ts',
   'runbook-rollout-stopped.md': 'test/e2e/docs/runbook.test.ts',
+  'size-a-pool.md': 'test/e2e/page/page.test.ts',
   'charts.md': 'test/e2e/charts/strict.test.ts',
   'check-a-cluster.md': 'test/e2e/nodes/check.test.ts',
   'patch-nodes.md': 'test/e2e/cli/maintain.test.ts',

@@ -53,7 +53,10 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   ),
   upgradePolicy: defaulted(UpgradePolicySchema, {}),
   maxConcurrentCreates: optional(
-    count('Maximum concurrent member creations. Default: set by the backend.', { minimum: 1 }),
+    count(
+      'Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and for `embedded` 2 per core, or 16 in a shared process.',
+      { minimum: 1 },
+    ),
   ),
   diagnostics: optional(DiagnosticsSchema),
   snapshot: optional(SnapshotSchema),

@@ -9,7 +9,7 @@ export const Reason = {
   AtTarget: 'AtTarget',
   /** The pool has reached its limit. */
   AtCeiling: 'AtCeiling',
-  /** The limit of concurrent creations is reached. */
+  /** The limit of concurrent creations, `spec.maxConcurrentCreates`, is reached. */
   CreatesLimited: 'CreatesLimited',
   /** The operator's own writes are not in its cache yet; nothing new starts. */
   WaitingForCache: 'WaitingForCache',

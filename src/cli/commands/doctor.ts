@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { plural } from '../../base/plural.ts'
 import type { Answer } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
+import { printAttention } from '../attention-list.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
 import { requireCurrentNode } from '../listener-options.ts'
 import { aligned, piece, type Tone } from '../live/line.ts'
@@ -18,6 +19,7 @@ interface Report {
 export const doctorCommand = defineCommand({
   details: [
     "Checks the operator, its rights, the CRDs, certificates, and what each pool's backend and each cluster's provider need.",
+    'Begins with what needs a person. A freeze that a person has set is listed, but does not change the exit code.',
     'Changes nothing. It asks the operator, which answers administrators only. If the operator is down, pass --kubeconfig.',
     'Exits with 13 if it finds an error, and with 14 if there are only warnings or checks that could not be made.',
   ].join('\n'),
@@ -94,8 +96,13 @@ const TONES: Readonly<Record<Finding['result'], Tone>> = {
 }
 
 function print({ output, quiet }: CommandContext, findings: readonly Finding[]): void {
-  const rows = findings
-    .filter((finding) => !quiet || needsAttention(finding))
+  const shown = findings.filter((finding) => !quiet || needsAttention(finding))
+  printAttention(
+    output,
+    shown.flatMap(({ attention }) => attention ?? []),
+  )
+  const rows = shown
+    .filter(({ attention }) => attention === undefined)
     .flatMap(({ result, check, subject, message, fix }) => [
       [piece(result, TONES[result]), piece(check), piece(`${subject}: ${message}`)],
       ...(fix === undefined ? [] : [[piece(''), piece(''), piece(`fix: ${fix}`, 'strong')]]),

@@ -2,25 +2,18 @@ import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
+import { explainPool } from '../explain-pool.ts'
 import { findLease } from '../find-lease.ts'
-import { printMoments, printNotes, SUBJECT_ARGUMENTS } from '../planner-notes.ts'
+import { printCauses, printMoments, SUBJECT_ARGUMENTS, shownNotes } from '../planner-notes.ts'
 import { printFields } from '../show-lease.ts'
 
 type LeaseExplanation = Answer<'explainLease'>
-type PoolExplanation = Answer<'explainPool'>
-type MemberExplanation = PoolExplanation['members'][number]
-
-const SOURCES = [
-  ['spec', "the pool's cluster template"],
-  ['operator', 'KOBE_SYNC_IMAGE; backend vkobe only'],
-  ['bootstraps', 'content of the BootstrapConfigs'],
-  ['workload', 'what the backend would create now'],
-] as const
 
 export const explainCommand = defineCommand({
   details: [
-    "For a pool: the inputs of its spec hash, which members are outdated and why, and the operator's notes.",
+    'For a pool: why it waits, which members are outdated, how well it served its leases in the last day, and suggested settings.',
     'For a lease: why it is waiting, bound or ended, and its upcoming deadlines.',
+    'With -o wide, messages are not wrapped, and debug notes and the digests of the spec hash are included.',
   ].join('\n'),
   examples: [
     ['kobe explain pool ci-small', 'why members are outdated or not ready'],
@@ -29,8 +22,7 @@ export const explainCommand = defineCommand({
   args: SUBJECT_ARGUMENTS,
   async run(context, { args: [kind, name = ''] }) {
     const { output, call } = context
-    if (kind === 'pool')
-      return await output.result(await call('explainPool', { params: { name } }), (pool) => printPool(context, pool))
+    if (kind === 'pool') return await explainPool(context, name)
     const id = await findLease(context, name, 'active first')
     return await output.result(await call('explainLease', { params: { id } }), (lease) => printLease(context, lease))
   },
@@ -39,13 +31,13 @@ export const explainCommand = defineCommand({
 function printLease(context: CommandContext, lease: LeaseExplanation): void {
   const { output, format } = context
   const { reason, message } = lease.because
+  output.wrap('Reason'.padEnd(lease.idle_timeout ? 13 : 12), `${reason}: ${message}`)
   printFields(context, [
     ['Lease', lease.id],
     ['Alias', lease.alias],
     ['Pool', lease.profile],
     ['Phase', lease.phase],
     ...(lease.phase === 'Pending' ? waitFields(lease) : []),
-    ['Reason', `${reason}: ${message}`],
     ['Cluster', lease.cluster_name],
     ['URL', lease.url],
     ['Requested', lease.created_at],
@@ -59,8 +51,11 @@ function printLease(context: CommandContext, lease: LeaseExplanation): void {
   ])
   printMoments(output, lease)
   const { conditions = [], notes } = lease
-  output.section(['CONDITION', 'STATUS', 'REASON', 'SINCE', 'MESSAGE'], conditions.map(conditionRow))
-  printNotes(output, notes, format === 'wide')
+  output.section(
+    ['CONDITION', 'STATUS', 'REASON', 'SINCE', 'MESSAGE'],
+    conditions.map((one) => conditionRow(one.message === message ? { ...one, message: 'as above' } : one)),
+  )
+  printCauses(output, shownNotes(notes, format === 'wide'), [message])
 }
 
 type Field = readonly [name: string, value: string | undefined]
@@ -82,39 +77,3 @@ const conditionRow = (condition: NonNullable<LeaseExplanation['conditions']>[num
   condition.lastTransitionTime,
   condition.message,
 ]
-
-function printPool(context: CommandContext, pool: PoolExplanation): void {
-  const { output, format } = context
-  output.line(`Pool       ${pool.name}`)
-  output.line(`Spec hash  ${pool.specHash ?? 'not computed yet'}`)
-  if (pool.stalled !== undefined) output.line(`Stalled    ${pool.stalled.reason}: ${pool.stalled.message}`)
-  else if (pool.notice !== undefined) output.line(`Notice     ${pool.notice.reason}: ${pool.notice.message}`)
-  output.section(
-    ['SOURCE', 'DIGEST', 'MEANING'],
-    SOURCES.map(([source, meaning]) => [source, String(pool.sources?.[source] ?? '-'), meaning]),
-  )
-  output.line()
-  if (pool.members.length === 0) output.line('No members.')
-  else output.table(['MEMBER', 'PHASE', 'SPEC HASH', 'STATE', 'CHANGED'], pool.members.map(memberRow))
-  for (const member of pool.members.filter(({ changes }) => changes.length > 0)) {
-    output.line()
-    output.line(`${member.name}, changes since it was created:`)
-    for (const change of member.changes) output.line(`  ${changeText(change)}`)
-  }
-  printNotes(output, pool.notes ?? [], format === 'wide')
-}
-
-const memberRow = ({ name, phase, specHash, state, changedSources }: MemberExplanation): readonly string[] => [
-  name,
-  phase,
-  specHash ?? '-',
-  state === 'drifted' ? 'outdated' : state,
-  changedSources.length === 0 ? '-' : changedSources.join(', '),
-]
-
-function changeText({ path, before, after }: MemberExplanation['changes'][number]): string {
-  if (before === undefined && after === undefined) return `${path} changed`
-  return `${path}: ${valueText(before)} -> ${valueText(after)}`
-}
-
-const valueText = (value: unknown): string => (value === undefined ? 'nothing' : JSON.stringify(value))

@@ -5,6 +5,7 @@ import { explainOperationCommand } from './node/explain.ts'
 import { freezeCommand, unfreezeCommand } from './node/freeze.ts'
 import { maintainCommand } from './node/maintain.ts'
 import { planRolloutCommand } from './node/plan.ts'
+import { reportCommand } from './node/report.ts'
 import { rolloutCommand } from './node/rollout.ts'
 import { rotateCommand } from './node/rotate.ts'
 import { nodeStatusCommand } from './node/status.ts'
@@ -50,5 +51,6 @@ export const nodeCommand = defineCommand({
       summary: 'Explain what an operation is doing or waiting for',
       load: async () => explainOperationCommand,
     },
+    { name: 'report', summary: 'Print the timeline of an operation as Markdown', load: async () => reportCommand },
   ],
 })

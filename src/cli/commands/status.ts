@@ -2,6 +2,7 @@ import { plural } from '../../base/plural.ts'
 import type { Answer, KobeApi, LeaseSummary, PoolView } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
 import { KOBE_VERSION } from '../../version.ts'
+import { printAttention } from '../attention-list.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
 import { errorLines } from '../handle-error.ts'
@@ -12,7 +13,10 @@ import { printFields } from '../show-lease.ts'
 import { EXIT, userErrorOf } from '../user-error.ts'
 
 export const statusCommand = defineCommand({
-  details: 'Without a valid token, shows only the endpoint and exits with code 3.',
+  details: [
+    'Begins with what needs a person, which does not change the exit code.',
+    'Without a valid token, shows only the endpoint and exits with code 3.',
+  ].join('\n'),
   examples: [
     ['kobe status', 'endpoint, pools and your leases'],
     ['kobe status -a', 'include ended leases'],
@@ -67,6 +71,7 @@ function asData({ target }: KobeApi, { status, pools, leases, refused, orphans }
     endpoint: target.endpoint,
     endpointVersion: status.version,
     auth: status.auth,
+    attention: status.attention ?? [],
     leases,
     pools,
     ...(refused === undefined ? {} : { poolsError: refused.message }),
@@ -80,6 +85,7 @@ function print(
   { status, pools, leases, refused, orphans }: StatusReport,
 ): void {
   const { output, format } = context
+  printAttention(output, status.attention)
   printFields(context, [
     ['Target', target.name],
     ['Endpoint', `${target.endpoint} (from ${target.source})`],
@@ -90,7 +96,7 @@ function print(
   if (refused !== undefined) return
   output.line()
   if (pools.length === 0) output.line('No pools.')
-  else printPools(output, format, pools)
+  else printPools(output, format, pools, status.attention)
   output.line()
   if (leases.length === 0) output.line('You have no leases.')
   else printLeases(output, format, leases)

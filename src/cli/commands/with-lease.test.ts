@@ -52,11 +52,13 @@ test('a cluster that cannot be read or kept is released, and the exit code stand
   expect(result).toMatchObject({ code: 7, stderr: expect.stringMatching(/no report.*could not be kept.* released/s) })
 })
 
+const WAITING = { subject: 'Pod a/b', reason: 'FailedMount', message: 'no secret' }
+
 test.each([
-  [{ waiting: [{ subject: 'Pod a/b', cannotStart: true }] }, 0, 1, 'error: still waiting: Pod a/b'],
-  [{ waiting: [{ subject: 'Pod a/b', cannotStart: true, isDeleted: true }] }, 7, 7, 'error: deleted while it waited'],
-  [{ waiting: [{ subject: 'Pod a/b', cannotStart: false }] }, 0, 0, 'warning: still waiting: Pod a/b'],
-  [{ waiting: [{ subject: 'Pod a/b', cannotStart: true }], strict: false }, 0, 0, 'released'],
+  [{ waiting: [{ ...WAITING, cannotStart: true }] }, 0, 1, 'error: still waiting: FailedMount, as above (Pod a/b)'],
+  [{ waiting: [{ ...WAITING, cannotStart: true, isDeleted: true }] }, 7, 7, 'error: deleted while it waited'],
+  [{ waiting: [{ ...WAITING, cannotStart: false }] }, 0, 0, 'warning: still waiting: FailedMount, as above (Pod a/b)'],
+  [{ waiting: [{ ...WAITING, cannotStart: true }], strict: false }, 0, 0, 'released'],
   [{ isIncomplete: true }, 0, 125, 'the command succeeded, but not every pod was checked'],
   [{ isIncomplete: true, strict: false }, 0, 0, 'warning: the cluster was still changing'],
 ])('the report %j turns the exit code %i into %i', async (report, given, code, line) => {

@@ -1,5 +1,5 @@
 /** Turns the updates of an operation into log lines. Each change is printed once. */
-import { elapsed } from './elapsed.ts'
+import { elapsed } from '../../base/short-duration.ts'
 import { holdKind, shortWaitText, waitText } from './older-servers.ts'
 import { isInFlight, type OperationNodeView, type OperationView, progressText, shownNodes } from './operation-view.ts'
 import { leftText } from './render-operation.ts'
@@ -19,13 +19,14 @@ interface ChangeLog {
 /** The message of a waiting node changes with each attempt, so it is printed at most this often. */
 const REPEAT_MS = 15_000
 
-export function createChangeLog(): ChangeLog {
+/** `isNews` tells whether a cause has yet to be printed. */
+export function createChangeLog(isNews: (cause: string) => boolean = () => true): ChangeLog {
   const told = new Map<string, ChangeLine>()
   const finished: Finished = { names: new Set(), counted: undefined }
   let last: OperationView | undefined
   return {
     push(operation, now) {
-      const phase = phaseLines(last, operation, now)
+      const phase = [...phaseLines(last, operation, now), ...holdLines(last, operation, isNews)]
       const nodes = [
         ...doneLines(told, finished, operation),
         ...shownNodes(operation).flatMap((node) => nodeLines(told, node, now)),
@@ -38,18 +39,30 @@ export function createChangeLog(): ChangeLog {
 }
 
 function phaseLines(before: OperationView | undefined, after: OperationView, now: number): string[] {
-  const { cluster, type, name, phase, message = '', cancelRequested } = after
+  const { cluster, type, name, phase, cancelRequested } = after
   const lines: string[] = []
   const far = [progressText(after), after.ended ? undefined : leftText(after.eta, now)]
   const progress = far.filter(Boolean).join(', ')
   if (before?.phase !== phase)
     lines.push([`${cluster}: ${type} ${name} is ${phase}`, progress].filter(Boolean).join(', '))
   else if (before.progress?.done !== after.progress?.done && progress !== '') lines.push(`${cluster}: ${progress}`)
-  // A hold needs a line of its own, because no node line explains it.
-  if (![undefined, holdKind(before)].includes(holdKind(after))) lines.push(`${cluster}: ${message}`)
   if (cancelRequested && before?.cancelRequested === false)
     lines.push(`${cluster}: cancel requested: it ends after the nodes in flight`)
   return lines
+}
+
+/** A hold needs a line of its own, because no node line explains it. */
+function holdLines(
+  before: OperationView | undefined,
+  after: OperationView,
+  isNews: (cause: string) => boolean,
+): string[] {
+  const { cluster, message = '', hold } = after
+  if ([undefined, holdKind(before)].includes(holdKind(after))) return []
+  if (isNews(hold?.cause ?? message)) return [`${cluster}: ${message}`]
+  return holdKind(after) === 'Frozen'
+    ? [`${cluster}: frozen. To continue, fix the cause above and run \`kobe node unfreeze ${cluster}\``]
+    : []
 }
 
 function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: number): string[] {

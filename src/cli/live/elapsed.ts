@@ -1,12 +1,5 @@
 /** Formats durations and times for the progress of an operation. */
-import { shortDuration } from '../../base/short-duration.ts'
-
-/** `13s`, `2m 13s`, `1h 5m`. */
-export function elapsed(ms: number): string {
-  const seconds = Math.max(0, Math.round(ms / 1000))
-  const showsSeconds = seconds > 60 && seconds < 3_600 && seconds % 60 > 0
-  return showsSeconds ? `${shortDuration(ms)} ${seconds % 60}s` : shortDuration(ms)
-}
+import { elapsed } from '../../base/short-duration.ts'
 
 /** Returns the time since an RFC 3339 timestamp, or undefined without one. */
 export function since(moment: string | undefined, now: number): string | undefined {

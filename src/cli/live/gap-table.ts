@@ -1,7 +1,8 @@
 /** Prints the gaps of an operation in the order in which they began. */
 
+import { elapsed } from '../../base/short-duration.ts'
 import type { CommandContext } from '../define-command.ts'
-import { clockTime, elapsed } from './elapsed.ts'
+import { clockTime } from './elapsed.ts'
 import type { OperationView } from './operation-view.ts'
 
 export function printGaps(output: CommandContext['output'], { gaps }: Pick<OperationView, 'gaps'>): void {

@@ -52,3 +52,25 @@ export function aligned(rows: readonly (readonly Piece[])[], indent = ''): Line[
     return [piece(indent), ...cells].filter(({ text }) => text !== '')
   })
 }
+
+/** The width of running text. `-o wide` keeps each message on one line, for grep. */
+export const textColumns = (format: string): number => (format === 'wide' ? Number.POSITIVE_INFINITY : 80)
+
+/** Breaks the text at spaces, and indents it to the end of the label. A command in backticks stays whole, so that it can be copied. */
+export function wrapped(label: string, text: string, columns: number, tone: Tone = 'plain'): Line[] {
+  const room = columns - label.length
+  const words = (printable(text).match(/(?:`[^`]*`|\S)+/g) ?? []).flatMap((word) =>
+    word.length > room ? word.split(' ') : word,
+  )
+  const lines: string[] = []
+  for (const word of words) {
+    const longer = `${lines.at(-1)} ${word}`
+    if (lines.length > 0 && longer.length <= room) lines[lines.length - 1] = longer
+    else lines.push(word)
+  }
+  return lines.map((line, index) =>
+    [piece(index === 0 ? label : ' '.repeat(label.length), 'faint'), piece(line, tone)].filter(
+      ({ text }) => text !== '',
+    ),
+  )
+}

@@ -14,7 +14,7 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
   >
 
 /** A note, and when it was received (epoch milliseconds). */
-export type TimedNote = Answer<'planRollout'>['notes'][number] & { readonly at?: number }
+export type TimedNote = Omit<Answer<'planRollout'>['notes'][number], 'at'> & { readonly at?: number }
 
 /** Nodes that failed or were skipped stay in the list, though nothing is done to them any more. */
 export const isInFlight = ({ step }: { readonly step: string }): boolean => step !== 'Failed' && step !== 'Skipped'

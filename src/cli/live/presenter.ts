@@ -1,6 +1,8 @@
 /** Shows a followed operation: redrawn in place, as log lines, as one JSON value per event, or only at its end. */
+
 import type { KobeError } from '../../client/errors.ts'
 import type { OperationNote, OperationView } from '../../client/follow-operation.ts'
+import { repeats } from '../causes.ts'
 import type { CommandContext } from '../define-command.ts'
 import { createChangeLog } from './describe-change.ts'
 import { clockTime } from './elapsed.ts'
@@ -93,12 +95,20 @@ const troubleText = ({ message, why }: KobeError): string =>
   `not connected: ${message}${why === undefined ? '' : ` (${why})`}; trying again`
 
 function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown): Presenter {
-  const log = createChangeLog()
+  /** The causes that were printed since the operation last went on. */
+  let told: string[] = []
+  const isNews = (cause: string): boolean => !repeats(cause, told) && told.push(cause) > 0
+  const log = createChangeLog(isNews)
   const pace = createNodePace(expectedMs)
   let isTroubled = false
   const say = (text: string): void => output.line(`${clockTime(Date.now(), Date.now())}  ${text}`)
   let last: OperationView | undefined
   const change = (operation: OperationView): void => {
+    if (
+      operation.phase === 'Running' &&
+      (last?.phase === 'Frozen' || last?.progress?.done !== operation.progress?.done)
+    )
+      told = []
     last = operation
     const now = Date.now()
     pace.see(operation, now)
@@ -110,7 +120,8 @@ function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown
     operation: change,
     note(note) {
       // The log already has the steps of the nodes, so only warnings are added.
-      if (note.level === 'Warning' || format === 'wide') say(plainText(noteLine(note, 0)))
+      const { at: _, ...untimed } = note
+      if (format === 'wide' || (note.level === 'Warning' && isNews(note.message))) say(plainText(noteLine(untimed, 0)))
     },
     trouble(error) {
       if (error !== undefined && !isTroubled) output.note(`kobe: ${troubleText(error)}`)

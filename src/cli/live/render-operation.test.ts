@@ -66,7 +66,7 @@ describe('the screen of an operation', () => {
 
   test('what a server sends cannot steer the terminal', () => {
     const hostile = operation({ message: 'paused: \u001b[2Jgone\nnext\u009b1A' })
-    expect(lines({ operation: hostile }).join('|')).toContain('paused:  [2Jgone next 1A')
+    expect(lines({ operation: hostile }).join('|')).toContain('paused: [2Jgone next 1A')
   })
 
   const many = Array.from({ length: 50 }, (_, index) => node(`worker-${index}`, index > 30 ? { step: 'Starting' } : {}))
@@ -89,9 +89,29 @@ describe('the screen of an operation', () => {
   })
 
   test('notes are the last ones, and make room for the nodes', () => {
-    const shown = lines({ notes }, { rows: 9, columns: 80 })
+    const shown = lines({ notes }, { rows: 9, columns: 120 })
     expect(shown.filter((line) => line.includes('is done'))).toHaveLength(4)
     expect(shown.at(-1)).toContain('NodeDone  worker-8 is done')
+  })
+
+  test('a reason that does not fit follows the table, once for all of its nodes', () => {
+    const waitingFor = 'Deployment shop/web has 1 of 3 pods Ready, because its image cannot be pulled'
+    const nodes = ['a', 'b'].map((name) => node(name, { waitingFor }))
+    expect(lines({ operation: operation({ nodes }) }, { rows: 24, columns: 80 }).slice(-2)).toEqual([
+      '  - a, b: Deployment shop/web has 1 of 3 pods Ready, because its image cannot be',
+      '    pulled',
+    ])
+  })
+
+  test('a long cause of a freeze leaves room for the next command, and no note repeats it', () => {
+    const hold = { kind: 'Frozen', cause: 'a budget allows no eviction; '.repeat(100), since: ago(1) } as const
+    const repeated = [{ reason: 'DrainFailed', level: 'Warning', message: `frozen: ${hold.cause}` } as const]
+    const shown = lines(
+      { operation: operation({ phase: 'Frozen', hold, nodes: [] }), notes: repeated },
+      { rows: 24, columns: 80 },
+    )
+    expect(shown.at(-1)).toContain('`kobe node unfreeze demo`')
+    expect(shown.slice(2).filter((line) => line.length > 80)).toEqual([])
   })
 
   test('a narrow window has no bar', () => {

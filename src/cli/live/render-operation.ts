@@ -1,8 +1,13 @@
 /** Renders an operation as a screen: a header, a line for each node in flight, recent notes and a footer. */
-import { clockTime, elapsed, since } from './elapsed.ts'
-import { aligned, type Line, type Piece, piece, type Tone } from './line.ts'
-import { holdKind, waitText } from './older-servers.ts'
+
+import { elapsed } from '../../base/short-duration.ts'
+import { someOf } from '../../base/some-of.ts'
+import { covers, repeats } from '../causes.ts'
+import { clockTime, since } from './elapsed.ts'
+import { aligned, type Line, type Piece, piece, type Tone, widthOf, wrapped } from './line.ts'
+import { holdKind, shortWaitText, waitText } from './older-servers.ts'
 import {
+  isInFlight,
   type OperationNodeView,
   type OperationView,
   progressText,
@@ -26,21 +31,21 @@ interface ScreenSize {
 }
 
 const MOST_NOTES = 5
-const LEAST_NODES = 3
 
 /** Returns at most `rows` lines. `now` is in milliseconds. */
 export function renderOperation(view: ScreenView, now: number, { rows, columns }: ScreenSize): Line[] {
   const { operation, notes, trouble, footer } = view
-  const nodes = shownNodes(operation)
-  const head = header(view, now, columns)
+  const head = [...header(view, now, columns), ...causeLines(operation, { rows, columns })]
   const foot: Line[] = [
     ...(trouble === undefined ? [] : [[piece(trouble, 'busy')]]),
     ...(footer === undefined ? [] : [[piece(footer, 'faint')]]),
   ]
   const room = rows - head.length - foot.length
-  const nodeLines = Math.min(nodes.length === 0 ? 0 : nodes.length + 1, Math.max(LEAST_NODES, room))
-  const recent = recentNotes(notes, now, Math.min(MOST_NOTES, room - nodeLines))
-  return [...head, ...nodeTable(nodes, now, room - recent.length), ...recent, ...foot].slice(0, rows)
+  const table = nodeTable(operation, now, { rows: room, columns })
+  const causes = causesOf(operation)
+  const news = notes.filter(({ message }) => !repeats(message, causes))
+  const recent = recentNotes(news, now, Math.min(MOST_NOTES, room - table.length))
+  return [...head, ...table, ...recent, ...foot].slice(0, rows)
 }
 
 const PHASE_TONES: Readonly<Record<string, Tone>> = {
@@ -52,7 +57,7 @@ const PHASE_TONES: Readonly<Record<string, Tone>> = {
 }
 
 function header({ operation }: ScreenView, now: number, columns: number): Line[] {
-  const { name, cluster, state, type, phase, ended, cancelRequested, message } = operation
+  const { name, cluster, state, type, phase, ended, cancelRequested } = operation
   const asked = cancelRequested && !ended ? ', cancel requested' : ''
   const title: Line = [
     piece(cluster, 'strong'),
@@ -61,14 +66,41 @@ function header({ operation }: ScreenView, now: number, columns: number): Line[]
     piece(`${type} ${name}  `),
     piece(`${phase}${asked}`, PHASE_TONES[phase] ?? 'plain'),
   ]
-  const paused = holdKind(operation) === 'Paused'
   return [
     title,
     [
       ...bar(operation, columns),
       piece([progressText(operation), ...timeTexts(operation, now)].filter(Boolean).join(', ')),
     ],
-    ...(message === undefined || message === '' ? [] : [[piece(message, paused ? 'busy' : 'faint')]]),
+  ]
+}
+
+/** The causes that the header and the table of nodes give. */
+export const causesOf = ({ message, hold, result, nodes }: OperationView): (string | undefined)[] => [
+  message,
+  hold?.cause,
+  result?.summary,
+  ...nodes.map(waitText),
+]
+
+function nextStep(operation: OperationView): string | undefined {
+  const { cluster, name, phase, cancelRequested } = operation
+  if (phase === 'Failed')
+    return `fix the cause, and run the operation again; \`kobe node report ${name}\` shows what it did`
+  if (phase !== 'Frozen' || cancelRequested) return undefined
+  return `when the cause is gone, run \`kobe node unfreeze ${cluster}\``
+}
+
+function causeLines(operation: OperationView, { rows, columns }: ScreenSize): Line[] {
+  const { message = '', hold } = operation
+  const next = nextStep(operation)
+  // A long cause must not push the next command off the screen.
+  const most = Math.max(1, rows - 8)
+  if (next === undefined)
+    return wrapped('', message, columns, holdKind(operation) === 'Paused' ? 'busy' : 'faint').slice(0, most)
+  return [
+    ...wrapped('Cause  ', hold?.cause ?? message, columns, 'busy').slice(0, most),
+    ...wrapped('Next   ', next, columns, 'strong'),
   ]
 }
 
@@ -105,14 +137,37 @@ export function leftText(eta: string | undefined, now: number): string | undefin
 
 const STEP_TONES: Readonly<Record<string, Tone>> = { Failed: 'bad', Skipped: 'busy', Restoring: 'busy' }
 
-function nodeTable(nodes: readonly OperationNodeView[], now: number, room: number): Line[] {
-  if (nodes.length === 0 || room < 2) return []
-  const shown = nodes.length + 1 <= room ? nodes : nodes.slice(0, room - 2)
+/** A reason that does not fit into its row follows the table, once for all nodes that have it. */
+function nodeTable(operation: OperationView, now: number, { rows, columns }: ScreenSize): Line[] {
+  const nodes = shownNodes(operation)
+  if (nodes.length === 0 || rows < 2) return []
+  const shown = nodes.length + 1 <= rows ? nodes : nodes.slice(0, rows - 2)
   const rest = nodes.slice(shown.length)
   const titles = ['NODE', 'GROUP', 'STEP', 'FOR', 'LEFT', 'WAITS FOR'].map((text) => piece(text, 'faint'))
-  const lines = aligned([titles, ...shown.map((node) => nodeRow(node, now))], '  ')
-  return rest.length === 0 ? lines : [...lines, [piece(`  and ${rest.length} more: ${stepCounts(rest)}`, 'faint')]]
+  const table = (reasonOf: (node: OperationNodeView) => string): Line[] =>
+    aligned([titles, ...shown.map((node) => [...nodeRow(node, now), piece(reasonOf(node))])], '  ')
+  const reasonOf = (node: OperationNodeView): string => {
+    if (waitText(node) !== '' && covers(operation.message ?? '', waitText(node))) return 'see above'
+    // Every drain waits for a few seconds, and its details would make a screen jump.
+    return Number.isFinite(rows) && isInFlight(node) && now - Date.parse(node.since) < BRIEF_MS
+      ? shortWaitText(node)
+      : waitText(node)
+  }
+  const lines = table(reasonOf)
+  if (rest.length > 0) return [...lines, [piece(`  and ${rest.length} more: ${stepCounts(rest)}`, 'faint')]]
+  const long = shown.filter(
+    (node, index) => widthOf(lines[index + 1] ?? []) > columns && reasonOf(node).length > BELOW.length,
+  )
+  const below = [...new Set(long.map(reasonOf))].flatMap((reason) => {
+    const names = long.filter((node) => reasonOf(node) === reason).map(({ name }) => name)
+    return wrapped('  - ', `${someOf(names)}: ${reason}`, columns)
+  })
+  if (lines.length + below.length > rows) return lines
+  return [...table((node) => (long.includes(node) ? BELOW : reasonOf(node))), ...below]
 }
+
+const BRIEF_MS = 10_000
+const BELOW = 'see below'
 
 const nodeRow = (node: OperationNodeView, now: number): Piece[] => [
   piece(node.name, 'strong'),
@@ -120,7 +175,6 @@ const nodeRow = (node: OperationNodeView, now: number): Piece[] => [
   piece(node.step, STEP_TONES[node.step] ?? 'plain'),
   piece(since(node.since, now) ?? ''),
   piece(node.estimateMs === undefined ? '' : `~${elapsed(node.estimateMs)}`),
-  piece(waitText(node)),
 ]
 
 /** `12 Draining, 3 Starting`. */

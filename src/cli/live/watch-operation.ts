@@ -54,9 +54,9 @@ export async function watchOperation(
   return interruptCode(signal)
 }
 
-const frozenError = ({ type, name, cluster, message }: OperationView): UserError =>
+const frozenError = ({ type, name, cluster, message, hold }: OperationView): UserError =>
   new UserError(`${type} ${name} of ${cluster} is frozen`, {
-    why: message,
+    why: hold === undefined ? message : `frozen: ${hold.cause}`,
     fix: `\`kobe node unfreeze ${cluster}\` continues it, \`kobe node cancel ${cluster}\` ends it`,
     exitCode: EXIT.stalled,
   })

@@ -56,6 +56,12 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     flags: '--load-balancer-delay <duration>',
     description: 'least time between the cordon and the command, as in drain.loadBalancerDelay',
   },
+  {
+    flags: '--report <file>',
+    description:
+      'write the timeline to this file, also after a failure: JSON if it ends with .json, otherwise Markdown',
+    complete: 'file',
+  },
   { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
   repeated('--retry <node>', "with --resume: run this node's command again"),
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),

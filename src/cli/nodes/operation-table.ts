@@ -1,17 +1,17 @@
 /** Prints node operations. */
+
+import { elapsed } from '../../base/short-duration.ts'
 import type { CommandContext } from '../define-command.ts'
-import { elapsed, since } from '../live/elapsed.ts'
+import { since } from '../live/elapsed.ts'
 import { printGaps } from '../live/gap-table.ts'
-import { plainText } from '../live/line.ts'
+import { plainText, textColumns } from '../live/line.ts'
 import { leftText, renderOperation } from '../live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
-/** Nothing is redrawn here, so the terminal may wrap long lines. */
-const SIZE = { rows: Number.POSITIVE_INFINITY, columns: 120 }
-
 /** Prints the current state of one operation, node by node. */
-export function printOperation({ output, terminal }: CommandContext, operation: OperationAnswer): void {
-  for (const line of renderOperation({ operation, notes: [] }, Date.now(), SIZE)) {
+export function printOperation({ output, terminal, format }: CommandContext, operation: OperationAnswer): void {
+  const size = { rows: Number.POSITIVE_INFINITY, columns: textColumns(format) }
+  for (const line of renderOperation({ operation, notes: [] }, Date.now(), size)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }
   printGaps(output, operation)

@@ -1,8 +1,8 @@
 /** Prints the plan of a rollout, in full or as a summary. */
 import { plural } from '../../base/plural.ts'
+import { elapsed } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
-import { elapsed } from '../live/elapsed.ts'
 import { printNotes } from '../planner-notes.ts'
 import { printFields } from '../show-lease.ts'
 

@@ -1,5 +1,8 @@
 /** A full disk surfaces as unrelated failures in several processes, so `kobe up` checks the free space itself. */
+
 import { statfsSync } from 'node:fs'
+import { shellQuoted } from '../../base/shell-quoted.ts'
+import type { Attention } from '../../core/attention/entry.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
 const MIB = 1024 * 1024
@@ -17,6 +20,21 @@ export function diskFullError(path: string, neededBytes = BYTES_TO_RUN): UserErr
     fix: 'free some space, or choose another disk with --state-dir',
     exitCode: EXIT.unavailable,
   })
+}
+
+export function diskAttention(path: string): Attention[] {
+  if (freeBytes(path) >= BYTES_TO_RUN) return []
+  return [
+    {
+      name: 'operator/disk',
+      severity: 'error',
+      title: "The disk of Kobe's state is full",
+      reason: 'DiskFull',
+      cause: 'new leases and writes fail until you free some space',
+      objects: [{ kind: 'Folder', name: path }],
+      command: `df -h ${shellQuoted(path)}`,
+    },
+  ]
 }
 
 /** Reports when the disk fills up and when it has room again. Returns a function that stops watching. */

@@ -21,7 +21,7 @@ import { createTlsContext } from '../../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import type { CommandContext } from '../define-command.ts'
 import { listenError } from '../operator/listen-error.ts'
-import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
+import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
 import { settleOperations } from './node-work.ts'
@@ -141,6 +141,7 @@ async function startParts(
     omitUndefined({
       client,
       backends: backends.all,
+      ownAttention: () => diskAttention(dir.path),
       namespace,
       // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
       identity: `kobe-up-${host.url}`,

@@ -865,6 +865,10 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
     }
   }
@@ -1135,6 +1139,10 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
     }
   }
@@ -1722,7 +1730,229 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
+    }
+  }
+  /**
+   * Get how well a pool has served its leases, and suggested settings.
+   */
+  getPoolUsage: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * How well a pool has served its leases, for at most a day.
+     */
+    answer: {
+      /**
+       * Start of the period (RFC 3339).
+       */
+      from: string
+      /**
+       * End of the period (RFC 3339).
+       */
+      to: string
+      /**
+       * Leases that were requested in it.
+       */
+      leases: number
+      /**
+       * Leases that were bound within a second.
+       */
+      servedAtOnce: number
+      /**
+       * Leases that expired in the queue.
+       */
+      timedOut: number
+      /**
+       * The waits of the leases that were bound.
+       */
+      waitSeconds: {
+        /**
+         * The median.
+         */
+        median: number
+        /**
+         * The 95th percentile.
+         */
+        p95: number
+        /**
+         * The longest.
+         */
+        longest: number
+      }
+      /**
+       * The time that members spent Ready without a lease, added up.
+       */
+      idleHours: number
+      /**
+       * Leases that ended in the queue without a timeout.
+       */
+      cancelled: number
+      /**
+       * Leases that still wait.
+       */
+      queued: number
+      /**
+       * The most leases that were bound at once.
+       */
+      peakLeased: number
+      /**
+       * The most leases that were bound or queued at once.
+       */
+      peakWanted: number
+      /**
+       * The most members that the pool may have now.
+       */
+      limit: number
+      /**
+       * The median time that a member took to become Ready.
+       */
+      startSeconds?: number
+      /**
+       * Why leases waited, the worst first.
+       *
+       * Items: One cause of waits.
+       */
+      causes: {
+        /**
+         * A field of the pool, such as `spec.maxConcurrentCreates`, or else the reason that the leases gave.
+         */
+        cause: string
+        /**
+         * Leases that waited because of it.
+         */
+        leases: number
+        /**
+         * Those of them that expired in the queue.
+         */
+        timedOut: number
+      }[]
+      /**
+       * The cheapest first. Empty if the pool is sized well, or if too little is known.
+       *
+       * Items: One alternative to the current settings.
+       */
+      suggestions: {
+        /**
+         * What it achieves.
+         */
+        goal: 'ShorterQueue' | 'ServeAtOnce' | 'FewerIdle'
+        /**
+         * The fields to change together.
+         *
+         * Items: One field.
+         */
+        settings: {
+          /**
+           * Its path.
+           */
+          field: string
+          /**
+           * Its current value.
+           */
+          from: string
+          /**
+           * The suggested value.
+           */
+          to: string
+        }[]
+        /**
+         * A kubectl command that applies them.
+         */
+        command: string
+        /**
+         * How the same leases would have been served.
+         */
+        predicted: {
+          /**
+           * Leases in the prediction.
+           */
+          leases: number
+          /**
+           * Leases that were bound within a second.
+           */
+          servedAtOnce: number
+          /**
+           * Leases that expired in the queue.
+           */
+          timedOut: number
+          /**
+           * The waits of the leases that were bound.
+           */
+          waitSeconds: {
+            /**
+             * The median.
+             */
+            median: number
+            /**
+             * The 95th percentile.
+             */
+            p95: number
+            /**
+             * The longest.
+             */
+            longest: number
+          }
+          /**
+           * The time that members spent Ready without a lease, added up.
+           */
+          idleHours: number
+        }
+      }[]
+      /**
+       * The period in at most 96 parts.
+       *
+       * Items: One part of the period.
+       */
+      intervals: {
+        /**
+         * Its start (RFC 3339).
+         */
+        from: string
+        /**
+         * The most leases that were bound at once.
+         */
+        leased: number
+        /**
+         * The most leases that waited at once.
+         */
+        queued: number
+        /**
+         * The most leases that were bound or queued at once.
+         */
+        wanted: number
+        /**
+         * The mean number of Ready members.
+         */
+        idle: number
+        /**
+         * Leases that expired in the queue.
+         */
+        timedOut: number
+      }[]
+      /**
+       * The last change of the spec that a running operator saw.
+       */
+      lastChange?: {
+        /**
+         * When it was made (RFC 3339).
+         */
+        at: string
+        /**
+         * The first ten fields.
+         *
+         * Items: Its path, with the values unless they may be secret.
+         */
+        fields: string[]
+      }
     }
   }
   /**
@@ -1792,6 +2022,10 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
       /**
        * Seconds until the next scheduled reconcile; absent if only an event triggers one.
@@ -3969,6 +4203,10 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
     }
   }
@@ -4408,6 +4646,10 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
     }
   }
@@ -6040,6 +6282,10 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
     }
   }
@@ -8801,7 +9047,593 @@ export interface Operations {
          * The affected member; absent for the pool itself.
          */
         about?: string
+        /**
+         * When an earlier note was first made (RFC 3339).
+         */
+        at?: string
       }[]
+    }
+  }
+  /**
+   * Get the timeline of an operation.
+   */
+  getOperationReport: {
+    params: {
+      /**
+       * Name of the operation.
+       */
+      name: string
+    }
+    /**
+     * What an operation did, and when.
+     */
+    answer: {
+      /**
+       * An operation on a cluster's nodes.
+       */
+      operation: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * UID of the NodeOperation.
+         */
+        uid: string
+        /**
+         * Name of the cluster.
+         */
+        cluster: string
+        /**
+         * Operation type.
+         */
+        type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+        /**
+         * How settings are applied; absent means the provider's default.
+         */
+        strategy?: 'Restart' | 'Replace'
+        /**
+         * Phase of the operation.
+         */
+        phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+        /**
+         * Whether the operation has finished.
+         */
+        ended: boolean
+        /**
+         * The cluster's state during the operation.
+         */
+        state?:
+          | 'Created'
+          | 'Running'
+          | 'Alert'
+          | 'Updating'
+          | 'Upgrading'
+          | 'Scaling'
+          | 'Starting'
+          | 'Stopping'
+          | 'Stopped'
+          | 'Recovering'
+          | 'Error'
+          | 'Destroying'
+        /**
+         * Stable reason code for its current state.
+         */
+        reason?: string
+        /**
+         * Human-readable status.
+         */
+        message?: string
+        /**
+         * Set while the operation takes no further node down.
+         */
+        hold?: {
+          /**
+           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           */
+          kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+          /**
+           * What it waits for.
+           */
+          cause: string
+          /**
+           * When a hold of this kind began.
+           */
+          since: string
+        }
+        /**
+         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         */
+        gaps?: {
+          /**
+           * The 50 longest gaps, and while the operation runs also those that go on.
+           *
+           * @maxItems 500
+           *
+           * Items: One gap.
+           */
+          items?: {
+            /**
+             * UID of the workload or Service.
+             */
+            uid: string
+            /**
+             * Its kind, namespace and name.
+             */
+            name: string
+            /**
+             * Whether it had no Ready pod, or no majority of Ready members.
+             */
+            loses: 'EveryPod' | 'Majority'
+            /**
+             * `Majority`: how many Ready members make one.
+             */
+            majority?: number
+            /**
+             * A Service: the workload of the last pod that it had.
+             */
+            workload?: string
+            /**
+             * When it began.
+             */
+            since: string
+            /**
+             * How long it lasted. Absent while both the gap and the operation go on.
+             */
+            seconds?: number
+            /**
+             * It was not over when Kobe last looked.
+             */
+            ongoing?: boolean
+            /**
+             * The first ten nodes that were in progress when it began.
+             *
+             * @maxItems 10
+             *
+             * Items: Name of the node.
+             */
+            nodes: string[]
+            /**
+             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             */
+            foreseen?: boolean
+          }[]
+          /**
+           * How many further gaps there were.
+           */
+          omitted?: number
+          /**
+           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           *
+           * @maxItems 50
+           *
+           * Items: One period.
+           */
+          unwatched?: {
+            /**
+             * Its earliest start.
+             */
+            since: string
+            /**
+             * Its end.
+             */
+            until: string
+          }[]
+          /**
+           * Up to when this record is complete.
+           */
+          watchedUntil: string
+        }
+        /**
+         * Set when the operation ends. Each list has at most 50 entries.
+         */
+        result?: {
+          /**
+           * The outcome alone. If `message` differs, there is more to know.
+           */
+          summary: string
+          /**
+           * Nodes that it left out.
+           *
+           * @maxItems 50
+           *
+           * Items: One node.
+           */
+          leftOut?: {
+            /**
+             * Name of the node.
+             */
+            name: string
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * Why.
+             */
+            message: string
+          }[]
+          /**
+           * Workloads whose pods were preempted by successors of evicted pods.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          preempted?: string[]
+          /**
+           * Jobs and other pods that it ended while they ran.
+           *
+           * @maxItems 50
+           *
+           * Items: Its kind, namespace and name.
+           */
+          endedJobs?: string[]
+        }
+        /**
+         * When it was requested (RFC 3339).
+         */
+        createdAt?: string
+        /**
+         * When it acquired the cluster (RFC 3339).
+         */
+        startedAt?: string
+        /**
+         * When it ended (RFC 3339).
+         */
+        endedAt?: string
+        /**
+         * Node counts; absent until the operation acquires its cluster.
+         */
+        progress?: {
+          /**
+           * Nodes that the operation covers.
+           */
+          total: number
+          /**
+           * Nodes that the operation has updated.
+           */
+          done: number
+          /**
+           * Nodes not started yet.
+           */
+          outOfDate: number
+          /**
+           * Nodes in progress.
+           */
+          inFlight: number
+          /**
+           * Nodes that failed.
+           */
+          failed: number
+          /**
+           * Skipped nodes.
+           */
+          skipped: number
+          /**
+           * Completed batches.
+           */
+          batches?: number
+        }
+        /**
+         * Nodes that are in progress, failed or skipped.
+         *
+         * Items: A node that is in progress, failed or skipped.
+         */
+        nodes: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Name of its group.
+           */
+          group: string
+          /**
+           * Its current step.
+           */
+          step:
+            | 'Claimed'
+            | 'Provisioning'
+            | 'Marking'
+            | 'Cordoning'
+            | 'Draining'
+            | 'Stopping'
+            | 'Changing'
+            | 'Starting'
+            | 'Restarting'
+            | 'Upgrading'
+            | 'LeavingEtcd'
+            | 'Terminating'
+            | 'Verifying'
+            | 'Uncordoning'
+            | 'Restoring'
+            | 'Failed'
+            | 'Skipped'
+          /**
+           * When it entered that step (RFC 3339).
+           */
+          since: string
+          /**
+           * What it waits for, or why it failed.
+           */
+          waitingFor?: string
+          /**
+           * The progress of its drain, without the pods and causes.
+           */
+          summary?: string
+          /**
+           * Estimated remaining time in milliseconds, if known.
+           */
+          estimateMs?: number
+        }[]
+        /**
+         * Estimated completion time (RFC 3339).
+         */
+        eta?: string
+        /**
+         * Estimated remaining time, in milliseconds.
+         */
+        etaMs?: number
+        /**
+         * Why it failed.
+         */
+        lastError?: string
+        /**
+         * Maximum unavailable workers per group, if the request set it.
+         */
+        maxUnavailable?: unknown
+        /**
+         * Whether the only worker may be taken down.
+         */
+        allowLastWorker: boolean
+        /**
+         * Also restart nodes whose settings are up to date.
+         */
+        restart?: {
+          /**
+           * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+           */
+          when?: 'Always' | 'Required'
+          /**
+           * With `Required`: further Node conditions that request a restart when True.
+           *
+           * @maxItems 16
+           *
+           * Items: Condition type.
+           */
+          conditions?: string[]
+          /**
+           * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+           *
+           * @maxItems 16
+           *
+           * Items: Annotation key.
+           */
+          annotations?: string[]
+          /**
+           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           */
+          id?: string
+        }
+        /**
+         * Selects the nodes that match all given criteria.
+         */
+        selector?: {
+          /**
+           * Labels the Node must have.
+           */
+          matchLabels?: {
+            [k: string]: string
+          }
+          /**
+           * The machine must be in one of these zones.
+           *
+           * @maxItems 64
+           *
+           * Items: One zone.
+           */
+          zones?: string[]
+          /**
+           * The Node or machine must have one of these names.
+           *
+           * @maxItems 512
+           *
+           * Items: One name.
+           */
+          names?: string[]
+        }
+        /**
+         * Only the nodes of these groups.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: A group name or node type.
+         */
+        groups?: string[]
+        /**
+         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         */
+        overrides?: {
+          /**
+           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           */
+          acceptDamage?: boolean
+          /**
+           * Evict pods even if they fit on no node.
+           */
+          allowNoRoom?: boolean
+          /**
+           * Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
+           */
+          allowPendingPods?: boolean
+          /**
+           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           */
+          ignoreLocks?: boolean
+          /**
+           * PersistentVolumes whose only copy may be lost with its machine.
+           *
+           * @minItems 1
+           * @maxItems 512
+           *
+           * Items: Name of a PersistentVolume.
+           */
+          discardVolumes?: string[]
+          /**
+           * Health checks of the cluster that need not pass.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a health check.
+           */
+          skipHealthChecks?: string[]
+        }
+        /**
+         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         */
+        version?: string
+        /**
+         * Scale: the worker group, if there are several.
+         */
+        group?: string
+        /**
+         * Scale: the desired number of workers in the group.
+         */
+        size?: number
+        /**
+         * The operation does not proceed until its settings are stored.
+         */
+        storingSettings?: boolean
+        /**
+         * Cancellation was requested; it stops after the nodes in progress.
+         */
+        cancelRequested: boolean
+        /**
+         * Who cancelled it, or why its settings were not stored.
+         */
+        cancelReason?: string
+        /**
+         * The requester's identity; absent if it was not created through this API.
+         */
+        requestedBy?: string
+      }
+      /**
+       * What was asked for.
+       */
+      request: string
+      /**
+       * How the nodes differed from what was wanted; at most 20.
+       *
+       * Items: A group and one difference.
+       */
+      changes: string[]
+      /**
+       * When the timeline begins (RFC 3339).
+       */
+      from: string
+      /**
+       * How long it lasted, or has lasted so far.
+       */
+      durationMs: number
+      /**
+       * By their start. A node that was tried again is listed again.
+       *
+       * Items: One time that a node was in progress.
+       */
+      nodes: {
+        /**
+         * Name of the node.
+         */
+        name: string
+        /**
+         * Name of its group.
+         */
+        group: string
+        /**
+         * `Unchanged`: it returned to service before its machine was touched. `Unknown`: its end was not recorded.
+         */
+        outcome: 'Done' | 'InProgress' | 'Failed' | 'Skipped' | 'Unchanged' | 'Unknown'
+        /**
+         * When it began, in milliseconds after `from`.
+         */
+        startMs: number
+        /**
+         * How long it lasted, or has lasted so far.
+         */
+        durationMs: number
+        /**
+         * In order. A step is listed again when it waits for something else.
+         *
+         * Items: One step.
+         */
+        steps: {
+          /**
+           * The step.
+           */
+          step:
+            | 'Claimed'
+            | 'Provisioning'
+            | 'Marking'
+            | 'Cordoning'
+            | 'Draining'
+            | 'Stopping'
+            | 'Changing'
+            | 'Starting'
+            | 'Restarting'
+            | 'Upgrading'
+            | 'LeavingEtcd'
+            | 'Terminating'
+            | 'Verifying'
+            | 'Uncordoning'
+            | 'Restoring'
+            | 'Failed'
+            | 'Skipped'
+          /**
+           * When it began, in milliseconds after `from`.
+           */
+          startMs: number
+          /**
+           * How long it lasted, or has lasted so far.
+           */
+          durationMs: number
+          /**
+           * What it waited for, or why it failed.
+           */
+          reason?: string
+        }[]
+      }[]
+      /**
+       * When the operation took no further node down.
+       *
+       * Items: One hold.
+       */
+      holds: {
+        /**
+         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         */
+        kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
+        /**
+         * What it waited for.
+         */
+        cause: string
+        /**
+         * When it began, in milliseconds after `from`.
+         */
+        startMs: number
+        /**
+         * How long it lasted, or has lasted so far.
+         */
+        durationMs: number
+      }[]
+      /**
+       * What the report lacks.
+       *
+       * Items: A sentence.
+       */
+      omissions: string[]
     }
   }
   /**
@@ -9361,6 +10193,68 @@ export interface Operations {
         total: number
       }[]
       /**
+       * What needs a person, of what the caller may view; absent if nothing does.
+       *
+       * Items: One thing that needs a person.
+       */
+      attention?: {
+        /**
+         * Identifies the entry for as long as it lasts.
+         */
+        name: string
+        /**
+         * A `note` is a state that a person has chosen, or that harms nothing.
+         */
+        severity: 'error' | 'warning' | 'note'
+        /**
+         * What is the matter.
+         */
+        title: string
+        /**
+         * Stable code of the cause.
+         */
+        reason: string
+        /**
+         * Why.
+         */
+        cause: string
+        /**
+         * The first 50 objects that it affects.
+         *
+         * Items: One object.
+         */
+        objects: {
+          /**
+           * Its kind.
+           */
+          kind: string
+          /**
+           * Its name.
+           */
+          name: string
+        }[]
+        /**
+         * When it began (RFC 3339), if that is known.
+         */
+        since?: string
+        /**
+         * What to do before the command.
+         */
+        advice?: string
+        /**
+         * The next command.
+         */
+        command: string
+        /**
+         * The pool that it belongs to.
+         */
+        pool?: string
+        /**
+         * The managed cluster that it belongs to.
+         */
+        cluster?: string
+      }[]
+      /**
        * Problems for an administrator to check; absent if there are none.
        *
        * Items: One note.
@@ -9411,6 +10305,66 @@ export interface Operations {
          * What to do.
          */
         fix?: string
+        /**
+         * One thing that needs a person.
+         */
+        attention?: {
+          /**
+           * Identifies the entry for as long as it lasts.
+           */
+          name: string
+          /**
+           * A `note` is a state that a person has chosen, or that harms nothing.
+           */
+          severity: 'error' | 'warning' | 'note'
+          /**
+           * What is the matter.
+           */
+          title: string
+          /**
+           * Stable code of the cause.
+           */
+          reason: string
+          /**
+           * Why.
+           */
+          cause: string
+          /**
+           * The first 50 objects that it affects.
+           *
+           * Items: One object.
+           */
+          objects: {
+            /**
+             * Its kind.
+             */
+            kind: string
+            /**
+             * Its name.
+             */
+            name: string
+          }[]
+          /**
+           * When it began (RFC 3339), if that is known.
+           */
+          since?: string
+          /**
+           * What to do before the command.
+           */
+          advice?: string
+          /**
+           * The next command.
+           */
+          command: string
+          /**
+           * The pool that it belongs to.
+           */
+          pool?: string
+          /**
+           * The managed cluster that it belongs to.
+           */
+          cluster?: string
+        }
       }[]
     }
   }
@@ -9542,7 +10496,7 @@ export interface Operations {
   getOverview: {
     query: {
       /**
-       * Comma-separated names out of pools, members, leases, clusters, operations, nodes, events.
+       * Comma-separated names out of attention, pools, members, leases, clusters, operations, nodes, events.
        */
       collections: string
       /**
@@ -9566,6 +10520,68 @@ export interface Operations {
      * The requested collections, limited to what the caller may see. Items are in no order.
      */
     answer: {
+      /**
+       * What needs a person.
+       *
+       * Items: One thing that needs a person.
+       */
+      attention?: {
+        /**
+         * Identifies the entry for as long as it lasts.
+         */
+        name: string
+        /**
+         * A `note` is a state that a person has chosen, or that harms nothing.
+         */
+        severity: 'error' | 'warning' | 'note'
+        /**
+         * What is the matter.
+         */
+        title: string
+        /**
+         * Stable code of the cause.
+         */
+        reason: string
+        /**
+         * Why.
+         */
+        cause: string
+        /**
+         * The first 50 objects that it affects.
+         *
+         * Items: One object.
+         */
+        objects: {
+          /**
+           * Its kind.
+           */
+          kind: string
+          /**
+           * Its name.
+           */
+          name: string
+        }[]
+        /**
+         * When it began (RFC 3339), if that is known.
+         */
+        since?: string
+        /**
+         * What to do before the command.
+         */
+        advice?: string
+        /**
+         * The next command.
+         */
+        command: string
+        /**
+         * The pool that it belongs to.
+         */
+        pool?: string
+        /**
+         * The managed cluster that it belongs to.
+         */
+        cluster?: string
+      }[]
       /**
        * The pools that you may use.
        *
@@ -9727,6 +10743,10 @@ export interface Operations {
            * The affected member; absent for the pool itself.
            */
           about?: string
+          /**
+           * When an earlier note was first made (RFC 3339).
+           */
+          at?: string
         }[]
         /**
          * What the caller may do with it.
@@ -10721,7 +11741,7 @@ export interface Operations {
   watchOverview: {
     query: {
       /**
-       * Comma-separated names out of pools, members, leases, clusters, operations, nodes, events.
+       * Comma-separated names out of attention, pools, members, leases, clusters, operations, nodes, events.
        */
       collections: string
       /**

@@ -45,6 +45,7 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
   function dropMemory(key: string): void {
     memories.get(key)?.pods.stop()
     memories.delete(key)
+    deps.timelines.forget(key)
   }
 
   async function reconcile(operation: NodeOperation, key: string, signal: AbortSignal): Promise<ReconcileResult> {
@@ -67,12 +68,13 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
     const newNotes = notes.publish(operation, [...plan.notes, ...preview.notes])
     recordNodeEvents({ operation, recorder: deps.recorder, session: view.session }, newNotes)
     deps.meter.planned(operation, plan.status)
+    const recordInMs = await deps.timelines.recorderOf(operation, deps.client).record(view.observed, plan)
     const writeInMs = await writeStatusThrottled(deps, throttle, execution)
     if (hasEnded({ ...operation, status: plan.status })) {
       dropMemory(key)
       previews.forget(operation.metadata.uid)
     }
-    return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, writeInMs) }
+    return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, writeInMs, recordInMs) }
   }
 
   return createController(deps, {

@@ -1,4 +1,5 @@
 /** What `kobe doctor` reports. Every check yields at least one finding, so that a silent check cannot pass for a good one. */
+import type { Attention } from '../attention/entry.ts'
 
 export const CHECKS = ['operator', 'rights', 'crds', 'certificates', 'policies', 'host', 'pools', 'clusters'] as const
 export type Check = (typeof CHECKS)[number]
@@ -10,6 +11,8 @@ export interface Verdict {
   readonly result: (typeof RESULTS)[number]
   readonly message: string
   readonly fix?: string
+  /** The entry that it repeats. */
+  readonly attention?: Attention
 }
 
 export interface Finding extends Verdict {
@@ -25,3 +28,10 @@ export const unchecked = (message: string, fix: string): Verdict => ({ result: '
 
 export const orOk = (problems: readonly Verdict[], message: string): Verdict[] =>
   problems.length > 0 ? [...problems] : [ok(message)]
+
+export function verdictOf(attention: Attention): Verdict {
+  const { severity: result, reason, cause, advice, command } = attention
+  const fix =
+    advice === undefined ? `remove that cause; \`${command}\` has the details` : `${advice}, then run \`${command}\``
+  return { result, message: `${reason}: ${cause}`, fix, attention }
+}

@@ -1,37 +1,24 @@
 /** Judges a pool by what its controller has reported, and by what its backend needs from the host. */
+
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
-import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { error, ok, unchecked, type Verdict, warning } from './finding.ts'
-
-/** A sound pool has these notices too. */
-const ROUTINE: ReadonlySet<string> = new Set([
-  Reason.AddonsStarting,
-  Reason.AllLeased,
-  Reason.AtCeiling,
-  Reason.Bootstrapping,
-  Reason.GateNotReady,
-  Reason.PoolDeleting,
-  Reason.SnapshotNotRequested,
-  Reason.SnapshotSaving,
-  Reason.SnapshotSlower,
-  Reason.UpgradePaused,
-])
+import { poolAttention } from '../attention/pools.ts'
+import { error, ok, unchecked, type Verdict, verdictOf, warning } from './finding.ts'
 
 export const NO_STATUS = unchecked(
   'the operator has not reported on it yet',
   'run the command again in a moment, or mend the findings about the operator',
 )
 
-export function judgePool({ metadata, spec, status }: ClusterPool): Verdict[] {
+export function judgePool(pool: ClusterPool, members: readonly ClusterInstance[] = []): Verdict[] {
+  const { spec, status } = pool
   if (status?.conditions === undefined) return [NO_STATUS]
-  const fix = `remove that cause; \`kobe explain pool ${metadata.name}\` has the details`
-  const stalled = findCondition(status.conditions, ConditionType.Stalled)
+  const problems = poolAttention(pool, () => members).map(verdictOf)
   const notice = findCondition(status.conditions, ConditionType.Notice)
-  if (stalled !== undefined) return [error(`${stalled.reason}: ${stalled.message}`, fix)]
+  if (problems.length > 0) return problems
   if (notice === undefined) return [ok(`its backend ${spec.backend.type} reports no problem`)]
-  const message = `${notice.reason}: ${notice.message}`
-  return [ROUTINE.has(notice.reason) ? { result: 'note', message } : warning(message, fix)]
+  return [{ result: 'note', message: `${notice.reason}: ${notice.message}` }]
 }
 
 /** What the host said to the dry run of a privileged workload in the namespace of k3s members. */

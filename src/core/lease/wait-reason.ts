@@ -6,6 +6,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { memoize } from '../../base/memoize.ts'
 import { plural } from '../../base/plural.ts'
+import { sizeFields } from '../pool/limiting-setting.ts'
 import { type Bucket, type Member, placesOf } from '../pool/member.ts'
 import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
 import { acceptsStale } from './candidates.ts'
@@ -87,13 +88,24 @@ function provisioning(context: WaitContext): LeaseCause | undefined {
   if (creating.length === 0) return undefined
   const blocked = creating.find((member) => member.unschedulable)
   if (creating.some((member) => !member.unschedulable)) {
-    return { reason: Reason.Warming, message: withPoolNotice('members are being created', context.pool) }
+    return {
+      reason: Reason.Warming,
+      message: withPoolNotice('members are being created', context.pool, sizeHint(context)),
+    }
   }
   const why = blocked?.message ?? ''
   // Members are also held for missing rights or settings, which no free room would bring.
   return (blocked?.notice?.reason ?? Reason.Unschedulable) === Reason.Unschedulable
     ? { reason: Reason.HostFull, message: `the host cannot take another member: ${why}` }
     : { reason: Reason.Paused, message: `the pool cannot create members: ${why}` }
+}
+
+function sizeHint(context: WaitContext): string {
+  const { options, pool } = context
+  const fields = sizeFields(pool.spec)
+  return inBucket(context, 'leased').length + inBucket(context, 'creating').length >= options.ceiling
+    ? `${fields.ceiling} limits the pool to ${options.ceiling}`
+    : `${fields.warm} keeps ${options.warm} Ready in advance`
 }
 
 /** Something is free, but the lease refuses members of an earlier template. */
@@ -155,7 +167,11 @@ function atCeiling(context: WaitContext): LeaseCause | undefined {
   // Without counts: each change of the message is a write to every lease in the queue.
   return {
     reason: Reason.Warming,
-    message: withPoolNotice(`${limit} until a recycled member is gone`, pool),
+    message: withPoolNotice(
+      `${limit} until a recycled member is gone`,
+      pool,
+      `${ceilingField(pool.spec)} sets that limit`,
+    ),
   }
 }
 
@@ -180,7 +196,8 @@ const NO_CAUSE_OF_WAITING: ReadonlySet<string> = new Set([
   Reason.SnapshotSlower,
 ])
 
-function withPoolNotice(message: string, { status }: ClusterPool): string {
+function withPoolNotice(message: string, { status }: ClusterPool, otherwise?: string): string {
   const notice = findCondition(status?.conditions, ConditionType.Notice)
-  return notice?.status !== 'True' || NO_CAUSE_OF_WAITING.has(notice.reason) ? message : `${message}; ${notice.message}`
+  const cause = notice?.status !== 'True' || NO_CAUSE_OF_WAITING.has(notice.reason) ? otherwise : notice.message
+  return cause === undefined ? message : `${message}; ${cause}`
 }

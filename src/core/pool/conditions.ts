@@ -37,13 +37,15 @@ export function poolConditions(context: ConditionContext): NonNullable<PoolStatu
     [ConditionType.Notice, asFinding(context.notice)],
   ]
   const { pool } = context.facts.observed
-  // The wait for a BootstrapConfig is timed from this condition, so it does not inherit the time of another cause.
-  const before = pool.status?.conditions?.filter(
-    ({ type, reason }) =>
+  // A notice, and the wait for a BootstrapConfig, are timed from their conditions, so they do not inherit the time of another cause.
+  const before = pool.status?.conditions?.filter(({ type, reason }) => {
+    if (type === ConditionType.Notice) return reason === context.notice?.reason
+    return (
       type !== ConditionType.Reconciling ||
       reconciling?.reason !== Reason.BootstrapUnreadable ||
-      reason === reconciling.reason,
-  )
+      reason === reconciling.reason
+    )
+  })
   return withFindings(before, findings, {
     generation: pool.metadata.generation,
     now: context.facts.now,

@@ -14,6 +14,7 @@ import type { Note } from '../plan.ts'
 import { addonNotStarted, addonsStarting, ignoredSources } from './addon-notice.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import { failingFallback, withFallbackState } from './fallback-notice.ts'
+import { limitingSetting, sizeFields } from './limiting-setting.ts'
 import type { Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
@@ -35,6 +36,7 @@ const CAUSES: readonly CauseFinder[] = [
   failingFallback,
   blockedMember,
   impossibleUpgrade,
+  createsLimited,
   addonsStarting,
   pendingSetup,
   pausedUpgrade,
@@ -179,6 +181,17 @@ function pendingSetup({ by }: PoolFacts): Note | undefined {
   return info(member.notice.reason, `${member.name}: ${member.notice.message}`)
 }
 
+/** It has no counts, because each change of the message is a write to every lease in the queue. */
+function createsLimited(facts: PoolFacts): Note | undefined {
+  const { by, options, queueDepth } = facts
+  const taken = by.leased.length + by.quarantined.length
+  const lastWithRoom = Math.min(queueDepth, options.ceiling - taken) - by.ready.length
+  if (limitingSetting(options, lastWithRoom, taken) !== 'maxConcurrentCreates') return undefined
+  const message = `leases wait because the pool creates at most ${plural(options.maxConcurrentCreates, 'member')} at a time; raise spec.maxConcurrentCreates`
+  const setup = addonsStarting(facts) ?? pendingSetup(facts)
+  return setup ? info(setup.reason, `${setup.message}; ${message}`) : info(Reason.CreatesLimited, message)
+}
+
 function pausedUpgrade(facts: PoolFacts): Note | undefined {
   if (facts.options.maxRecycling > 0 || outdatedReady(facts) === 0) return undefined
   const message = `the upgrade is paused with ${plural(outdatedReady(facts), 'outdated member')}; set spec.upgradePolicy.maxRecycling above 0 to resume`
@@ -212,7 +225,7 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   const { spec } = observed.pool
   const parts = [...(observed.ignoredSettings ?? []), ...snapshotsIgnored(observed)]
   if (options.warm > options.ceiling) {
-    const warm = options.scales ? 'spec.scaling.minReady' : 'spec.size'
+    const warm = sizeFields(spec).warm
     parts.push(`${warm} is ${options.warm}, but ${ceilingField(spec)} limits the pool to ${options.ceiling}`)
   }
   const overridden = (['maxClusters', 'queueTimeout', 'creatingTimeout'] as const).filter(

@@ -31,7 +31,7 @@ export function createOperationNotes(deps: Deps): OperationNotes {
     async of({ metadata }) {
       const fieldSelector = `involvedObject.uid=${metadata.uid}`
       const { items } = await client.list(EVENTS, { namespace, fieldSelector })
-      return items.toSorted(oldestFirst).map(noteOf)
+      return items.toSorted(oldestFirst).map((event) => ({ ...noteOf(event), at: momentOf(event) }))
     },
     async follow({ metadata }, onNote) {
       const told = new Set<string>()

@@ -33,7 +33,7 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     endedAt: status.finishedAt,
     progress: status.counts,
     nodes: nodesOf(operation).map(nodeView),
-    ...etaView(status.eta, now),
+    ...etaView(status.phase === OperationPhase.Frozen ? undefined : status.eta, now),
     lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,

@@ -8,6 +8,7 @@ import { ClusterView } from '../clusters/cluster-schema.ts'
 import { JobView } from '../leases/lease-schema.ts'
 import { OperationView } from '../operations/operation-schema.ts'
 import { PoolView } from '../pools/pool-schema.ts'
+import { AttentionView } from '../server/attention.ts'
 import { NoteView } from '../server/note-schema.ts'
 import { array, count } from '../server/schema.ts'
 
@@ -99,6 +100,7 @@ export const MOST_EVENTS = 300
 export const Overview = object(
   'The requested collections, limited to what the caller may see. Items are in no order.',
   {
+    attention: optional(array('What needs a person.', AttentionView)),
     pools: optional(array('The pools that you may use.', PoolItem)),
     members: optional(array('Their members.', MemberItem)),
     leases: optional(array("Your leases, and with `view` under `leases` everybody's in your pools.", LeaseItem)),

@@ -1,5 +1,7 @@
 /** Where the collections of the overview come from, and who may see each item. */
+
 import type { KubeObject } from '../../api/resource.ts'
+import { isDeleting } from '../../api/resource.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -11,6 +13,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster, mayUsePool } from '../../core/access/rule.ts'
+import { maySeeAttention } from '../../core/attention/entry.ts'
 import { isActive, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedByOperator } from '../../core/lease/trouble.ts'
 import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
@@ -27,6 +30,7 @@ import { isKeptFor, isOwn, oversees } from '../leases/own-lease.ts'
 import { operationView } from '../operations/operation-view.ts'
 import { poolNotes } from '../pools/pool-plan-view.ts'
 import { poolView } from '../pools/pool-view.ts'
+import { allAttention } from '../server/attention.ts'
 import type { Entry, Source } from './feed.ts'
 import type { Collection, Item } from './overview-schema.ts'
 
@@ -61,6 +65,20 @@ export const watchCaches =
     changed()
   }
 
+const watchTime =
+  (clock: HttpDeps['clock'], intervalMs: number): Source['watch'] =>
+  (changed, signal) => {
+    const tick = (): void => {
+      cancel = clock.setTimer(intervalMs, tick)
+      changed()
+    }
+    let cancel = clock.setTimer(intervalMs, tick)
+    signal.addEventListener('abort', () => cancel())
+  }
+
+/** A wait becomes too long, and a failure old, without any event. */
+const ATTENTION_MS = 15_000
+
 const granted = <Verb extends string>(verbs: Readonly<Record<Verb, boolean>>): Verb[] =>
   (Object.keys(verbs) as Verb[]).filter((verb) => verbs[verb])
 
@@ -72,6 +90,13 @@ export function cachedSources(deps: HttpDeps): Record<Exclude<Collection, 'nodes
       .filter(({ metadata }) => metadata.namespace === deps.namespace)
       .flatMap(entryOf)
   return {
+    attention: {
+      watch(changed, signal) {
+        watchTime(deps.clock, ATTENTION_MS)(changed, signal)
+        watchCaches(pools, instances, clusters, operations)(changed, signal)
+      },
+      read: () => allAttention(deps).map((entry) => sharedEntry(entry, ({ rule }) => maySeeAttention(rule, entry))),
+    },
     pools: { watch: watchCaches(pools, instances), read: () => each(pools, (pool) => poolEntry(deps, pool)) },
     members: { watch: watchCaches(pools, instances), read: () => each(instances, (one) => memberEntry(deps, one)) },
     leases: { watch: watchCaches(leases, pools), read: () => each(leases, (lease) => leaseEntry(deps, lease)) },
@@ -100,7 +125,7 @@ function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
     notes: [...new Map(notes.map((note) => [note.reason, note])).values()],
   }
   return personalEntry<'pools', 'may'>(item, ({ rule }) =>
-    mayUsePool(rule, name) ? { may: granted({ lease: rule.maxConcurrentLeases > 0 }) } : undefined,
+    mayUsePool(rule, name) ? { may: granted({ lease: rule.maxConcurrentLeases > 0 && !isDeleting(pool) }) } : undefined,
   )
 }
 
@@ -192,13 +217,8 @@ export function nodeSource(deps: HttpDeps, name: string): Source {
   const maySee = ({ rule }: Principal) => mayOnCluster(rule, 'view', name)
   return {
     watch(changed, signal) {
-      const tick = (): void => {
-        cancel = clock.setTimer(MACHINES_MS, tick)
-        changed()
-      }
-      let cancel = clock.setTimer(MACHINES_MS, tick)
+      watchTime(clock, MACHINES_MS)(changed, signal)
       const stops = [
-        () => cancel(),
         caches.clusters.on(({ object }) => object.metadata.name === name && changed()),
         deps.onNodesChange?.((key) => key === keyOf(namespace, name) && changed()),
       ]

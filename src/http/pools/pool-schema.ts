@@ -3,6 +3,7 @@
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'
 import { POOL_PHASES } from '../../api/v1alpha1/phases.ts'
+import { AttentionView } from '../server/attention.ts'
 import { array, count } from '../server/schema.ts'
 
 const PolicyView = object("The pool's configuration.", {
@@ -75,6 +76,9 @@ export const StatusView = object("Server information and the caller's identity."
       creating: count('Members being created.'),
       total: count('All three.'),
     }),
+  ),
+  attention: optional(
+    array('What needs a person, of what the caller may view; absent if nothing does.', AttentionView),
   ),
   notes: optional(
     array(

@@ -1,9 +1,11 @@
 /** `/v1/doctor`: the findings about the installation. They name every tenant's pools and clusters, so only administrators get them. */
+
 import type { FastifyInstance } from 'fastify'
 import { choice, object, optional, text } from '../../api/field.ts'
 import { isAdministrator } from '../../core/access/rule.ts'
-import { CHECKS, RESULTS } from '../../core/doctor/finding.ts'
+import { CHECKS, RESULTS, verdictOf } from '../../core/doctor/finding.ts'
 import { ApiError } from '../errors.ts'
+import { AttentionView } from './attention.ts'
 import { routeSchemas } from './openapi.ts'
 import type { RouteDeps } from './route-deps.ts'
 import { array } from './schema.ts'
@@ -14,6 +16,7 @@ const FindingView = object('The outcome of one check.', {
   result: choice(RESULTS, '`note` needs no action. `unchecked`: the check could not be made.'),
   message: text('What was found, or why it could not be checked.'),
   fix: optional(text('What to do.')),
+  attention: optional(AttentionView),
 })
 
 const SCHEMA = routeSchemas({ tags: ['status'], errors: ['doctor_forbidden', 'rate_limited'] })('getDoctor', {
@@ -24,7 +27,12 @@ const SCHEMA = routeSchemas({ tags: ['status'], errors: ['doctor_forbidden', 'ra
 
 export function doctorRoute(app: FastifyInstance, { sessions, deps }: RouteDeps): void {
   app.get('/v1/doctor', { onRequest: sessions.requireCounted, schema: SCHEMA }, async (request) => {
-    if (isAdministrator(sessions.principalOf(request).rule)) return { findings: await deps.examine() }
+    const own = (deps.ownAttention?.() ?? []).map((one) => ({
+      check: 'operator',
+      subject: 'machine',
+      ...verdictOf(one),
+    }))
+    if (isAdministrator(sessions.principalOf(request).rule)) return { findings: [...own, ...(await deps.examine())] }
     const detail = 'Your AccessPolicy rule does not grant `create` and `rollout` on all clusters (`*`)'
     throw new ApiError('doctor_forbidden', { detail, field: 'authorization' })
   })

@@ -10,6 +10,7 @@ export const NoteView = object('One decision, or one decision not to act, and wh
   message: text('Human-readable explanation.'),
   level: choice(['Info', 'Warning', 'Debug'], '`Warning` needs attention; `Debug` is detail.'),
   about: optional(text('The affected member; absent for the pool itself.')),
+  at: optional(text('When an earlier note was first made (RFC 3339).')),
 })
 export type NoteView = Static<typeof NoteView>
 

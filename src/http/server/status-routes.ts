@@ -1,11 +1,14 @@
 /** `/v1/status`: server information and the caller's identity. Anonymous callers get a subset. */
+
 import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isAdministrator } from '../../core/access/rule.ts'
+import { maySeeAttention } from '../../core/attention/entry.ts'
 import type { Authenticator } from '../auth/authenticator.ts'
 import type { Session } from '../auth/sessions.ts'
 import { StatusView } from '../pools/pool-schema.ts'
 import { poolView } from '../pools/pool-view.ts'
+import { allAttention } from './attention.ts'
 import { errorResponses } from './openapi.ts'
 import { usablePools } from './read-object.ts'
 import type { RouteDeps } from './route-deps.ts'
@@ -37,6 +40,7 @@ function statusOf(services: RouteDeps, authenticator: Authenticator, session: Se
   const shown = seesPolicies
     ? methods.map(({ type, policyName }) => ({ type, description: policyName }))
     : [...new Set(methods.map(({ type }) => type))].map((type) => ({ type }))
+  const attention = session && allAttention(deps).filter((entry) => maySeeAttention(session.principal.rule, entry))
   return omitUndefined({
     version: deps.version,
     auth: {
@@ -44,6 +48,7 @@ function statusOf(services: RouteDeps, authenticator: Authenticator, session: Se
       sessions: session === undefined ? [] : [sessionView(session)],
     },
     pools: session === undefined ? [] : usablePools(services.deps, session.principal).map(poolView).map(poolCounts),
+    attention: attention?.length ? attention : undefined,
     notes: notes.length === 0 ? undefined : notes,
   })
 }

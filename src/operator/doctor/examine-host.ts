@@ -2,6 +2,7 @@
  * The checks of `kobe doctor` that need only the host's API. They read past the caches and store nothing, so the operator and an
  * administrator with a kubeconfig make them alike.
  */
+
 import { type Deployment, STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { LEASES } from '../../api/builtin/coordination.ts'
 import { SERVICES } from '../../api/builtin/core.ts'
@@ -12,7 +13,14 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { KUBECONFIG_KEY, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { ACCESS_POLICIES, CLUSTER_POOLS, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
+import {
+  ACCESS_POLICIES,
+  CLUSTER_INSTANCES,
+  CLUSTER_POOLS,
+  MANAGED_CLUSTERS,
+  NODE_OPERATIONS,
+} from '../../api/v1alpha1/resources.ts'
+import { latestOperation } from '../../core/attention/clusters.ts'
 import { judgeCertificates } from '../../core/doctor/certificates.ts'
 import { judgeCluster } from '../../core/doctor/clusters.ts'
 import { judgeCrds } from '../../core/doctor/crds.ts'
@@ -123,7 +131,7 @@ async function examineAll<T extends KubeObject>(
 
 /** What a backend needs is checked once, however many pools use it. */
 function examinePools(examiner: Examiner, pools: readonly ClusterPool[]): Promise<Finding[]>[] {
-  const { clock } = examiner
+  const { client, clock, namespace } = examiner
   const needs = pools.flatMap((pool) => poolNeeds(pool).map((need) => ({ need, backend: pool.spec.backend.type })))
   const distinct = new Map(needs.map((one) => [JSON.stringify(one), one])).values()
   return [
@@ -133,7 +141,7 @@ function examinePools(examiner: Examiner, pools: readonly ClusterPool[]): Promis
     ]),
     ...pools.map((pool) =>
       attempt(clock, { check: 'pools', subject: `pool ${pool.metadata.name}` }, async () => [
-        ...judgePool(pool),
+        ...judgePool(pool, pool.status?.quarantined ? (await client.list(CLUSTER_INSTANCES, { namespace })).items : []),
         ...((await examiner.snapshots?.(pool).catch((error: unknown) => [notChecked(error)])) ?? []),
       ]),
     ),
@@ -164,10 +172,17 @@ async function tryPrivileged(client: KubeClient, namespace: string): Promise<Pri
 }
 
 function examineCluster(examiner: Examiner, cluster: ManagedCluster): Promise<Finding[]>[] {
-  const { clock } = examiner
+  const { client, clock, namespace } = examiner
+  const name = latestOperation(cluster)
   const subject = `cluster ${cluster.metadata.name}`
   return [
-    attempt(clock, { check: 'clusters', subject }, () => judgeCluster(cluster)),
+    attempt(clock, { check: 'clusters', subject }, async () =>
+      judgeCluster(
+        cluster,
+        name === undefined ? undefined : await getIfPresent(client, NODE_OPERATIONS, { namespace, name }),
+        clock.now(),
+      ),
+    ),
     attempt(clock, { check: 'certificates', subject }, () => kubeconfigCertificate(examiner, cluster)),
     ...clusterNeeds(cluster).flatMap((need) => (need.isRemote ? [] : [examineRights(examiner, subject, need)])),
     examiner.reach(cluster),

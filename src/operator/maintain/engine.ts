@@ -1,4 +1,5 @@
 /** Runs the operator's NodeOperation controller for one run of `kobe node maintain`. */
+
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -14,6 +15,7 @@ import type { RolloutPlan } from '../../core/nodes/state/cluster-insight.ts'
 import { MAINTAINED_CLUSTER } from '../../core/nodes/state/command.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
+import type { Timeline } from '../../core/timeline/timeline.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { guardedClient } from '../../kube/election/leader-client.ts'
@@ -111,6 +113,10 @@ export class Engine {
     return this.operation !== undefined && hasEnded(this.operation) && lockOf(this.cluster) === undefined
   }
 
+  async timeline(): Promise<Timeline | undefined> {
+    return this.operation && (await this.#deps.timelines.read(this.operation))
+  }
+
   async plan(signal: AbortSignal): Promise<RolloutPlan> {
     const { record } = this.#options.store
     const session = await this.#deps.sessions.of(this.cluster)
@@ -182,9 +188,10 @@ export class Engine {
 
   /** Stops the controller. Commands go on. */
   async halt(): Promise<void> {
+    const saved = this.#deps.timelines.save()
     this.#halting.abort()
     this.#deps.providerLinks.close()
-    await this.#controller
+    await Promise.all([this.#controller, saved])
   }
 
   async close(): Promise<void> {

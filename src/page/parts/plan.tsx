@@ -83,12 +83,13 @@ const Node = ({ node: { name, reasons, findings, pods = [] } }: { node: PlannedN
   </>
 )
 
+/** Each destination is named once, after the pods that go there. */
 export const Moves = ({ pods }: { pods: NonNullable<PlannedNode['pods']> }) => (
   <ul class="moves">
-    {pods.map(({ pod, to, reason, verdict }) => (
-      <li key={pod} class={verdict === 'Fits' ? undefined : 'warn'}>
-        {pod} <Icon name={to ? 'arrow' : 'alert'} />
-        <span class="unseen">{to && 'goes to'}</span> <b>{to ?? reason ?? verdict}</b>
+    {[...Map.groupBy(pods, ({ to, reason, verdict }) => to ?? reason ?? verdict)].map(([place, own]) => (
+      <li key={place} class={own.every(({ verdict }) => verdict === 'Fits') ? undefined : 'warn'}>
+        {own.map(({ pod }) => pod).join(', ')} <Icon name={own[0]?.to ? 'arrow' : 'alert'} />
+        <span class="unseen">{own[0]?.to && 'to'}</span> <b>{place}</b>
       </li>
     ))}
   </ul>

@@ -1,18 +1,10 @@
 import type { Item } from '../live.ts'
 import { sentence } from '../sentence.ts'
+import { momentOf } from '../time.ts'
 import { Icon } from './icon.tsx'
 import { Card, Empty, List, Loading } from './layout.tsx'
 
 type Events = readonly Item<'events'>[]
-
-const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
-const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
-
-function momentOf(at: string): string {
-  const date = new Date(at)
-  if (Number.isNaN(date.getTime())) return at
-  return DAY.format(date) === DAY.format() ? TIME.format(date) : `${DAY.format(date)} ${TIME.format(date)}`
-}
 
 function linkOf({ kind, about, pool, cluster }: Item<'events'>): string {
   if (kind === 'ClusterLease') return `#/leases?ended=1&q=${about}`

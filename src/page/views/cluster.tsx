@@ -100,11 +100,14 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
   return (
     <Card title="Earlier operations">
       <List class="rows" items={newestFirst} first={5}>
-        {({ name, type, phase, message, endedAt }) => (
+        {({ name, type, phase, message, endedAt, requestedBy }) => (
           <>
             <div>
               <strong>{type}</strong>
-              <p class="muted">{name}</p>
+              <p class="muted">
+                <a href={`#/operations/${name}`}>{name}</a>
+                {requestedBy && ` · by ${requestedBy}`}
+              </p>
             </div>
             <span>
               <Badge state={phase} />

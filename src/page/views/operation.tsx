@@ -15,7 +15,7 @@ import { now } from '../time.ts'
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
 
-const STAGES: Readonly<Record<string, readonly Node['step'][]>> = {
+export const STAGES: Readonly<Record<string, readonly Node['step'][]>> = {
   Prepare: ['Claimed', 'Provisioning', 'Marking', 'Cordoning'],
   Drain: ['Draining'],
   Change: ['Stopping', 'Changing', 'Starting', 'Restarting', 'Upgrading', 'LeavingEtcd', 'Terminating', 'Restoring'],
@@ -31,7 +31,12 @@ export function Operation({ operation }: { operation: OperationItem }) {
     <Card
       title={type}
       badges={<Badge state={state} />}
-      about={requestedBy ? `${name} · requested by ${requestedBy}` : name}
+      about={
+        <>
+          {name}
+          {requestedBy && ` · requested by ${requestedBy}`} · <a href={`#/operations/${name}`}>Timeline</a>
+        </>
+      }
       tools={may.includes('cancel') && <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />}
     >
       <Progress operation={operation} />

@@ -1,5 +1,6 @@
 import { plural } from '../../base/plural.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
+import { AttentionList } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
 import { Action } from '../parts/dialog.tsx'
 import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Notice, Remarks, View } from '../parts/layout.tsx'
@@ -8,8 +9,11 @@ import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
 import { sentence } from '../sentence.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
+import { Usage } from './pool-usage.tsx'
 
 type PoolItem = Item<'pools'>
+/** What the view has listed above the pools. */
+type Listed = readonly Item<'attention'>[]
 type Members = readonly Member[]
 
 function withLeases({ members, leases = [], ...rest }: Overview) {
@@ -26,7 +30,7 @@ function stateOfPool({ stalled, phase }: PoolItem, members: Members): string {
 }
 
 export function Pools() {
-  const { pools, members } = withLeases(useOverview({ collections: 'pools,members,leases' }))
+  const { attention = [], pools, members } = withLeases(useOverview({ collections: 'attention,pools,members,leases' }))
   const sum = (count: (pool: PoolItem) => number) => pools?.reduce((total, pool) => total + count(pool), 0) ?? 0
   const about = `${plural(
     sum((pool) => pool.ready),
@@ -34,12 +38,13 @@ export function Pools() {
   )}, ${sum((pool) => pool.leased)} leased`
   return (
     <View title="Pools" about={pools && about} tools={<Filter of="pools" />}>
-      {pools && members ? <PoolCards pools={pools} members={members} /> : <Loading what="pools" />}
+      <AttentionList entries={attention} />
+      {pools && members ? <PoolCards pools={pools} members={members} listed={attention} /> : <Loading what="pools" />}
     </View>
   )
 }
 
-function PoolCards({ pools, members }: { pools: readonly PoolItem[]; members: Members }) {
+function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; members: Members; listed: Listed }) {
   const byPool = Map.groupBy(members, ({ pool }) => pool)
   const membersOf = ({ name }: PoolItem) => byPool.get(name) ?? []
   const shown = filtered(pools, (pool) => [pool.name, stateOfPool(pool, membersOf(pool))])
@@ -54,7 +59,7 @@ function PoolCards({ pools, members }: { pools: readonly PoolItem[]; members: Me
     <List class="stack" items={shown} first={20}>
       {(pool) => (
         <Card title={<a href={`#/pools/${pool.name}`}>{pool.name}</a>} {...headingOf(pool, membersOf(pool))}>
-          <PoolState pool={pool} members={membersOf(pool)} />
+          <PoolState pool={pool} members={membersOf(pool)} listed={listed} />
         </Card>
       )}
     </List>
@@ -94,8 +99,10 @@ function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
   return delayed ? [...lines, `${delayed.name}: ${delayed.message}`] : lines
 }
 
-function PoolState({ pool, members }: { pool: PoolItem; members: Members }) {
+function PoolState({ pool, members, listed = [] }: { pool: PoolItem; members: Members; listed?: Listed }) {
   const cause = pool.stalled ?? pool.notice
+  if (listed.some((entry) => entry.pool === pool.name && entry.reason === cause?.reason))
+    return <MemberPicture pool={pool} members={members} />
   return (
     <>
       <MemberPicture pool={pool} members={members} />
@@ -127,6 +134,7 @@ export function Pool({ name }: { name: string }) {
         <PoolState pool={pool} members={own} />
         {pool.addons.length > 0 && <p class="muted">Addons: {pool.addons.join(', ')}</p>}
       </div>
+      <Usage pool={pool} />
       {own.length > 0 && <MemberList members={own} />}
       <RecentEvents events={events} />
     </View>

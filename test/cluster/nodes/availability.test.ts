@@ -207,7 +207,7 @@ describe.runIf(needs('kubectl', 'cluster'))('services on real workers', { timeou
         await follow(() => status?.phase === 'Frozen')
         const frozenAt = progress()
         await killWhen('it is frozen', () => true)
-        expect((await world.cli('node status lab')).output).toContain('release day')
+        expect((await world.cli('node status lab -o wide')).output).toContain('release day')
         await untilOperatorHasLooked()
         expect([progress(), cordoned()]).toEqual([frozenAt, []])
 

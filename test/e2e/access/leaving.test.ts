@@ -77,6 +77,8 @@ describe.runIf(needs('kubectl'))("somebody else's lease", { timeout: 120_000 }, 
     const events = await server.open('GET', `/v1/leases/${id}/events`, { token: 'token-of-cy' }).response
     await server.kobe.cliOk('release', id)
     expect(Buffer.concat(await events.toArray()).toString()).toMatch(/ended by administrator local-admin.*event: gone/s)
-    expect((await server.as('cy', 'explain', 'lease', id)).stdout).toContain('ended by administrator local-admin')
+    expect((await server.as('cy', 'explain', 'lease', id, '-o', 'wide')).stdout).toContain(
+      'ended by administrator local-admin',
+    )
   })
 })

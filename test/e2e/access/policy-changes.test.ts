@@ -91,7 +91,7 @@ describe.runIf(needs('kubectl'))('a policy that changes', () => {
     expect(hours(second)).toBe(1)
     const third = waiting.find((id) => id !== second.metadata.name)!
     const said = await eventually('the other is told why not', 40_000, async () => {
-      const { stdout } = await web('explain', 'lease', third)
+      const { stdout } = await web('explain', 'lease', third, '-o', 'wide')
       return stdout.includes('limit of 2 leases') && stdout
     })
     say(said)

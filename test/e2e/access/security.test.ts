@@ -351,6 +351,7 @@ describe('what comes out', () => {
       ['GET', `/v1/pools/${POOL}`],
       ['GET', `/v1/pools/${POOL}/plan`],
       ['GET', `/v1/pools/${POOL}/explain`],
+      ['GET', `/v1/pools/${POOL}/usage`],
       ['GET', `/v1/pools/${POOL}/leases`],
       ['GET', '/v1/status'],
       ['POST', `/v1/leases/${id}/heartbeat`],
@@ -363,6 +364,7 @@ describe('what comes out', () => {
       ['GET', `/v1/operations/${operation}`],
       ['GET', `/v1/operations/${operation}/events`],
       ['GET', `/v1/operations/${operation}/explain`],
+      ['GET', `/v1/operations/${operation}/report`],
       ['POST', `/v1/operations/${operation}/cancel`],
       ['DELETE', `/v1/leases/${id}`],
     ] as const) {

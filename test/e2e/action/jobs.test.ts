@@ -104,7 +104,7 @@ describe.runIf(needs('kubectl'))('without an endpoint', () => {
       {
         code: 1,
         log: expect.stringMatching(
-          /1 Job was only simulated.*::error::kobe: still waiting: Deployment default\/c: .* released/s,
+          /1 Job was only simulated.*::error::kobe: still waiting: .* \(Deployment default\/c\).* released/s,
         ),
       },
     ])

@@ -47,7 +47,9 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     await follow(blocks.slice(0, cleanUp))
     expect(await job('kobe with-lease --local -- ct install --charts shop')).toEqual({
       code: 0,
-      output: expect.stringMatching(/kobe: warning: Deployment shop-\w+\/shop: WouldNotStart: .*"shop-tls" not found/),
+      output: expect.stringMatching(
+        /kobe: warning: WouldNotStart: .*"shop-tls" not found \(Deployment shop-\w+\/shop\)/,
+      ),
     })
     await follow(blocks.slice(cleanUp))
   })
@@ -58,7 +60,7 @@ describe.runIf(needs('kubectl', 'helm3', 'ct'))('testing a chart', { timeout: 24
     expect(await job('kobe with-lease --local --strict -- kubectl create deployment web --image=nginx:')).toEqual({
       code: 1,
       output: expect.stringMatching(
-        /kobe: error: still waiting: Deployment default\/web: .*the command succeeded, but/s,
+        /kobe: error: still waiting: .* \(Deployment default\/web\).*the command succeeded, but/s,
       ),
     })
   })

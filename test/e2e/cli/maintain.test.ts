@@ -104,6 +104,20 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectFinished(world, world.maintain('--resume --assume-done worker-2'))
   })
 
+  test('--report is written after a failure too, and a resume does not overwrite it', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-2', 'exit 3')
+    await expectEnd(world.maintain('--report absent/report.md'), 1, 'absent/report.md')
+    await expectEnd(world.maintain('--report report.md'), 9)
+    await expectEnd(world.maintain('--resume --report report.md'), 2, 'name another file')
+    expect(world.read('report.md')).toMatch(
+      /run patch.sh for it.*`worker-1` \| `workers` \| Done .*`worker-2` \| `workers` \| Failed /s,
+    )
+    expect(world.read('report.md')).not.toMatch(/at=|the user of context/)
+    await expectFinished(world, world.maintain('--resume --assume-done worker-2 --report report.json'))
+    expect(JSON.parse(world.read('report.json')).nodes.at(-1)).toMatchObject({ name: 'worker-3', outcome: 'Done' })
+  })
+
   test('after kill -9 in the wait, a node that is Ready but silent is still awaited', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-2', 'hold')

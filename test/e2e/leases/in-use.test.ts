@@ -20,7 +20,7 @@ async function startKobe(onTestFinished: TestContext['onTestFinished']) {
   const running = await kobe.up()
   const lease = () => kobe.json<Lease>('lease', 'ci-small', '--idle-timeout', `${IDLE_SECONDS}s`)
   const namespaces = (of: Lease) => kubectl(of.kubeconfigPath, ['get', 'namespaces', '-o', 'name'], { env: kobe.env })
-  const why = (of: Lease) => kobe.cliOk('explain', 'lease', of.id)
+  const why = (of: Lease) => kobe.cliOk('explain', 'lease', of.id, '-o', 'wide')
   const untilIdle = (of: Lease) =>
     eventually(`${of.id} ends for want of use`, IDLE_SECONDS * 2_000 + 15_000, async () =>
       (await why(of)).includes('IdleTimeout: neither used nor kept alive'),

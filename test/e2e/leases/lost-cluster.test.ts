@@ -94,7 +94,7 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
     await expect
       .poll(() => host('get', 'clusterinstance', 'pool-slow-1', '-o=yaml'), POLL)
       .toContain('is still starting')
-    await expect.poll(told, POLL).toBe('members are being created')
+    await expect.poll(told, POLL).toMatch(/^members are being created; spec\./)
     await member.setPod({ ready: true, since: new Date(Date.now() - 150_000) })
     await expect.poll(told, POLL).toContain('no answer from the API server')
   })
@@ -112,7 +112,7 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
     await expect.poll(() => listed(lease), POLL).toMatchObject({ phase: 'Bound', ready: false, message })
     expect(await host('get', 'clusterlease', lease.id, '-o', 'wide')).toEqual(message)
     expect(await kobe.cliOk('list')).toEqual(message)
-    expect(await kobe.cliOk('explain', 'lease', lease.id)).toEqual(message)
+    expect(await kobe.cliOk('explain', 'lease', lease.id, '-o', 'wide')).toEqual(message)
     for (const args of [[], [withoutCache()]])
       expect(await guest(lease, 'get', 'namespaces', ...args)).toMatchObject({ code: 1, stderr: message })
 
@@ -136,7 +136,9 @@ describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
     await next.answer(true)
     await next.setPod({ ready: true })
     expect(await kobe.json<Lease>('lease', 'stranded')).toMatchObject({ cluster_name: 'pool-stranded-2' })
-    await expect.poll(() => kobe.cliOk('explain', 'pool', 'stranded'), POLL).toContain('Bring host node node1 back')
+    await expect
+      .poll(() => kobe.cliOk('explain', 'pool', 'stranded', '-o', 'wide'), POLL)
+      .toContain('Bring host node node1 back')
   })
 
   test('keeps drains from its agents, and ends naming the limit that its server exceeded', async () => {

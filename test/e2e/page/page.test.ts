@@ -4,11 +4,20 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { ACCESS_POLICIES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
+import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import { ACCESS_POLICIES, CLUSTER_LEASES, CLUSTER_POOLS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { DAY_MS } from '../../../src/base/day.ts'
+import { trimTimeline } from '../../../src/core/timeline/timeline.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
+import { timelineOf, updateRecord, usageOf } from '../../../src/kube/owned-record.ts'
+import { rolloutTimeline } from '../../support/fixtures/timeline.ts'
 import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
+import { MATRIX_DAY, replayDay } from '../../support/harness/ci-day.ts'
 import { PATIENCE_MS } from '../../support/harness/fast-demo.ts'
+import { followGuide } from '../../support/harness/follow-guide.ts'
+import { blocksOf } from '../../support/harness/manual.ts'
 import { type PageStage, startPageStage, UP_FLAGS } from '../../support/harness/page-stage.ts'
+import { TOOL_PATH } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
 import { NODE, ok, ROOT, until } from '../../support/run.ts'
 
@@ -16,7 +25,7 @@ const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>'
 const JOB = { job: 'test (linux, 24)', run: 'https://github.example/a/b/actions/runs/7' }
 const PATIENT = { timeout: PATIENCE_MS }
 
-describe.runIf(needs('chromium'))('the web page', () => {
+describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
   const cleanup = new AsyncDisposableStack()
   let stage: PageStage
   let browser: Browser
@@ -38,11 +47,11 @@ describe.runIf(needs('chromium'))('the web page', () => {
     tab.page.getByRole('listitem').filter({ has: tab.page.getByText(name, { exact: true }) })
 
   /** Leaves a picture of each in .cache/pictures. */
-  async function atBothWidths(name: string, check: () => Promise<unknown>): Promise<void> {
+  async function atBothWidths(name: string, check: () => Promise<unknown>, fullPage = false): Promise<void> {
     for (const width of [375, 1280]) {
       await tab.page.setViewportSize({ width, height: 800 })
       await check()
-      await tab.page.screenshot({ path: join(ROOT, '.cache', 'pictures', `${name}-${width}.png`) })
+      await tab.page.screenshot({ path: join(ROOT, '.cache', 'pictures', `${name}-${width}.png`), fullPage })
     }
   }
 
@@ -241,6 +250,78 @@ describe.runIf(needs('chromium'))('the web page', () => {
     await tab.see(/^Succeeded$/)
     await tab.see('large · 20 GB')
     await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
+  })
+
+  test('draws the timeline of that rollout, with what happened before the restart', async () => {
+    const { name } = (await stage.api.call('listOperations', {})).operations[0]!
+    await tab.page.locator('.rows').getByRole('link', { name }).click()
+    await tab.see('Requested by local-admin')
+    await tab.see('workers: offering small, wanted large')
+    await atBothWidths('timeline-5', () => tab.see(MARKUP), true)
+    const rows = await tab.page.locator('.turns > li').all()
+    expect(rows).toHaveLength(5)
+    for (const one of rows) expect(await one.getByRole('img', { name: /^Stopping for/ }).count()).toBeGreaterThan(0)
+    expect(await tab.audit()).toEqual([])
+    const markdown = await stage.kobe.cliOk('node', 'report', name)
+    expect(markdown).toContain(`| all | Frozen | \`${MARKUP}\` |`)
+    expect(markdown.match(/\| Done \|/g)).toHaveLength(5)
+  })
+
+  test('draws a timeline of 500 nodes, with a gap beneath', async () => {
+    const [operation] = (await stage.client.list(NODE_OPERATIONS)).items
+    const { name } = operation!.metadata
+    const names = [MARKUP, ...Array.from({ length: 499 }, (_, index) => `ip-10-0-${index}.ec2.internal`)]
+    const from = Date.now() - 7_200_000
+    const { timeline, to } = rolloutTimeline(names, 20, from, () => 'BudgetExhausted: shop/web-1')
+    await updateRecord(stage.client, timelineOf(operation!), () => trimTimeline(timeline))
+    const gap = {
+      uid: 'a',
+      name: `Deployment ${MARKUP}`,
+      loses: 'EveryPod',
+      since: formatTimestamp(from + 900_000),
+      seconds: 95,
+      nodes: [names[101]],
+      foreseen: false,
+    }
+    const status = {
+      startedAt: formatTimestamp(from),
+      finishedAt: formatTimestamp(to),
+      message: '500 nodes updated',
+      gaps: { items: [gap], unwatched: null },
+    }
+    await stage.client.patch(
+      NODE_OPERATIONS,
+      { name, namespace: 'kobe-system' },
+      { type: 'merge', body: { status } },
+      { subresource: 'status' },
+    )
+    await until(
+      'the operator has the gap',
+      async () => (await stage.api.call('getOperation', { params: { name } })).message === status.message,
+    )
+    await tab.page.reload()
+    await atBothWidths('timeline-500', () => lane('The steps of 500 nodes'), true)
+    await tab.see(`No Ready pod; during ${names[101]}; not foreseen.`)
+    await tab.page.getByRole('searchbox').fill('bold')
+    await expect
+      .poll(() => tab.page.locator('.turns > li').allInnerTexts(), PATIENT)
+      .toEqual([expect.stringContaining(MARKUP)])
+    expect(await tab.page.locator('img').count()).toBe(0)
+  })
+
+  test("plots a pool's day, and names the setting that lost jobs", async () => {
+    await stage.pool('matrix', 1, { ...MATRIX_DAY.spec, maxConcurrentCreates: 4 })
+    const pool = await stage.client.get(CLUSTER_POOLS, { name: 'matrix', namespace: 'kobe-system' })
+    const { record, usage } = await replayDay(MATRIX_DAY, Date.parse(pool.metadata.creationTimestamp!) - DAY_MS)
+    await updateRecord(stage.client, usageOf(pool), () => record)
+    await tab.go('pools/matrix')
+    await atBothWidths('usage', () => lane(`at most ${usage.peakLeased} leased and ${usage.peakWanted} wanted`), true)
+    await tab.see(`${usage.servedAtOnce} of 232 leases`)
+    await tab.see(/^To shorten the queue, set spec.maxConcurrentCreates to \d+ \(now 4\)/)
+    expect(await tab.audit()).toEqual([])
+    const env = { ...stage.kobe.env, PATH: TOOL_PATH, KUBECONFIG: stage.kobe.hostKubeconfig, POOL: 'matrix' }
+    await followGuide(blocksOf('docs/guides/size-a-pool.md'), { cwd: stage.kobe.dir, env })
+    await tab.go('clusters/demo')
   })
 
   test('keeps a dialog that opens before the browser reports that the last one closed', async () => {

@@ -32,7 +32,7 @@ const PLACES = {
   'kubectl get cp': (pool: string) => host('get', 'cp', pool),
   Events: (pool: string) => host('get', 'events', '--field-selector', `involvedObject.name=${pool}`),
   'kobe pools': (pool: string) => cli('pools', pool),
-  'kobe explain': (pool: string) => cli('explain', 'pool', pool),
+  'kobe explain': (pool: string) => cli('explain', 'pool', pool, '-o', 'wide'),
   'kobe lease': (pool: string) => cli('lease', pool, '--wait-timeout', '3s'),
 }
 

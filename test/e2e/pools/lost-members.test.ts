@@ -35,7 +35,9 @@ describe.runIf(needs('kubectl'))('embedded members', () => {
     const start = performance.now()
     await eventually('the lease ends', 10_000, async () => (await statusOf(lease)).phase === 'Released')
     say(`ended after ${Math.round(performance.now() - start)} ms: ${(await statusOf(lease)).message}`)
-    expect(await kobe.cliOk('explain', 'lease', lease.id)).toMatch(/is lost: its files are gone from the state folder/)
+    expect(await kobe.cliOk('explain', 'lease', lease.id, '-o', 'wide')).toMatch(
+      /is lost: its files are gone from the state folder/,
+    )
     // Each loss is noticed by itself, and an idle member can still be leased until then.
     await eventually('no lost member is Ready', 30_000, async () => {
       const ready = await host(

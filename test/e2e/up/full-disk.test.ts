@@ -56,6 +56,8 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await shellOk(kobe, 'kobe lease ci-small --kubeconfig k; kubectl --kubeconfig k create namespace kept')
     await fill()
     await eventually('the cause is printed', 30_000, async () => running.output().includes('is full'))
+    expect(await kobe.cliOk('status')).toMatch(/^error: The disk of Kobe's state is full/)
+    expect(await kobe.cli('doctor')).toMatchObject({ code: 13, stdout: expect.stringContaining('DiskFull') })
     running.child.kill('SIGINT')
     expect(await running.exited, running.output()).toBe(0)
     await shellOk(kobe, 'rm .kobe/filler; cp -a .kobe copy')

@@ -182,7 +182,9 @@ test('a cancellation names the workload that it leaves short, and so does the do
       phase: 'Cancelled',
       message: expect.stringMatching(/Not recovered yet.*default\/web/),
     })
-    expect(JSON.stringify(judgeCluster(api.get(MANAGED_CLUSTERS, CLUSTER)))).toContain('default/web has not recovered')
+    expect(JSON.stringify(judgeCluster(api.get(MANAGED_CLUSTERS, CLUSTER), undefined, 0))).toContain(
+      'default/web has not recovered',
+    )
   }))
 
 test('a recovery clears the damage without an operation', () =>

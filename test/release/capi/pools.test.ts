@@ -176,7 +176,9 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
       world.host.standIn.hold('pool-quota-', 'the quota of networks is exceeded')
       await world.applyPool('quota', FROM_REFERENCES)
       await world.shows('quota', 'ClusterNotReady', 'the quota of networks is exceeded')
-      expect(await world.kobe.cliOk('explain', 'pool', 'quota')).toContain('the quota of networks is exceeded')
+      expect(await world.kobe.cliOk('explain', 'pool', 'quota', '-o', 'wide')).toContain(
+        'the quota of networks is exceeded',
+      )
       await remove('quota')
     })
 

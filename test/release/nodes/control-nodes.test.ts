@@ -81,7 +81,7 @@ describe.runIf(needs('kubectl', 'cluster'))(`real control nodes`, { timeout: PAT
       await expect.poll(sickMembers, POLL).toMatchObject([{ name: 'node3' }])
       const rollout = world.cli('node rollout lab --restart --node node1 --node node2 --node node3')
       await expect
-        .poll(async () => (await world.kobe.cli('node', 'status', 'lab')).stdout, POLL)
+        .poll(async () => (await world.kobe.cli('node', 'status', 'lab', '-o', 'wide')).stdout, POLL)
         .toContain('1 of the 2 other etcd members')
       expect(boots()).toEqual([0, 0, 0, 0])
       writeFileSync(etcd, manifest)

@@ -126,6 +126,8 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       random: { hex: (bytes) => randomBytes(bytes).toString('hex'), uuid: () => randomUUID() },
       guestKubeconfig: async () => undefined,
       examine: async () => [],
+      readTimeline: async () => undefined,
+      readUsage: async () => ({ since: 0, leases: [], members: [] }),
       providerTypes: ['reboot', 'webhook', 'simulated'],
       insight: QUIET_INSIGHT,
       tryKubeconfig: async () => undefined,

@@ -1408,7 +1408,7 @@ spec:
                       description: "`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`."
                   default: {}
                 maxConcurrentCreates:
-                  description: "Maximum concurrent member creations. Default: set by the backend."
+                  description: "Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and for `embedded` 2 per core, or 16 in a shared process."
                   format: int32
                   minimum: 1
                   maximum: 2147483647

@@ -1,14 +1,27 @@
 import { defineCommand } from '../../define-command.ts'
+import { causesOf } from '../../live/render-operation.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation } from '../../nodes/find-operation.ts'
 import { printOperation } from '../../nodes/operation-table.ts'
-import { printNotes } from '../../planner-notes.ts'
+import { printCauses, shownNotes } from '../../planner-notes.ts'
+
+type Notes = ReturnType<typeof shownNotes>
+
+const RECENT_NOTES = 10
+
+/** The current notes, the warnings and the latest steps. The forecast of a blocked drain would repeat its cause in other words. */
+const essential = (notes: Notes): Notes =>
+  notes
+    .filter(({ reason }) => reason !== 'DrainPreview')
+    .filter(
+      ({ at, level }, index, all) => at === undefined || level === 'Warning' || index >= all.length - RECENT_NOTES,
+    )
 
 export const explainOperationCommand = defineCommand({
   details: "Shows the operation's current state and the operator's reasons for its next step, wait or refusal.",
   examples: [
     ['kobe node explain prod-1', 'why the running operation makes no progress'],
-    ['kobe node explain prod-1 -o wide', 'include debug notes'],
+    ['kobe node explain prod-1 -o wide', 'every note, each on one line'],
   ],
   args: [OPERATION_ARGUMENT],
   async run(context, { args: [asked = ''] }) {
@@ -17,7 +30,11 @@ export const explainOperationCommand = defineCommand({
     const explanation = await context.call('explainOperation', { params: { name } })
     await output.result(explanation, ({ operation, notes }) => {
       printOperation(context, operation)
-      printNotes(output, notes, format === 'wide')
+      // The table has the notes about nodes.
+      const others = shownNotes(notes, format === 'wide').filter(
+        ({ about }) => !operation.nodes.some(({ name }) => name === about),
+      )
+      printCauses(output, format === 'wide' ? others : essential(others), causesOf(operation))
     })
   },
 })

@@ -1,4 +1,5 @@
 /** `kobe node maintain`: connects, plans, asks, and then hands over to `follow-run.ts`. */
+
 import { hostname } from 'node:os'
 import { parseDuration } from '../../../api/duration.ts'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -26,6 +27,7 @@ import { endRun, leftOutError } from './end-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
 import { completePlan, newRecord, plannedNodes, recordToResume, refuseUnfinished } from './prepare.ts'
+import { askRequester, requireReportFile, writeReport } from './report-file.ts'
 import { parseRequest } from './request.ts'
 import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
 import { readSurroundings } from './surroundings.ts'
@@ -36,6 +38,7 @@ export async function maintain(context: CommandContext, input: CommandInput): Pr
   const { output, signal } = context
   const request = parseRequest(input)
   requireProgram(request.command, context.cwd)
+  requireReportFile(request, context.cwd)
   const closing = new AbortController()
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, clusterChoice(context, input))
   const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
@@ -92,9 +95,12 @@ async function planAndRun(session: Session, stored: StoredRun | undefined): Prom
     const plan = completePlan({ plan: await engine.plan(context.signal), request, record, nodes })
     await showPlan(session, engine, plan, record)
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
+    const requester = request.reportFile === undefined ? '' : await askRequester(session)
     if (!(await claim(session, store, plan))) return EXIT.ok
     const run = { ...session, engine, store, ending, log }
-    return await endRun(run, await followRun(run))
+    const ended = await followRun(run)
+    await writeReport(run, requester)
+    return await endRun(run, ended)
   } finally {
     await engine.close()
   }

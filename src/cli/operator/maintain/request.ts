@@ -12,6 +12,7 @@ export interface MaintainRequest extends Resumption {
   readonly command: readonly string[]
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
+  readonly reportFile: string | undefined
   readonly isDryRun: boolean
   readonly isConfirmed: boolean
 }
@@ -25,7 +26,7 @@ function refuseStrayOptions({ options, rest }: CommandInput): void {
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
   const decision = given(['retry', 'assumeDone'])
   if (decision && !options['resume']) throw usageError(`${decision} needs --resume`, 'add that option')
-  const besideAbort = given(['resume', ...SELECTORS]) ?? (rest.length > 0 && 'a command')
+  const besideAbort = given(['resume', 'report', ...SELECTORS]) ?? (rest.length > 0 && 'a command')
   if (options['abort'] && besideAbort)
     throw usageError(`--abort cannot be combined with ${besideAbort}`, 'remove one of them')
 }
@@ -53,6 +54,7 @@ export function parseRequest(input: CommandInput): MaintainRequest {
     command: input.rest,
     hasSelectors: SELECTORS.some((name) => input.options[name] !== undefined),
     selection: omitUndefined({ selector, groups, restart }),
+    reportFile: stringOption(input, 'report'),
     isDryRun: flag('dryRun') === true,
     isConfirmed: flag('yes') === true,
     retry: listOption(input, 'retry'),

@@ -186,8 +186,14 @@ describe('GET /v1/operations/:name/explain', () => {
       level: 'Warning',
       message: expect.stringContaining('release week'),
     })
-    expect(body.notes).toContainEqual({ reason: 'BatchClaimed', level: 'Info', message: 'worker-1 goes first' })
     expect(body.notes).toContainEqual({
+      reason: 'BatchClaimed',
+      level: 'Info',
+      message: 'worker-1 goes first',
+      at: expect.any(String),
+    })
+    expect(body.notes).toContainEqual({
+      at: expect.any(String),
       reason: 'DrainPreview',
       level: 'Warning',
       message: 'worker-2 would not be drained',

@@ -8,9 +8,11 @@ import { cancelAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { visibleOperation, visibleOperationNow } from '../../clusters/find-cluster.ts'
 import { routeSchemas } from '../../server/openapi.ts'
+import { shareReads } from '../../server/shared-reads.ts'
 import { longPoll, waitMs } from '../../server/wait.ts'
 import { explainOperation } from '../explain-operation.ts'
 import type { OperationNotes } from '../operation-notes.ts'
+import { OperationReport, operationReport } from '../operation-report.ts'
 import { OperationExplanation, OperationView } from '../operation-schema.ts'
 import { operationView } from '../operation-view.ts'
 
@@ -38,6 +40,12 @@ const EXPLAIN_SCHEMA = operationRoute('explainOperation', {
   summary: 'Explain the state of an operation',
   description: "What each node is doing or waiting for, and the operation's earlier notes, oldest first.",
   response: { 200: OperationExplanation },
+  errors: ['rate_limited'],
+})
+const REPORT_SCHEMA = operationRoute('getOperationReport', {
+  summary: 'Get the timeline of an operation',
+  description: 'Who asked for which change, the steps of each node, and the waits with their reasons.',
+  response: { 200: OperationReport },
   errors: ['rate_limited'],
 })
 const CANCEL_SCHEMA = operationRoute('cancelOperation', {
@@ -71,6 +79,17 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
         operation: operationView(found, deps.clock.now()),
         notes: [...now, ...before.filter(({ message }) => !told.has(message))],
       }
+    },
+  )
+  const shared = shareReads<OperationReport>(services, ({ nodes }) => nodes.length)
+  app.get<{ Params: Params }>(
+    '/v1/operations/:name/report',
+    { schema: REPORT_SCHEMA, onRequest: sessions.requireCounted },
+    async (request) => {
+      const found = await visible(request)
+      return await shared(`${found.metadata.uid}/${found.status?.phase}`, async () =>
+        operationReport(found, await deps.readTimeline(found), deps.clock.now()),
+      )
     },
   )
   app.post<{ Params: Params }>(

@@ -22,11 +22,14 @@ import { routeSchemas } from '../../server/openapi.ts'
 import { findPool, isSameNamespace, usablePools } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
 import { array } from '../../server/schema.ts'
+import { shareReads } from '../../server/shared-reads.ts'
 import { PoolExplanation } from '../pool-explanation-schema.ts'
 import { poolExplanation } from '../pool-explanation-view.ts'
 import { PoolPlan } from '../pool-plan-schema.ts'
 import { poolNotes, poolPlan } from '../pool-plan-view.ts'
 import { PoolView } from '../pool-schema.ts'
+import { PoolUsage } from '../pool-usage-schema.ts'
+import { poolUsage } from '../pool-usage-view.ts'
 import { poolView } from '../pool-view.ts'
 
 const PoolParams = Type.Object({ name: text('Name of the pool.') })
@@ -52,6 +55,11 @@ const EXPLAIN_SCHEMA = poolRoute('explainPool', {
   description:
     'Sources of the spec hash: `spec` of the pool, `operator` configuration, content of `bootstraps`, `workload` that the backend makes. Values that may hold secrets are left out.',
   response: { 200: PoolExplanation },
+  errors: ['rate_limited'],
+})
+const USAGE_SCHEMA = poolRoute('getPoolUsage', {
+  summary: 'Get how well a pool has served its leases, and suggested settings',
+  response: { 200: PoolUsage },
   errors: ['rate_limited'],
 })
 const PLAN_SCHEMA = poolRoute('planPool', {
@@ -81,6 +89,14 @@ export function poolRoutes(app: FastifyInstance, services: LeaseServices): void 
     const pool = await usablePool(services, request)
     const notes = poolNotes(observe(services, pool), services.deps.clock.now())
     return poolExplanation(pool, membersOf(services, pool), notes)
+  })
+  const shared = shareReads<PoolUsage>(services, ({ leases }) => leases)
+  app.get<{ Params: Params }>('/v1/pools/:name/usage', { ...counted, schema: USAGE_SCHEMA }, async (request) => {
+    const { pool, capabilities } = observe(services, await usablePool(services, request))
+    const { readUsage, clock } = services.deps
+    return await shared(`${pool.metadata.uid}/${pool.metadata.generation}`, async () =>
+      poolUsage(pool, capabilities.maxConcurrentCreates, await readUsage(pool), clock.now()),
+    )
   })
   app.get<{ Params: Params }>('/v1/pools/:name/plan', { ...counted, schema: PLAN_SCHEMA }, async (request) =>
     poolPlan(observe(services, await usablePool(services, request)), services.deps.clock.now()),

@@ -151,7 +151,7 @@ describe.runIf(needs('kubectl'))('snapshots and forks of embedded members', () =
     await expect.poll(origins, POLL).toEqual(['Leased fresh'])
     expect(snapshots()).toEqual([])
     expect(await status()).toMatchObject({ consecutiveFailures: 0, snapshot: { failures: 1 } })
-    const explanation = () => kobe.cliOk('explain', 'pool', 'app')
+    const explanation = () => kobe.cliOk('explain', 'pool', 'app', '-o', 'wide')
     await expect.poll(explanation, POLL).toMatch(/SnapshotFailed: .*damaged.*refresh-snapshot/)
     await patch('app', { metadata: { annotations: { 'kunobi.ninja/refresh-snapshot': 'true' } } })
     await expect.poll(origins, POLL).toEqual(['Leased fresh', 'Snapshot fresh'])

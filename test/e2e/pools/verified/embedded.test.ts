@@ -94,6 +94,9 @@ describe.runIf(needs('kubectl'))('VerifiedDestroy with embedded members', () => 
     const afterRetry = () => kobe.cli('quarantine', 'retry', member).then(() => kobe.cliOk('quarantine', 'list'))
     await expect.poll(afterRetry, POLL).toMatch(/\ds +still_present +Directory .*copy: still exists/)
     await expect.poll(() => kobe.cliOk('pools'), POLL).toContain('Quarantined')
+    expect(await kobe.cliOk('status', '-o', 'wide')).toMatch(
+      /could not be verified: .+\n.*`kobe quarantine retry pool-/,
+    )
     expect((await kobe.cli('receipt', id, '--ack')).stderr).toContain('not final')
     expect((await kobe.cli('quarantine', 'release', member)).stderr).toContain('needs a reason')
     await kobe.cliOk('quarantine', 'release', member, '--reason', 'kept for OPS-412')

@@ -166,7 +166,7 @@ describe.runIf(needs('kubectl', 'moto'))('an Auto Scaling group', { timeout: 300
     await aws.setFull(GROUP, true)
     await succeed('node rotate prod --image 2 --max-surge 3 --no-wait')
     await until('it is frozen', async () => (await guest.onHost('get', 'nodeoperations')).includes('Frozen'))
-    expect((await guest.cli('node status prod')).output).toContain('Insufficient capacity in eu-west-1a')
+    expect((await guest.cli('node status prod -o wide')).output).toContain('Insufficient capacity in eu-west-1a')
     await expectFleet('ami-1')
     await aws.setFull(GROUP, false)
     await guest.onHost('patch', 'managedcluster/prod', '--type=merge', '-p', '{"spec":{"nodeTimeout":"5m"}}')

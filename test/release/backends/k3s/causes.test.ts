@@ -60,7 +60,7 @@ describe.runIf(needs('kubectl', 'k3s'))('a k3s member that does not start', { ti
       await expect.poll(() => world.members(pool)[0]?.status?.message, POLL).toMatch(message)
       await expect.poll(() => world.host('get', 'cp', pool), POLL).toContain(reason)
       await expect.poll(() => world.host('events', `--for=clusterpool/${pool}`), POLL).toMatch(message)
-      await expect.poll(() => kobe.cliOk('explain', 'pool', pool), POLL).toMatch(message)
+      await expect.poll(() => kobe.cliOk('explain', 'pool', pool, '-o', 'wide'), POLL).toMatch(message)
       await expect.poll(async () => (await kobe.cli('wait', 'lease', id, '--timeout=2s')).stderr, POLL).toMatch(message)
       say(await world.host('get', 'cp', pool), world.members(pool)[0]!.status!.message!)
       await kobe.cliOk('release', id)
@@ -115,7 +115,7 @@ describe.runIf(needs('kubectl', 'k3s'))('a k3s member that does not start', { ti
   test.concurrent('is never created from a template that cannot work', async ({ expect }) => {
     await world.makePool('servers', { cluster: { servers: 3 } })
     await expect
-      .poll(() => world.kobe.cliOk('explain', 'pool', 'servers'), POLL)
+      .poll(() => world.kobe.cliOk('explain', 'pool', 'servers', '-o', 'wide'), POLL)
       .toContain('3 servers without spec.backend.datastore')
     expect(world.members('servers')).toEqual([])
   })

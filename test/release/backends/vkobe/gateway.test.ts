@@ -81,7 +81,7 @@ describe.runIf(needs('kubectl', 'cluster', 'control-plane-images', 'image', 'tra
 
     test('the chart grants no right for routes unless asked, and the pool says which value is missing', async () => {
       await world.makePool('light', { vkobe: { ...vkobe, controlPlane: 'embedded' }, maxClusters: 1 })
-      const explained = () => world.kobe.cliOk('explain', 'pool', 'light')
+      const explained = () => world.kobe.cliOk('explain', 'pool', 'light', '-o', 'wide')
       await expect.poll(explained, POLL).toContain("Set the chart's value vkobe.gateway to true")
     })
 

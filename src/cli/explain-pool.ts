@@ -1,0 +1,103 @@
+/** `kobe explain pool`: the cause and the progress first, then the usage, then the members. */
+import { plural } from '../base/plural.ts'
+import { shortDuration } from '../base/short-duration.ts'
+import { someOf } from '../base/some-of.ts'
+import type { Answer } from '../client/api.ts'
+import { describeCause, describeSuggestion, type PoolUsage, periodMs, usageFigures } from '../client/describe-usage.ts'
+import { isNotFound, KobeError } from '../client/errors.ts'
+import type { CommandContext } from './define-command.ts'
+import { clockTime } from './live/elapsed.ts'
+import type { Output } from './output.ts'
+import { printCauses, shownNotes } from './planner-notes.ts'
+
+type PoolExplanation = Answer<'explainPool'>
+type MemberExplanation = PoolExplanation['members'][number]
+
+const SOURCES = [
+  ['spec', "the pool's cluster template"],
+  ['operator', 'KOBE_SYNC_IMAGE; backend vkobe only'],
+  ['bootstraps', 'content of the BootstrapConfigs'],
+  ['workload', 'what the backend would create now'],
+] as const
+
+export async function explainPool(context: CommandContext, name: string): Promise<undefined> {
+  const { output, call } = context
+  const pool = await call('explainPool', { params: { name } })
+  // The explanation comes from caches, and is needed most when the host does not answer. An older server has no usage.
+  const usage = await call('getPoolUsage', { params: { name } }, { maxRetries: 0, timeoutMs: 10_000 }).catch(
+    (error: unknown) => {
+      if (!(error instanceof KobeError)) throw error
+      if (!isNotFound(error)) output.note(`kobe: the pool's usage could not be read: ${error.message}`)
+      return undefined
+    },
+  )
+  return await output.result({ ...pool, usage }, () => printPool(context, pool, usage))
+}
+
+function printPool({ output, format }: CommandContext, pool: PoolExplanation, usage: PoolUsage | undefined): void {
+  const { name, stalled, notice, members, notes = [] } = pool
+  const cause = stalled ?? notice
+  output.line(`Pool       ${name}`)
+  if (cause !== undefined) output.wrap(stalled ? 'Stalled    ' : 'Notice     ', `${cause.reason}: ${cause.message}`)
+  printUpgrade(output, members)
+  printCauses(output, shownNotes(notes, format === 'wide'), [cause?.message])
+  if (usage !== undefined)
+    printUsage(
+      output,
+      usage,
+      members.every(({ changes }) => changes.length === 0),
+    )
+  output.line()
+  output.line(`Spec hash  ${pool.specHash ?? 'not computed yet'}`)
+  if (members.length === 0) output.line('No members.')
+  else output.table(['MEMBER', 'PHASE', 'SPEC HASH', 'STATE', 'CHANGED'], members.map(memberRow))
+  if (format === 'wide')
+    output.section(
+      ['SOURCE', 'DIGEST', 'MEANING'],
+      SOURCES.map(([source, meaning]) => [source, String(pool.sources?.[source] ?? '-'), meaning]),
+    )
+}
+
+function printUpgrade(output: Output, members: readonly MemberExplanation[]): void {
+  const outdated = members.filter(({ state }) => state === 'drifted')
+  if (outdated.length === 0) return
+  const leased = outdated.filter(({ phase }) => phase === 'Leased').length
+  output.line(`Outdated   ${outdated.length} of ${plural(members.length, 'member')}, ${leased} of them leased`)
+  for (const change of new Set(outdated.flatMap(({ changes }) => changes.map(changeText)))) {
+    const affected = outdated.filter(({ changes }) => changes.map(changeText).includes(change))
+    output.wrap('Change     ', `${change} (${someOf(affected.map(({ name }) => name))})`)
+  }
+}
+
+function printUsage(output: Output, usage: PoolUsage, withChange: boolean): void {
+  const { from, causes, suggestions, lastChange } = usage
+  const label = (name: string): string => `  ${name}`.padEnd(18)
+  output.line()
+  output.line(`Usage in the last ${shortDuration(periodMs(usage))}, since ${clockTime(from, Date.now())}`)
+  for (const [name, value, details] of usageFigures(usage)) output.wrap(label(name), `${value} (${details})`)
+  for (const cause of causes) output.wrap(label('Cause'), describeCause(cause))
+  if (lastChange && withChange)
+    output.wrap(label('Last change'), `${lastChange.fields.join(', ')} (at ${clockTime(lastChange.at, Date.now())})`)
+  for (const suggestion of suggestions) {
+    const { advice, effect } = describeSuggestion(suggestion, usage)
+    output.line()
+    output.wrap('', advice, 'strong')
+    output.wrap('', effect)
+    output.line(`  ${suggestion.command}`)
+  }
+}
+
+const memberRow = ({ name, phase, specHash, state, changedSources }: MemberExplanation): readonly string[] => [
+  name,
+  phase,
+  specHash ?? '-',
+  state === 'drifted' ? 'outdated' : state,
+  changedSources.length === 0 ? '-' : changedSources.join(', '),
+]
+
+function changeText({ path, before, after }: MemberExplanation['changes'][number]): string {
+  if (before === undefined && after === undefined) return `${path} changed`
+  return `${path}: ${valueText(before)} -> ${valueText(after)}`
+}
+
+const valueText = (value: unknown): string => (value === undefined ? 'nothing' : JSON.stringify(value))

@@ -1,0 +1,82 @@
+/** The report of an operation as Markdown, for a change ticket. */
+import { formatTimestamp } from '../../api/timestamp.ts'
+import {
+  gapsOf,
+  type OperationReport,
+  requesterOf,
+  type Span,
+  spanLength,
+  waitsOf,
+} from '../../client/describe-report.ts'
+import { progressText } from '../live/operation-view.ts'
+import { printable } from '../printable.ts'
+
+/** Only a code span keeps a ticket system from making links, mentions or HTML of a name. */
+function code(text: string): string {
+  const plain = printable(text).trim() || '-'
+  const fence = '`'.repeat(Math.max(0, ...(plain.match(/`+/g) ?? []).map(({ length }) => length)) + 1)
+  return fence.length > 1 ? `${fence} ${plain} ${fence}` : `${fence}${plain}${fence}`
+}
+
+function section(title: string, header: readonly string[], rows: readonly (readonly string[])[]): string[] {
+  // Renderers disagree on a backslash before an escaped bar, so a space separates the two.
+  const cell = (text: string): string => text.replaceAll('\\|', '\\ |').replaceAll('|', '\\|')
+  const table = [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(cell).join(' | ')} |`)
+  return ['', `## ${title}`, '', ...(rows.length === 0 ? ['None recorded.'] : table)]
+}
+
+function facts(report: OperationReport): string[] {
+  const { name, phase, message, startedAt, endedAt, cancelReason } = report.operation
+  const fields = [
+    ['Operation', code(name)],
+    ['Requested by', code(requesterOf(report))],
+    ['Request', code(report.request)],
+    ...report.changes.map((change) => ['Change', code(change)]),
+    ['Started', startedAt],
+    ['Ended', endedAt && `${endedAt}, after ${spanLength(report)}`],
+    ['Result', [phase, progressText(report.operation)].filter(Boolean).join(', ')],
+    ['Message', message && code(message)],
+    ['Cancelled', cancelReason && code(cancelReason)],
+  ]
+  return fields.flatMap(([label, value]) => (value ? `- ${label}: ${value}` : []))
+}
+
+export function markdownReport(report: OperationReport): string {
+  const { operation, nodes, omissions } = report
+  const times = (span: Span): string[] => [formatTimestamp(Date.parse(report.from) + span.startMs), spanLength(span)]
+  const stepText = (one: Span & { step: string }): string =>
+    one.durationMs < 1_000 ? one.step : `${one.step} ${spanLength(one)}`
+  const lines = [
+    `# ${operation.type} of ${code(operation.cluster)}`,
+    '',
+    ...facts(report),
+    ...omissions.flatMap((line) => ['', printable(line)]),
+    ...section(
+      'Nodes',
+      ['Node', 'Group', 'Result', 'Began', 'Took', 'Steps'],
+      nodes.map((node) => [
+        code(node.name),
+        code(node.group),
+        node.outcome,
+        ...times(node),
+        node.steps.map(stepText).join(', '),
+      ]),
+    ),
+    ...section(
+      'Waits',
+      ['Began', 'Took', 'Node', 'State', 'Reason'],
+      waitsOf(report).map((wait) => [
+        ...times(wait),
+        wait.node ? code(wait.node) : 'all',
+        wait.what,
+        code(wait.reason),
+      ]),
+    ),
+    ...section(
+      'Gaps',
+      ['Began', 'Took', 'Workload or Service', 'Details'],
+      gapsOf(report).map((gap) => [...times(gap), code(gap.name), code(gap.details)]),
+    ),
+  ]
+  return `${lines.join('\n')}\n`
+}

@@ -1,0 +1,48 @@
+/** What the Markdown report and the web page share to show an operation's timeline. */
+import { elapsed } from '../base/short-duration.ts'
+import type { Answer } from './operations.ts'
+
+export type OperationReport = Answer<'getOperationReport'>
+
+export interface Span {
+  readonly startMs: number
+  readonly durationMs: number
+}
+
+export const spanLength = ({ durationMs }: Pick<Span, 'durationMs'>): string =>
+  durationMs < 1_000 ? 'under 1s' : elapsed(durationMs)
+
+export const requesterOf = ({ operation }: OperationReport): string =>
+  operation.requestedBy ?? 'a client of the Kubernetes API'
+
+/** The holds of the operation, and the steps that waited for a second or failed, by their start. */
+export function waitsOf({ holds, nodes }: OperationReport): (Span & { node?: string; what: string; reason: string })[] {
+  const steps = nodes.flatMap(({ name, steps: own }) =>
+    own.flatMap(({ step, reason, ...span }) =>
+      reason === undefined ? [] : { ...span, node: name, what: step, reason },
+    ),
+  )
+  return [...holds.map(({ kind, cause, ...span }) => ({ ...span, what: kind, reason: cause })), ...steps]
+    .filter(({ what, durationMs }) => durationMs >= 1_000 || ['Failed', 'Skipped', 'Frozen'].includes(what))
+    .sort((a, b) => a.startMs - b.startMs)
+}
+
+export function gapsOf({ operation, from, durationMs }: OperationReport): (Span & { name: string; details: string })[] {
+  return (operation.gaps?.items ?? [])
+    .map(({ name, loses, since, seconds, ongoing, nodes, foreseen }) => {
+      const startMs = Math.max(0, Date.parse(since) - Date.parse(from))
+      const details = [
+        loses === 'Majority' ? 'no majority' : 'no Ready pod',
+        nodes.length > 0 && `during ${nodes.join(', ')}`,
+        foreseen !== undefined && (foreseen ? 'foreseen' : 'not foreseen'),
+        ongoing && 'not over',
+      ]
+      return {
+        name,
+        startMs,
+        durationMs: seconds === undefined ? durationMs - startMs : seconds * 1000,
+        details: details.filter(Boolean).join('; '),
+      }
+    })
+    .sort((a, b) => a.startMs - b.startMs)
+}

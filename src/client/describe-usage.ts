@@ -1,0 +1,72 @@
+/** The usage of a pool in words, for the CLI and the web page. */
+import { plural } from '../base/plural.ts'
+import { elapsed } from '../base/short-duration.ts'
+import type { Answer } from './operations.ts'
+
+export type PoolUsage = Answer<'getPoolUsage'>
+type Suggestion = PoolUsage['suggestions'][number]
+
+const seconds = (count: number): string => elapsed(count * 1000)
+const shareAtOnce = ({ servedAtOnce, leases }: Suggestion['predicted']): string =>
+  `${Math.floor((100 * servedAtOnce) / Math.max(1, leases))}%`
+
+export const periodMs = ({ from, to }: PoolUsage): number => Date.parse(to) - Date.parse(from)
+
+export function usageFigures(usage: PoolUsage): (readonly [name: string, value: string, details: string])[] {
+  const { leases, servedAtOnce, waitSeconds, timedOut, cancelled, queued, startSeconds } = usage
+  const isAnyBound = leases > timedOut + cancelled + queued
+  const idle = [
+    'Idle',
+    plural(usage.idleHours, 'member hour'),
+    startSeconds === undefined ? 'no member was Ready' : `a member starts in ${seconds(startSeconds)}`,
+  ] as const
+  const peak = [
+    'Peak use',
+    `${usage.peakLeased} leased`,
+    `${usage.peakWanted} wanted, the limit is ${usage.limit}`,
+  ] as const
+  if (leases === 0) return [['Leases', '0', 'none was requested'], peak, idle]
+  return [
+    ['Served at once', shareAtOnce(usage), `${servedAtOnce} of ${plural(leases, 'lease')}`],
+    [
+      'Wait, p95',
+      isAnyBound ? seconds(waitSeconds.p95) : '-',
+      isAnyBound
+        ? `median ${seconds(waitSeconds.median)}, longest ${seconds(waitSeconds.longest)}`
+        : 'no lease was bound',
+    ],
+    ['Timed out', `${timedOut}`, `${cancelled} cancelled, ${queued} still queued`],
+    peak,
+    idle,
+  ]
+}
+
+const OTHER_CAUSES: Readonly<Record<string, string>> = {
+  QuotaReached: 'maxConcurrentLeases of an AccessPolicy',
+  Backoff: 'Members that failed to start',
+  HostFull: 'A full host',
+  Quarantined: 'Quarantined members',
+  Unknown: 'A slow binding or copy',
+}
+
+export const describeCause = ({ cause, leases, timedOut }: PoolUsage['causes'][number]): string =>
+  `${OTHER_CAUSES[cause] ?? cause} made ${plural(leases, 'lease')} wait${timedOut > 0 ? `, of which ${timedOut} timed out` : ''}.`
+
+const GOALS: Readonly<Record<Suggestion['goal'], string>> = {
+  ShorterQueue: 'To shorten the queue',
+  ServeAtOnce: 'To serve most leases at once',
+  FewerIdle: 'To keep fewer members idle',
+}
+
+export function describeSuggestion(
+  { goal, settings, predicted }: Suggestion,
+  usage: PoolUsage,
+): { advice: string; effect: string } {
+  const changes = settings.map(
+    ({ field, from, to }) => `${field} to ${to} (${from === to ? 'its default so far' : `now ${from}`})`,
+  )
+  return {
+    advice: `${GOALS[goal]}, set ${new Intl.ListFormat('en-GB').format(changes)}.`,
+    effect: `Predicted: ${shareAtOnce(predicted)} served at once, ${plural(predicted.timedOut, 'timeout')}, a longest wait of ${seconds(predicted.waitSeconds.longest)}, and ${plural(predicted.idleHours, 'idle member hour')} (now ${usage.idleHours}).`,
+  }
+}

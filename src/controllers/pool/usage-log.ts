@@ -1,0 +1,183 @@
+/** Records how each pool is used. Every replica follows its caches, so that it can answer for the last minute too. The leader stores the record. */
+import { isDeepStrictEqual } from 'node:util'
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import type { Backend } from '../../backends/backend.ts'
+import { limitingSetting, type SizeSetting } from '../../core/pool/limiting-setting.ts'
+import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import {
+  changedFields,
+  entryId,
+  type LeaseEntry,
+  leaseEntry,
+  type MemberEntry,
+  MOST_ENTRIES,
+  memberEntry,
+  mergeUsage,
+  secondsAt,
+  toSeconds,
+  trimUsage,
+  type UsageEntry,
+  type UsageRecord,
+} from '../../core/usage/record.ts'
+import type { Change } from '../../kube/cache/informer.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import type { Log } from '../../kube/log.ts'
+import { readRecord, updateRecord, usageOf } from '../../kube/owned-record.ts'
+import { BY_POOL, type ControllerCaches } from '../caches.ts'
+
+interface UsageDeps {
+  readonly client: KubeClient
+  readonly caches: ControllerCaches
+  readonly backends: ReadonlyMap<string, Backend>
+  readonly clock: Clock
+  readonly log: Log
+}
+
+interface Seen {
+  since: number
+  /** Set once entries were dropped: the stored record cannot be assumed to have them. */
+  completeFrom: number
+  readonly leases: Map<string, LeaseEntry>
+  readonly members: Map<string, MemberEntry>
+  lastChange?: UsageRecord['lastChange']
+  isUnsaved: boolean
+  changesSinceTrim: number
+}
+
+const WRITE_INTERVAL_MS = 60_000
+const MOST_CHANGED_FIELDS = 10
+
+export class UsageLog {
+  readonly #deps: UsageDeps
+  readonly #startedAt: number
+  /** By the UID of the pool. */
+  readonly #seen = new Map<string, Seen>()
+
+  constructor(deps: UsageDeps) {
+    this.#deps = deps
+    this.#startedAt = this.#now()
+    deps.caches.pools.on((change) => this.#seePool(change))
+    deps.caches.leases.on(({ type, object }) => this.#seeLease(object, type === 'DELETED'))
+    deps.caches.instances.on(({ type, object }) => this.#seeMember(object, type === 'DELETED'))
+  }
+
+  /** @throws KubeError */
+  async read(pool: ClusterPool): Promise<UsageRecord> {
+    return this.#merged(pool, await readRecord(this.#deps.client, usageOf(pool)))
+  }
+
+  /** Stores the records that have changed, once a minute, until the signal aborts. */
+  async keepSaving(client: KubeClient, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#deps.clock.after(WRITE_INTERVAL_MS, signal)
+      if (signal.aborted) return
+      await this.save(client)
+    }
+  }
+
+  /** A failure is logged, and the next call tries again. */
+  async save(client = this.#deps.client): Promise<void> {
+    const { caches, log } = this.#deps
+    for (const pool of caches.pools.list()) {
+      const seen = this.#seen.get(pool.metadata.uid)
+      if (!seen?.isUnsaved || pool.metadata.deletionTimestamp !== undefined) continue
+      seen.isUnsaved = false
+      await updateRecord<UsageRecord>(client, usageOf(pool), (stored) => this.#merged(pool, stored)).catch(
+        (err: unknown) => {
+          seen.isUnsaved = true
+          log.warn({ pool: pool.metadata.name, err }, "cannot store the pool's usage")
+        },
+      )
+    }
+  }
+
+  #now(): number {
+    return toSeconds(this.#deps.clock.now())
+  }
+
+  #merged(pool: ClusterPool, stored: UsageRecord | undefined): UsageRecord {
+    const {
+      since = this.#now(),
+      completeFrom = 0,
+      leases,
+      members,
+      lastChange,
+    } = this.#seen.get(pool.metadata.uid) ?? {}
+    const merged = mergeUsage(stored, {
+      since,
+      leases: [...(leases?.values() ?? [])],
+      members: [...(members?.values() ?? [])],
+      lastChange,
+    })
+    return trimUsage({ ...merged, since: Math.max(merged.since, completeFrom) }, this.#now())
+  }
+
+  #seePool({ type, object: pool, old }: Change<ClusterPool>): void {
+    const { uid, name, generation, creationTimestamp } = pool.metadata
+    const seen = this.#seen.get(uid)
+    if (type === 'DELETED') this.#seen.delete(uid)
+    else if (seen === undefined) {
+      const since = Math.max(this.#startedAt, secondsAt(creationTimestamp) ?? 0)
+      this.#seen.set(uid, {
+        since,
+        completeFrom: 0,
+        leases: new Map(),
+        members: new Map(),
+        isUnsaved: false,
+        changesSinceTrim: 0,
+      })
+      // The caches fill in any order.
+      for (const lease of this.#deps.caches.leases.byIndex(BY_POOL, name)) this.#seeLease(lease, false)
+      for (const member of this.#deps.caches.instances.byIndex(BY_POOL, name)) this.#seeMember(member, false)
+    } else if (old !== undefined && old.metadata.generation !== generation) {
+      seen.lastChange = { at: this.#now(), fields: changedFields(old.spec, pool.spec).slice(0, MOST_CHANGED_FIELDS) }
+      seen.isUnsaved = true
+    }
+  }
+
+  #seeLease(lease: ClusterLease, isDeleted: boolean): void {
+    const pool = this.#deps.caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)
+    const seen = pool && this.#seen.get(pool.metadata.uid)
+    if (pool === undefined || seen === undefined) return
+    const known = seen.leases.get(entryId(lease.metadata.uid))
+    const entry = leaseEntry(lease, { known, isDeleted, now: this.#now() }, (place) => this.#settingAt(pool, place))
+    if (isDeepStrictEqual(known, entry)) return
+    seen.leases.set(entry.id, entry)
+    this.#changed(pool, seen)
+  }
+
+  #settingAt({ spec, status }: ClusterPool, place: number): SizeSetting {
+    const creates = this.#deps.backends.get(spec.backend.type)?.capabilities(spec.backend).maxConcurrentCreates ?? 1
+    // The status may still count a member as Ready that a lease further ahead has taken.
+    const { leased = 0, quarantined = 0, ready = 0 } = status ?? {}
+    return limitingSetting(resolvePoolOptions(spec, creates), place, leased + quarantined + ready)
+  }
+
+  #seeMember(instance: ClusterInstance, isDeleted: boolean): void {
+    const { metadata, spec } = instance
+    const pool = spec.poolRef && this.#deps.caches.pools.get(metadata.namespace, spec.poolRef.name)
+    const seen = pool && this.#seen.get(spec.poolRef?.uid ?? pool.metadata.uid)
+    if (pool === undefined || seen === undefined) return
+    const known = seen.members.get(entryId(metadata.uid))
+    const entry = memberEntry(instance, { known, isDeleted, now: this.#now() })
+    if (entry === undefined) return
+    seen.members.set(entry.id, entry)
+    // A member that is still idle says so itself after a restart.
+    if (entry.endedAt !== known?.endedAt) this.#changed(pool, seen)
+  }
+
+  #changed(pool: ClusterPool, seen: Seen): void {
+    seen.isUnsaved = true
+    seen.changesSinceTrim += 1
+    if (seen.changesSinceTrim < MOST_ENTRIES) return
+    seen.changesSinceTrim = 0
+    const { since } = this.#merged(pool, undefined)
+    if (since === seen.since) return
+    seen.completeFrom = since
+    for (const entries of [seen.leases, seen.members] as Map<string, UsageEntry>[])
+      for (const { id, endedAt = since } of entries.values()) if (endedAt < since) entries.delete(id)
+  }
+}

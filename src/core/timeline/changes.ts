@@ -1,0 +1,66 @@
+/** Which change an operation makes, and to which nodes. */
+
+import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../base/plural.ts'
+import { someOf } from '../../base/some-of.ts'
+import type { NodeOperationPlan } from '../nodes/cluster/plan-node-operation.ts'
+import type { NodesObserved } from '../nodes/model.ts'
+import { lockOf } from '../nodes/state/held-cluster.ts'
+import { withGroupImage } from '../nodes/state/ledger.ts'
+import { outOfDate, settingsDrift } from '../nodes/state/out-of-date.ts'
+import { isReplace } from '../nodes/state/strategy.ts'
+
+/** How the node differs from what the operation wants. Neither is known any more once the operation has ended. */
+export function pendingChanges(observed: NodesObserved, node: string): string[] {
+  const member = observed.members.find(({ name }) => name === node)
+  if (member === undefined) return []
+  const { group, machine } = member
+  const { type, version } = observed.operation.spec
+  const wanted =
+    (type === 'Rollout' && lockOf(observed.cluster)?.wanted?.find(({ name }) => name === group)?.settings) || {}
+  const settings = isReplace(observed)
+    ? settingsDrift(machine?.settings, withGroupImage(observed, group, wanted))
+    : outOfDate(machine, wanted)
+  const kubelet = member.node?.kubeletVersion ?? version
+  const upgrade = version === undefined || kubelet === version ? [] : [`kubelet ${kubelet}, wanted ${version}`]
+  return [...settings, ...upgrade].map((change) => `${group}: ${change}`)
+}
+
+/** The nodes of the batch, or the machines that a scale-up still waits for. */
+export function claimedNodes({ cluster, operation }: NodesObserved): Set<string> {
+  const { batch, scale } = lockOf(cluster) ?? {}
+  if (scale === undefined || scale.to < scale.from) return new Set(batch?.nodes.map(({ name }) => name))
+  const awaited = [...scale.nodes, ...(operation.status?.nodes ?? []).map(({ name }) => name)]
+  return new Set(awaited.filter((name) => !scale.joined?.includes(name)))
+}
+
+/** The nodes that are finished in this pass. The status only counts them. */
+export function doneNodes(observed: NodesObserved, { notes, status }: NodeOperationPlan): Set<string> {
+  const reported = notes.flatMap(({ reason, about }) => (reason === NodeReason.NodeDone && about?.name) || [])
+  // In a rotation, a node has this step once its machine and its Node are gone.
+  const replaced = isReplace(observed) ? (status.nodes ?? []).filter(({ step }) => step === 'Verifying') : []
+  return new Set([...reported, ...replaced.map(({ name }) => name), ...(lockOf(observed.cluster)?.scale?.joined ?? [])])
+}
+
+const MOST_NAMED = 10
+
+export function describeRequest(spec: NodeOperationSpec): string {
+  const { groups, selector, maxUnavailable, overrides } = spec
+  const options = Object.entries({ groups, ...selector, maxUnavailable, ...overrides }).flatMap(([name, value]) => {
+    if (value === undefined || value === false) return []
+    if (Array.isArray(value)) return `${name}: ${someOf(value, MOST_NAMED)}`
+    return `${name}: ${typeof value === 'object' ? JSON.stringify(value) : value}`
+  })
+  return options.length === 0 ? describeAction(spec) : `${describeAction(spec)} (${options.join('; ')})`
+}
+
+function describeAction({ type, strategy, restart, version, group, size = 0, nodes }: NodeOperationSpec): string {
+  if (type === 'Upgrade') return `Upgrade Kubernetes to ${version}`
+  if (type === 'Scale')
+    return nodes ? `Remove ${someOf(nodes, MOST_NAMED)}` : `Scale ${group ?? 'the workers'} to ${plural(size, 'node')}`
+  if (type !== 'Rollout') return `${type} the cluster`
+  if (strategy === 'Replace') return 'Replace nodes'
+  if (restart === undefined) return 'Apply the settings of the node groups'
+  return restart.when === 'Required' ? 'Restart the nodes that request it' : 'Restart nodes'
+}

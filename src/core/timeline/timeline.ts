@@ -1,0 +1,161 @@
+/** What an operation did when, collected from the statuses that its planner computes. Times are epoch milliseconds. */
+import type { NodeOperationStatus, NodeStep, OperationNode } from '../../api/v1alpha1/node-operation.ts'
+import type { OperationHold } from '../../api/v1alpha1/operation-result.ts'
+import { truncate } from '../nodes/state/step-view.ts'
+
+/** It lasts until the next one begins. `offset` counts from the start of the turn. */
+export type StepEntry = readonly [step: NodeStep, offset: number, waitedFor?: string]
+
+/** One time that a node was in progress. A node that is tried again has several. */
+export interface Turn {
+  readonly name: string
+  readonly group: string
+  readonly from: number
+  readonly to?: number
+  readonly steps: readonly StepEntry[]
+  readonly isDone?: true
+  /** It ended while nothing was recorded. */
+  readonly isCutOff?: true
+}
+
+export interface HoldSpan {
+  readonly kind: OperationHold['kind']
+  readonly cause: string
+  readonly from: number
+  readonly to?: number
+}
+
+export interface Timeline {
+  /** Grows with each change that is worth storing. */
+  readonly revision: number
+  /** How nodes differed from their group's settings before their turn. */
+  readonly changes: readonly string[]
+  readonly current: readonly Turn[]
+  readonly ended: readonly Turn[]
+  readonly holds: readonly HoldSpan[]
+  /** Details were dropped to keep it small. */
+  readonly isTrimmed?: true
+}
+
+export const EMPTY_TIMELINE: Timeline = { revision: 0, changes: [], current: [], ended: [], holds: [] }
+
+export interface Moment {
+  readonly status: NodeOperationStatus
+  /** The nodes of the batch. A pass that only does bookkeeping lists none of them in the status. */
+  readonly batch: ReadonlySet<string>
+  /** The nodes that this pass reports as done. */
+  readonly done: ReadonlySet<string>
+  /** This is the first moment after the timeline was read back. */
+  readonly isResumed: boolean
+  readonly now: number
+  changesOf(node: string): readonly string[]
+}
+
+/** With these, a timeline fits into a ConfigMap. */
+const MOST = { changes: 20, stepsOfTurn: 40, reasons: 300, holds: 300, turnBytes: 700_000 }
+/** A reason that has lasted this long is kept when another follows in the same step or hold. */
+const LASTING_MS = 3_000
+/** A hold that returns within this time was only hidden by a pass that did bookkeeping. */
+const FLICKER_MS = 1_000
+
+export const isFinalStep = (step: NodeStep): boolean => step === 'Failed' || step === 'Skipped'
+
+/** Messages count seconds and attempts. */
+const isSameReason = (one = '', other = ''): boolean =>
+  one === other || one.replace(/\d+( attempts?)?/g, '') === other.replace(/\d+( attempts?)?/g, '')
+
+/** Unless a turn ends, the cost depends only on the size of the batch. */
+export function recordMoment(timeline: Timeline, { status, batch, done, isResumed, now, changesOf }: Moment): Timeline {
+  const shown = new Map(status.nodes?.map((node) => [node.name, node]))
+  const known = new Set(timeline.current.map(({ name }) => name))
+  const begun = [...shown.values()].filter(({ name }) => !known.has(name))
+  const turns = [...timeline.current, ...begun.map(({ name, group }): Turn => ({ name, group, from: now, steps: [] }))]
+  const { current = [], over = [] } = Object.groupBy(
+    turns.map((turn) => withStep(done.has(turn.name) ? { ...turn, isDone: true } : turn, shown.get(turn.name), now)),
+    ({ name }) => (status.finishedAt === undefined && (shown.has(name) || batch.has(name)) ? 'current' : 'over'),
+  )
+  const ended = over.map((turn) => (isResumed && known.has(turn.name) ? cutOff(turn) : { ...turn, to: now }))
+  const next = {
+    ...timeline,
+    changes: [...new Set([...timeline.changes, ...begun.flatMap(({ name }) => changesOf(name)).map(truncate)])].slice(
+      0,
+      MOST.changes,
+    ),
+    current,
+    ended: ended.length === 0 ? timeline.ended : [...timeline.ended, ...ended],
+    holds: withHold(timeline.holds, status, now),
+  }
+  return { ...next, revision: timeline.revision + Number(!isSameShape(timeline, next)) }
+}
+
+export const cutOff = (turn: Turn): Turn => ({ ...turn, to: turn.from + (turn.steps.at(-1)?.[1] ?? 0), isCutOff: true })
+
+function isSameShape(before: Timeline, after: Timeline): boolean {
+  const shape = ({ current, ended, holds }: Timeline): string =>
+    [ended.length, holds.length, holds.at(-1)?.to, ...current.map(({ steps }) => steps.length)].join()
+  const reason = (turn: Turn | undefined): string | undefined => turn?.steps.at(-1)?.[2]
+  return (
+    shape(before) === shape(after) &&
+    after.current.every((turn, index) => isSameReason(reason(turn), reason(before.current[index])))
+  )
+}
+
+function withStep(turn: Turn, node: OperationNode | undefined, now: number): Turn {
+  if (node === undefined) return turn
+  const { step, message } = node
+  const [lastStep, lastOffset = 0, lastReason] = turn.steps.at(-1) ?? []
+  if (step === lastStep && (message ?? lastReason) === lastReason) return turn
+  const offset = Math.max(lastOffset, Math.round(now - turn.from))
+  const isNewReason =
+    offset - lastOffset >= LASTING_MS && turn.steps.length < MOST.stepsOfTurn / 2 && !isSameReason(message, lastReason)
+  const isNew = (step !== lastStep || isNewReason) && turn.steps.length < MOST.stepsOfTurn
+  const [kept, from] = isNew ? [turn.steps, offset] : [turn.steps.slice(0, -1), lastOffset]
+  return { ...turn, steps: [...kept, message ? [step, from, message] : [step, from]] }
+}
+
+function withHold(holds: readonly HoldSpan[], { hold, phase }: NodeOperationStatus, now: number): readonly HoldSpan[] {
+  const last = holds.at(-1)
+  const closed = last !== undefined && last.to === undefined ? holds.with(-1, { ...last, to: now }) : holds
+  if (hold === undefined) return phase === 'Frozen' ? holds : closed
+  const next = { kind: hold.kind, cause: truncate(hold.cause), from: now }
+  const goesOn =
+    last?.kind === next.kind &&
+    now - (last.to ?? now) < FLICKER_MS &&
+    (now - last.from < LASTING_MS || isSameReason(last.cause, next.cause))
+  return goesOn ? holds.with(-1, { ...next, from: last.from }) : [...closed, next]
+}
+
+/** The `most` items with the highest weight. */
+const heaviest = <T>(items: readonly T[], most: number, weightOf: (item: T) => number): T[] =>
+  items.toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, most)
+
+/** Keeps failures, the longest holds, and the reasons of the longest steps. Beyond about 5,000 nodes, it also drops the quickest turns. */
+export function trimTimeline(timeline: Timeline): Timeline {
+  const always = Number.MAX_SAFE_INTEGER
+  const lengthOf = ({ from, to = always }: Turn | HoldSpan): number => to - from
+  const weightOf = (turn: Turn): number => (turn.steps.some(([step]) => isFinalStep(step)) ? always : lengthOf(turn))
+  let bytes = 0
+  const turns = heaviest(timeline.ended, always, weightOf).filter(({ name, steps }) => {
+    // Compression removes what repeats, which leaves about this much.
+    bytes += name.length + 10 + 6 * steps.length
+    return bytes <= MOST.turnBytes
+  })
+  const reasons = turns.flatMap((turn) =>
+    turn.steps.flatMap((entry, index) => {
+      const ms = (turn.steps[index + 1]?.[1] ?? lengthOf(turn)) - entry[1]
+      return entry[2] === undefined ? [] : { entry, weight: isFinalStep(entry[0]) ? always : ms }
+    }),
+  )
+  if (turns.length === timeline.ended.length && reasons.length <= MOST.reasons && timeline.holds.length <= MOST.holds)
+    return timeline
+  const explained = new Set(heaviest(reasons, MOST.reasons, ({ weight }) => weight).map(({ entry }) => entry))
+  return {
+    ...timeline,
+    ended: turns.map((turn) => ({
+      ...turn,
+      steps: turn.steps.map((entry): StepEntry => (explained.has(entry) ? entry : [entry[0], entry[1]])),
+    })),
+    holds: heaviest(timeline.holds, MOST.holds, lengthOf).sort((a, b) => a.from - b.from),
+    isTrimmed: true,
+  }
+}

@@ -1,0 +1,107 @@
+/** How well a pool has served its leases, counted from its record. Times are epoch seconds. */
+import type { LeaseEntry, UsageRecord } from './record.ts'
+
+/** Timestamps have whole seconds, so a lease of a warm member can seem to have waited for one. */
+export const AT_ONCE_SECONDS = 1
+
+export interface Service {
+  readonly servedAtOnce: number
+  readonly timedOut: number
+  readonly waitSeconds: { readonly median: number; readonly p95: number; readonly longest: number }
+  readonly idleHours: number
+}
+
+export interface Interval {
+  readonly from: number
+  readonly leased: number
+  readonly queued: number
+  readonly wanted: number
+  readonly idle: number
+  readonly timedOut: number
+}
+
+/** By nearest rank; 0 without values. */
+export const percentile = (values: readonly number[], share: number): number =>
+  Float64Array.from(values).sort()[Math.ceil(values.length * share) - 1] ?? 0
+
+export const serviceOf = (waits: readonly number[], timedOut: number, idleSeconds: number): Service => ({
+  servedAtOnce: waits.filter((seconds) => seconds <= AT_ONCE_SECONDS).length,
+  timedOut,
+  waitSeconds: { median: percentile(waits, 0.5), p95: percentile(waits, 0.95), longest: percentile(waits, 1) },
+  idleHours: Math.round(idleSeconds / 360) / 10,
+})
+
+export const waitOf = ({ createdAt, boundAt, endedAt }: LeaseEntry, now: number): number =>
+  Math.max(0, (boundAt ?? endedAt ?? now) - createdAt)
+
+/** Older leases are in the record only because they were still active. */
+export const requestedLeases = ({ leases, since }: UsageRecord): LeaseEntry[] =>
+  leases.filter(({ createdAt }) => createdAt >= since)
+
+export const idleSecondsIn = ({ members }: UsageRecord, from: number, to: number): number =>
+  members.reduce(
+    (sum, { readyAt, endedAt = to }) => sum + Math.max(0, Math.min(to, endedAt) - Math.max(from, readyAt)),
+    0,
+  )
+
+const MOST_INTERVALS = 96
+
+export function intervalsOf(record: UsageRecord, now: number): Interval[] {
+  const { since, leases } = record
+  const step = Math.max(1, Math.ceil((now - since) / MOST_INTERVALS))
+  const length = Math.max(1, Math.ceil((now - since) / step))
+  const indexOf = (time: number): number => Math.max(0, Math.min(length - 1, Math.floor((time - since) / step)))
+  const peaks = (startOf: (lease: LeaseEntry) => number | undefined, of = leases): number[] => {
+    const most = new Array<number>(length).fill(0)
+    for (const { from, to, count } of levels(of, startOf, now))
+      for (let index = indexOf(from); to > since && index <= indexOf(to - 1); index += 1)
+        most[index] = Math.max(most[index] ?? 0, count)
+    return most
+  }
+  const wanted = peaks(({ createdAt }) => createdAt)
+  const waits = leases
+    .filter((lease) => waitOf(lease, now) > AT_ONCE_SECONDS)
+    .map((lease) => ({ ...lease, endedAt: lease.createdAt + waitOf(lease, now) }))
+  const queued = peaks(({ createdAt }) => createdAt, waits)
+  const timeouts = Map.groupBy(
+    requestedLeases(record).filter(({ timedOut }) => timedOut),
+    ({ endedAt = now }) => indexOf(endedAt),
+  )
+  return peaks(({ boundAt }) => boundAt).map((leased, index) => {
+    const from = since + index * step
+    const to = Math.min(now, from + step)
+    const idle = Math.round((10 * idleSecondsIn(record, from, to)) / Math.max(1, to - from)) / 10
+    return {
+      from,
+      leased,
+      queued: queued[index] ?? 0,
+      wanted: Math.max(leased, wanted[index] ?? 0),
+      idle,
+      timedOut: timeouts.get(index)?.length ?? 0,
+    }
+  })
+}
+
+/** How many leases were between their start and their end, for each stretch of time. Leases within one second count as one. */
+function levels(
+  leases: readonly LeaseEntry[],
+  startOf: (lease: LeaseEntry) => number | undefined,
+  now: number,
+): { from: number; to: number; count: number }[] {
+  const changes = new Map<number, number>()
+  const brief = new Set<number>()
+  for (const lease of leases) {
+    const [start, end = now + 1] = [startOf(lease), lease.endedAt]
+    if (start === undefined) continue
+    if (end <= start) brief.add(start)
+    else changes.set(start, (changes.get(start) ?? 0) + 1).set(end, (changes.get(end) ?? 0) - 1)
+  }
+  let count = 0
+  const stretches = [...changes]
+    .sort(([a], [b]) => a - b)
+    .map(([from, change], index, all) => {
+      count += change
+      return { from, to: all[index + 1]?.[0] ?? from, count }
+    })
+  return [...stretches, ...[...brief].map((from) => ({ from, to: from + 1, count: 1 }))]
+}

@@ -1,0 +1,110 @@
+/**
+ * Predicts how a pool with other settings would have served the recorded leases. It follows `pool/target.ts` and the rules for scaling up
+ * and down with counts alone, because one suggestion takes dozens of replays. `test/e2e/pools/sizing.test.ts` compares it with the real
+ * controllers. Times are seconds.
+ */
+import type { PoolOptions } from '../pool/resolve-options.ts'
+
+interface Job {
+  readonly at: number
+  readonly seconds: number
+}
+
+export interface Demand {
+  readonly from: number
+  readonly to: number
+  /** Oldest first. */
+  readonly jobs: readonly Job[]
+  /** When the leases end that were already active at the start. */
+  readonly heldUntil: readonly number[]
+  readonly startSeconds: number
+  readonly recycleSeconds: number
+}
+
+export interface Prediction {
+  /** Of the jobs that got a member. */
+  readonly waits: readonly number[]
+  readonly timedOut: number
+  readonly idleSeconds: number
+}
+
+const NEVER = Number.POSITIVE_INFINITY
+
+/** Times in ascending order. */
+class Times {
+  readonly #times: number[] = []
+
+  get size(): number {
+    return this.#times.length
+  }
+
+  get first(): number {
+    return this.#times[0] ?? NEVER
+  }
+
+  add(time: number, count = 1): void {
+    for (let left = count; left > 0; left -= 1)
+      this.#times.splice(this.#times.findLastIndex((other) => other <= time) + 1, 0, time)
+  }
+
+  /** Removes at most `most` of the times up to `time`, and returns how many. */
+  take(time: number, most = NEVER): number {
+    let count = 0
+    for (; count < most && this.first <= time; count += 1) this.#times.shift()
+    return count
+  }
+}
+
+export function replay(
+  { from, to, jobs, heldUntil, startSeconds, recycleSeconds }: Demand,
+  options: PoolOptions,
+): Prediction {
+  const { warm, ceiling, maxConcurrentCreates, scaleUpThreshold } = options
+  const [timeout, surplusSeconds] = [(options.queueTimeoutMs ?? NEVER) / 1000, (options.scaleDownAfterMs ?? 0) / 1000]
+  // `ready` has the times at which members became idle. The others have the times at which they leave that state.
+  const [ready, creating, used, recentlyLeased] = [new Times(), new Times(), new Times(), new Times()]
+  const waits: number[] = []
+  // The queue is the jobs from `head` up to `tail`.
+  let [head, tail, idleSeconds] = [0, 0, 0]
+  const arrival = (index: number): number => jobs[index]?.at ?? NEVER
+
+  function serve(now: number): void {
+    while (arrival(tail) <= now) tail += 1
+    while (head < tail && arrival(head) + timeout <= now) head += 1
+    for (; head < tail && ready.take(now, 1) === 1; head += 1) {
+      const seconds = jobs[head]?.seconds ?? 0
+      waits.push(now - arrival(head))
+      used.add(now + seconds + recycleSeconds)
+      recentlyLeased.add(now + Math.min(seconds, surplusSeconds))
+    }
+  }
+
+  /** Returns when the next surplus member is due. */
+  function scale(now: number): number {
+    used.take(now)
+    recentlyLeased.take(now)
+    const target = warm + tail - head + (ready.size > scaleUpThreshold ? 0 : recentlyLeased.size)
+    const room = Math.min(target - ready.size, ceiling - used.size - ready.size, maxConcurrentCreates)
+    creating.add(now + startSeconds, room - creating.size)
+    used.add(now + recycleSeconds, ready.take(now - surplusSeconds, ready.size - target))
+    return ready.size > target ? ready.first + surplusSeconds : NEVER
+  }
+
+  for (const end of heldUntil) used.add(end + recycleSeconds)
+  ready.add(from, Math.min(warm, ceiling - used.size))
+  for (let now = from; now < to || (head < jobs.length && now < NEVER); ) {
+    ready.add(now, creating.take(now))
+    serve(now)
+    const next = Math.min(
+      scale(now),
+      arrival(tail),
+      arrival(head) + timeout,
+      creating.first,
+      used.first,
+      recentlyLeased.first,
+    )
+    idleSeconds += ready.size * Math.max(0, Math.min(next, to) - now)
+    now = Math.max(next, now + 1)
+  }
+  return { waits, timedOut: jobs.length - waits.length, idleSeconds }
+}

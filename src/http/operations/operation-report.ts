@@ -1,0 +1,160 @@
+/** The report of an operation on the wire: who asked for which change, and what happened when. */
+import type { Static } from '@sinclair/typebox'
+import { choice, object, optional, text } from '../../api/field.ts'
+import { parseTimestamp } from '../../api/timestamp.ts'
+import { NODE_STEPS, type NodeOperation, type NodeStep } from '../../api/v1alpha1/node-operation.ts'
+import { HoldSchema } from '../../api/v1alpha1/operation-result.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
+import { describeRequest } from '../../core/timeline/changes.ts'
+import { cutOff, EMPTY_TIMELINE, isFinalStep, type Timeline, type Turn } from '../../core/timeline/timeline.ts'
+import { array, count } from '../server/schema.ts'
+import { OperationView } from './operation-schema.ts'
+import { nodesOf, operationView } from './operation-view.ts'
+
+const SPAN = {
+  startMs: count('When it began, in milliseconds after `from`.'),
+  durationMs: count('How long it lasted, or has lasted so far.'),
+}
+
+const TurnView = object('One time that a node was in progress.', {
+  name: text('Name of the node.'),
+  group: text('Name of its group.'),
+  outcome: choice(
+    ['Done', 'InProgress', 'Failed', 'Skipped', 'Unchanged', 'Unknown'],
+    '`Unchanged`: it returned to service before its machine was touched. `Unknown`: its end was not recorded.',
+  ),
+  ...SPAN,
+  steps: array(
+    'In order. A step is listed again when it waits for something else.',
+    object('One step.', {
+      step: choice(NODE_STEPS, 'The step.'),
+      ...SPAN,
+      reason: optional(text('What it waited for, or why it failed.')),
+    }),
+  ),
+})
+type TurnView = Static<typeof TurnView>
+
+export const OperationReport = object('What an operation did, and when.', {
+  operation: OperationView,
+  request: text('What was asked for.'),
+  changes: array('How the nodes differed from what was wanted; at most 20.', text('A group and one difference.')),
+  from: text('When the timeline begins (RFC 3339).'),
+  durationMs: SPAN.durationMs,
+  nodes: array('By their start. A node that was tried again is listed again.', TurnView),
+  holds: array(
+    'When the operation took no further node down.',
+    object('One hold.', { kind: HoldSchema.properties.kind, cause: text('What it waited for.'), ...SPAN }),
+  ),
+  omissions: array('What the report lacks.', text('A sentence.')),
+})
+export type OperationReport = Static<typeof OperationReport>
+
+/** `now` is epoch milliseconds. */
+export function operationReport(
+  operation: NodeOperation,
+  recorded: Timeline | undefined,
+  now: number,
+): OperationReport {
+  const view = operationView(operation, now)
+  const { changes, current, ended, holds } = recorded ?? fromStatus(operation, now)
+  const turns = [...ended, ...(view.ended ? current.map(cutOff) : current)].sort((a, b) => a.from - b.from)
+  const from = Math.min(parseTimestamp(view.startedAt ?? view.createdAt) ?? now, turns[0]?.from ?? now)
+  // The operation's own times have whole seconds.
+  const end = [...turns, ...holds].reduce(
+    (last, one) => Math.max(last, one.to ?? one.from),
+    parseTimestamp(view.endedAt) ?? now,
+  )
+  const span = (start: number, to = end): Span => ({
+    startMs: Math.max(0, Math.round(start - from)),
+    durationMs: Math.max(0, Math.round(to - start)),
+  })
+  // A scaling group's machines have no names at first, so they cannot be told done one by one.
+  const isAllDone = view.type === 'Scale' && view.phase === 'Succeeded'
+  const nodes = turns.map((turn) => turnView(isAllDone ? { ...turn, isDone: true } : turn, span))
+  return {
+    operation: view,
+    request: describeRequest(operation.spec),
+    changes: [...changes],
+    from: new Date(from).toISOString(),
+    durationMs: span(from).durationMs,
+    nodes,
+    holds: holds.map(({ kind, cause, from: start, to }) => ({ kind, cause, ...span(start, to) })),
+    omissions: omissionsOf(view, nodes, recorded),
+  }
+}
+
+type Span = Pick<TurnView, 'startMs' | 'durationMs'>
+
+/** An operation of an earlier release has only the last step of its unfinished nodes. */
+function fromStatus(operation: NodeOperation, now: number): Timeline {
+  const { hold } = operation.status ?? {}
+  return {
+    ...EMPTY_TIMELINE,
+    current: nodesOf(operation).map(({ name, group, step, since, message = '' }) => ({
+      name,
+      group,
+      from: parseTimestamp(since) ?? now,
+      steps: [[step, 0, message]],
+    })),
+    holds: hold ? [{ ...hold, from: parseTimestamp(hold.since) ?? now }] : [],
+  }
+}
+
+function turnView(turn: Turn, span: (from: number, to?: number) => Span): TurnView {
+  const { name, group, from, steps } = turn
+  const last = steps.at(-1)
+  // A failed or skipped node stays in the status, although nothing is done to it any more.
+  const to = last && isFinalStep(last[0]) ? from + last[1] : turn.to
+  return {
+    name,
+    group,
+    outcome: outcomeOf(turn),
+    ...span(from, to),
+    steps: steps.map(([step, offset, reason], index) => {
+      const next = steps[index + 1]
+      return omitUndefined<TurnView['steps'][number]>({
+        step,
+        ...span(from + offset, next ? from + next[1] : to),
+        reason: reason || undefined,
+      })
+    }),
+  }
+}
+
+function outcomeOf({ steps, to, isCutOff, isDone }: Turn): TurnView['outcome'] {
+  if (isDone) return 'Done'
+  const decisive = steps.findLast(([step]) => isFinalStep(step) || step === 'Draining')?.[0]
+  if (decisive === 'Failed' || decisive === 'Skipped') return decisive
+  if (to === undefined) return 'InProgress'
+  return isCutOff || steps.some(([step]) => !BEFORE_THE_CHANGE.has(step)) ? 'Unknown' : 'Unchanged'
+}
+
+const BEFORE_THE_CHANGE: ReadonlySet<NodeStep> = new Set([
+  'Claimed',
+  'Provisioning',
+  'Marking',
+  'Cordoning',
+  'Draining',
+  'Uncordoning',
+])
+
+function omissionsOf(
+  { progress, gaps, ended }: OperationView,
+  nodes: readonly TurnView[],
+  recorded: Timeline | undefined,
+): string[] {
+  const missing = ended
+    ? (progress?.done ?? 0) - nodes.filter(({ outcome }) => outcome === 'Done' || outcome === 'Unknown').length
+    : 0
+  return [
+    missing > 0 && `The steps of ${plural(missing, 'finished node')} were not recorded.`,
+    recorded?.isTrimmed && 'Only the longest waits are kept with their reasons.',
+    gaps === undefined && 'Gaps were not recorded.',
+    gaps?.omitted && `${plural(gaps.omitted, 'shorter gap is', 'shorter gaps are')} not listed.`,
+    ...(gaps?.unwatched ?? []).map(
+      ({ since, until }) => `Kobe may have missed steps and gaps from ${since} to ${until}.`,
+    ),
+  ].filter((line) => typeof line === 'string')
+}

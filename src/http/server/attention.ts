@@ -1,0 +1,44 @@
+/** The list of what needs a person, from the caches. */
+import { choice, object, optional, text } from '../../api/field.ts'
+import { clusterAttention, latestOperation } from '../../core/attention/clusters.ts'
+import { type Attention, MOST_OBJECTS, SEVERITIES } from '../../core/attention/entry.ts'
+import { poolAttention } from '../../core/attention/pools.ts'
+import type { HttpDeps } from '../deps.ts'
+import { isSameNamespace } from './read-object.ts'
+import { array } from './schema.ts'
+
+export const AttentionView = object('One thing that needs a person.', {
+  name: text('Identifies the entry for as long as it lasts.'),
+  severity: choice(SEVERITIES, 'A `note` is a state that a person has chosen, or that harms nothing.'),
+  title: text('What is the matter.'),
+  reason: text('Stable code of the cause.'),
+  cause: text('Why.'),
+  objects: array(
+    `The first ${MOST_OBJECTS} objects that it affects.`,
+    object('One object.', { kind: text('Its kind.'), name: text('Its name.') }),
+  ),
+  since: optional(text('When it began (RFC 3339), if that is known.')),
+  advice: optional(text('What to do before the command.')),
+  command: text('The next command.'),
+  pool: optional(text('The pool that it belongs to.')),
+  cluster: optional(text('The managed cluster that it belongs to.')),
+})
+
+/** Everybody's entries. Filter them with `maySeeAttention`. */
+export function allAttention({ caches, namespace, clock, ownAttention }: HttpDeps): Attention[] {
+  const { pools, instances, clusters, operations } = caches
+  const isOurs = isSameNamespace(namespace)
+  return [
+    ...(ownAttention?.() ?? []),
+    ...pools
+      .list()
+      .filter(isOurs)
+      .flatMap((pool) => poolAttention(pool, () => instances.list().filter(isOurs))),
+    ...clusters
+      .list()
+      .filter(isOurs)
+      .flatMap((cluster) =>
+        clusterAttention(cluster, operations.get(namespace, latestOperation(cluster) ?? ''), clock.now()),
+      ),
+  ]
+}

@@ -1,0 +1,62 @@
+/**
+ * History that belongs to one object, as compressed JSON in a ConfigMap that is deleted with it. Unlike a status field, it needs no newer
+ * CRD, wakes no controller and is in no cache. No decision may depend on it.
+ */
+
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
+import { type KubeObject, ownerReference, type ResourceType } from '../api/resource.ts'
+import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
+import { CLUSTER_POOLS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
+import type { KubeClient } from './client/client.ts'
+import { getIfPresent } from './get-if-present.ts'
+
+interface RecordRef {
+  readonly topic: 'timeline' | 'usage'
+  readonly type: ResourceType
+  readonly owner: KubeObject
+}
+
+export const timelineOf = (owner: KubeObject): RecordRef => ({ topic: 'timeline', type: NODE_OPERATIONS, owner })
+export const usageOf = (owner: KubeObject): RecordRef => ({ topic: 'usage', type: CLUSTER_POOLS, owner })
+
+/** A record of another format gets another key. */
+const KEY = 'v1.json.gz'
+const MAX_JSON_BYTES = 16 << 20
+
+const configMapOf = ({ topic, owner: { metadata } }: RecordRef): { name: string; namespace: string } => ({
+  name: `kobe-${topic}-${metadata.uid}`,
+  namespace: metadata.namespace ?? '',
+})
+
+function decode<T>(stored: ConfigMap | undefined): T | undefined {
+  const packed = stored?.binaryData?.[KEY]
+  if (packed === undefined) return undefined
+  try {
+    return JSON.parse(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString())
+  } catch {
+    // A damaged record counts as missing, so recording starts again. Every report says what it covers.
+    return undefined
+  }
+}
+
+/** @throws KubeError */
+export const readRecord = async <T>(client: KubeClient, ref: RecordRef): Promise<T | undefined> =>
+  decode<T>(await getIfPresent(client, CONFIG_MAPS, configMapOf(ref)))
+
+/** Writes nothing if `next` returns what is stored. @throws KubeError */
+export async function updateRecord<T>(
+  client: KubeClient,
+  ref: RecordRef,
+  next: (stored: T | undefined) => T,
+): Promise<void> {
+  const stored = await getIfPresent(client, CONFIG_MAPS, configMapOf(ref))
+  const packed = gzipSync(JSON.stringify(next(decode<T>(stored)))).toString('base64')
+  if (packed === stored?.binaryData?.[KEY]) return
+  const metadata = stored?.metadata ?? {
+    ...configMapOf(ref),
+    labels: { [Label.managedBy]: OPERATOR_NAME },
+    ownerReferences: [ownerReference(ref.type, ref.owner.metadata)],
+  }
+  await client[stored ? 'replace' : 'create'](CONFIG_MAPS, { metadata, binaryData: { [KEY]: packed } })
+}

@@ -1,0 +1,36 @@
+import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
+import { sentence } from '../sentence.ts'
+import { Elapsed, List, Notice } from './layout.tsx'
+
+const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
+
+export function AttentionList({ entries }: { entries: readonly Attention[] }) {
+  if (entries.length === 0) return null
+  return (
+    <section class="card" aria-label="Needs attention">
+      <h2>Needs attention</h2>
+      <List class="attention" items={mostUrgentFirst(entries)} first={5}>
+        {(entry) => <Entry entry={entry} />}
+      </List>
+    </section>
+  )
+}
+
+function Entry({ entry }: { entry: Attention }) {
+  const { severity, title, cause, advice, command, since, pool, cluster } = entry
+  const link = cluster ? `#/clusters/${cluster}` : pool && `#/pools/${pool}`
+  return (
+    <Notice tone={TONES[severity]}>
+      <strong>{link ? <a href={link}>{title}</a> : title}</strong>
+      <p>{sentence(cause)}</p>
+      <p>
+        Next: {advice && `${advice}, then `}run <code>{command}</code>
+      </p>
+      <p class="muted">
+        {describeObjects(entry)}
+        {since && ' · for '}
+        {since && <Elapsed at={since} />}
+      </p>
+    </Notice>
+  )
+}
