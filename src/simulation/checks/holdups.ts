@@ -13,6 +13,7 @@ import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
 import { controllerRef, isReady } from '../../workload-controllers/objects/pods.ts'
 import { isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import { stageKey, stageOf } from '../kubelet/container-stage.ts'
+import { lineageOf } from './lineage.ts'
 
 export const MOST_ENTRIES = 1000
 /** While a chart is applied, a correct pod may wait a moment for its claim or its Secret. */
@@ -48,7 +49,8 @@ export class Holdups {
     const owner = controllerRef(workload)
     if (isDeleting(workload) || (owner !== undefined && cacheOf(this.#deps.caches, owner.kind) !== undefined)) return
     const { uid } = about.metadata
-    this.#all.set(uid, { about, workload, finding, since: this.#all.get(uid)?.since ?? this.#deps.clock.now() })
+    if (this.#isScaledToZero(about)) this.#all.delete(uid)
+    else this.#all.set(uid, { about, workload, finding, since: this.#all.get(uid)?.since ?? this.#deps.clock.now() })
   }
 
   scheduled(pod: KubeObject): void {
@@ -92,9 +94,20 @@ export class Holdups {
     if (holdup === undefined) return
     if (type === 'DELETED' || isDeleting(object)) holdup.deletedAt ??= this.#deps.clock.now()
     else if (object.kind === 'Pod') return
-    const { workload } = holdup
-    if ((this.#current(workload)?.metadata.generation ?? 0) > (workload.metadata.generation ?? 0))
-      this.#all.delete(object.metadata.uid)
+    if (this.#hasChanged(holdup.workload) || this.#isScaledToZero(object)) this.#all.delete(object.metadata.uid)
+  }
+
+  #hasChanged(workload: KubeObject): boolean {
+    return (this.#current(workload)?.metadata.generation ?? 0) > (workload.metadata.generation ?? 0)
+  }
+
+  /** A refusal may arrive after the change that has mended its workload, and then carries the new generation. */
+  #isScaledToZero(about: KubeObject): boolean {
+    const lineage: (KubeObject & { spec?: { replicas?: number } })[] = lineageOf(
+      this.#current(about) ?? about,
+      this.#deps.caches,
+    )
+    return lineage.some(({ spec }) => spec?.replicas === 0)
   }
 
   #current({ kind = '', metadata }: KubeObject): KubeObject | undefined {

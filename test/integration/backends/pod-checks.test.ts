@@ -1,6 +1,6 @@
 /** What the comparison with real kubelets cannot judge: objects that programs would write, and the default mode. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { DEPLOYMENTS, REPLICA_SETS } from '../../../src/api/builtin/apps.ts'
 import { NAMESPACES, SECRETS, SERVICE_ACCOUNTS } from '../../../src/api/builtin/core.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../src/api/builtin/extensions.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
@@ -8,6 +8,7 @@ import { ROLE_BINDINGS, ROLES } from '../../../src/api/builtin/rbac.ts'
 import { VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { kindsOf, type ResourceType } from '../../../src/api/resource.ts'
 import { renderKubeconfig } from '../../../src/control-plane/index.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../src/simulation/world.ts'
@@ -18,13 +19,13 @@ import { until } from '../../support/run.ts'
 const namespace = 'shop'
 const WIDGETS = kindsOf('example.com')('Widget', 'widgets')
 
-async function startCluster(strict: boolean, assumePresent: string[] = []) {
+async function startCluster(strict: boolean, assumePresent: string[] = [], wrap = (client: KubeClient) => client) {
   const server = await startOurs({ furnishNamespaces: true, admissionPlugins: { ServiceAccount: strict } })
   const { url, ca, token } = server.endpoint
   const client = createKubeClient({ kubeconfig: renderKubeconfig({ name: 'test', server: url, caCert: ca, token }) })
   const controllers = [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS]
   const world = await startSimulatedWorld({
-    client,
+    client: wrap(client),
     nodes: 1,
     timings: FAST,
     controllers,
@@ -197,6 +198,23 @@ describe('the final report of a strict cluster', { timeout: 120_000 }, () => {
       await client.patch(DEPLOYMENTS, { namespace, name }, { type: 'merge', body: { spec: { replicas: 0 } } })
     await create(SERVICE_ACCOUNTS, 'late')
     await create(SECRETS, 'tls', { data: { a: '' } })
+    expect(await failing()).toEqual([])
+  })
+
+  test('lacks a workload whose refusal arrived after it was scaled to zero', async () => {
+    const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const { client, deploy, failing } = await startCluster(true, [], (real) => ({
+      ...real,
+      async create(type, ...rest) {
+        if (type.kind === 'Pod') await Promise.all([asked.resolve(), answer.promise])
+        return await real.create(type, ...rest)
+      },
+    }))
+    await deploy('web', noAccount)
+    await asked.promise
+    await client.patch(DEPLOYMENTS, { namespace, name: 'web' }, { type: 'merge', body: { spec: { replicas: 0 } } })
+    await until('it is scaled', async () => (await client.list(REPLICA_SETS)).items[0]?.spec.replicas === 0)
+    answer.resolve()
     expect(await failing()).toEqual([])
   })
 
