@@ -9,9 +9,9 @@ import {
   SERVICE_ACCOUNTS,
 } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { containerStatusesOf, PODS, type Pod } from '../../../src/api/builtin/pod.ts'
+import { containerStatusesOf, PODS, type Pod, PRIORITY_CLASSES, RUNTIME_CLASSES } from '../../../src/api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES, VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
-import { kindsOf, type ResourceType } from '../../../src/api/resource.ts'
+import type { ResourceType } from '../../../src/api/resource.ts'
 import { createInformer, type Informer } from '../../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
@@ -44,8 +44,8 @@ export interface Pace {
 
 const TYPES: readonly ResourceType[] = [
   ...[PODS, SECRETS, CONFIG_MAPS, SERVICE_ACCOUNTS, PERSISTENT_VOLUMES, VOLUME_CLAIMS, STORAGE_CLASSES],
-  kindsOf('scheduling.k8s.io')('PriorityClass', 'priorityclasses', false),
-  kindsOf('node.k8s.io')('RuntimeClass', 'runtimeclasses', false),
+  PRIORITY_CLASSES,
+  RUNTIME_CLASSES,
 ]
 const READY: Verdict = { reason: 'Ready' }
 

@@ -2,8 +2,8 @@
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { MAX_BATCH, MAX_EXPOSED_PODS, type OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { belongsToNode } from '../../drain/pod.ts'
-import { isLive, nodeNameOf } from '../availability/workloads.ts'
+import { belongsToNode, podName } from '../../drain/pod.ts'
+import { isLive, podsOn } from '../availability/workloads.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { hasRestarted } from '../state/node-progress.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -33,11 +33,11 @@ export function withCordon(view: StepView): StepView {
   return next === undefined ? view : { entry, member, ...next }
 }
 
-const podsOn = ({ observed }: RunFacts, node: string): string[] =>
-  (observed.scheduling?.pods ?? [])
-    .filter((pod) => nodeNameOf(pod) === node && isLive(pod) && !belongsToNode(pod))
+const exposedPods = (facts: RunFacts, node: string): string[] =>
+  podsOn(facts, node)
+    .filter((pod) => isLive(pod) && !belongsToNode(pod))
     .filter(({ metadata }) => metadata.labels?.[Label.managedBy] !== OPERATOR_NAME)
-    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)
+    .map(podName)
 
 /** Undefined if there is nothing new. Pods may show up only after the cordon is back. */
 export function recordLostCordons(facts: RunFacts, views: readonly StepView[]): Step | undefined {
@@ -47,7 +47,7 @@ export function recordLostCordons(facts: RunFacts, views: readonly StepView[]): 
     const { name } = view.entry
     const before = stored.find((one) => one.name === name)
     if (before === undefined && !hasLostCordon(view)) return []
-    const pods = [...new Set([...(before?.pods ?? []), ...podsOn(facts, name)])].slice(0, MAX_EXPOSED_PODS)
+    const pods = [...new Set([...(before?.pods ?? []), ...exposedPods(facts, name)])].slice(0, MAX_EXPOSED_PODS)
     return pods.length === before?.pods.length ? [] : [{ name, pods }]
   })
   if (changed.length === 0) return undefined
