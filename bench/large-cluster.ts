@@ -1,79 +1,133 @@
 /**
- * Memory and requests of the node controllers on a large cluster, through the first sync, a plan and one batch.
- * Arguments: nodes (default 5000), pods per node (30), nodes in the batch (250).
+ * The built operator with a large managed cluster and a pool that is being leased: the first sync, an expired page token, a plan of all
+ * nodes, and a restart of some. It fails if the operator loses leadership, fails a lease or exceeds the manual's memory.
+ *
+ *   npm run bench -- large-cluster [--nodes 1000] [--pods N] [--turnover 1] [--rolled N] [--batch N]
+ *   npm run bench -- large-cluster --baseline <commit> [--rounds 1]
+ *
+ * A comparison has neither turnover nor the expired token. It runs at 100 nodes too, without bounds.
  */
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
-import { systemClock } from '../src/kube/clock.ts'
-import { syntheticNode, syntheticPod } from '../test/support/fixtures/synthetic-objects.ts'
-import { startSyntheticCluster } from '../test/support/harness/synthetic-cluster.ts'
-import { eventually } from '../test/support/run.ts'
+import { setTimeout as pause } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { eventually, ROOT } from '../test/support/run.ts'
+import { bundle } from './support/baseline.ts'
+import { type Bound, compareWithBaseline } from './support/beside-baseline.ts'
+import { serverFor, startLargeCluster } from './support/large-cluster/cluster.ts'
+import { startMeasuredOperator } from './support/large-cluster/operator.ts'
 
-const [nodes = 5_000, podsPerNode = 30, batch = 250] = process.argv.slice(2).map(Number)
 /** The memory limit that docs/reference/large-clusters.md recommends. */
 const LIMIT_MIB = 1_024
-const DEADLINE_MS = 1_200_000
-
-setFlagsFromString('--expose-gc')
-const collectGarbage: () => void = runInNewContext('gc')
-const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
-
-function liveHeap(): number {
-  collectGarbage()
-  return process.memoryUsage().heapUsed
+const SYNC_MS = 600_000
+const BOUNDS = {
+  megabytesPerNode: { ratio: 0.33 },
+  cpuSecondsPerNode: { ratio: 0.75 },
+  planStallSeconds: { ratio: 0.5 },
 }
+const NO_BOUNDS = { megabytesPerNode: {}, cpuSecondsPerNode: {}, planStallSeconds: {} }
 
-/** The reference: what a pod takes in an ordinary informer, which drops only managedFields. */
-function untrimmedPodBytes(): number {
-  const before = liveHeap()
-  const sample = Array.from({ length: 2_000 }, (_, index) => {
-    const pod = syntheticPod(index, 'worker-1', undefined)
-    return JSON.parse(JSON.stringify({ ...pod, metadata: { ...pod.metadata, managedFields: undefined } }))
-  })
-  return (liveHeap() - before) / sample.length
-}
-
-async function cpuSeconds(what: string, work: () => Promise<unknown>): Promise<number> {
-  console.error(what)
-  const before = process.cpuUsage()
-  await work()
-  const { user, system } = process.cpuUsage(before)
-  return Math.round((user + system) / 100_000) / 10
-}
-
-const untrimmedPodsMiB = mib(untrimmedPodBytes() * nodes * podsPerNode)
-await using world = await startSyntheticCluster({ nodes, podsPerNode, clock: systemClock })
-const sync = await cpuSeconds('syncing', () =>
-  eventually('the cluster is Running', DEADLINE_MS, async () => (await world.cluster()).status?.state === 'Running'),
-)
-const liveHeapMiB = mib(liveHeap())
-const plan = await cpuSeconds('planning', async () =>
-  world.insight.plan(await world.cluster(), { maxUnavailable: batch }),
-)
-world.counts.clear()
-const roll = await cpuSeconds(`rolling ${batch} nodes`, async () => {
-  await world.roll(batch)
-  await eventually('the rollout has ended', DEADLINE_MS, async () => (await world.cluster()).status?.lastOperation)
+const text = { type: 'string' } as const
+const { values } = parseArgs({
+  options: {
+    nodes: text,
+    pods: text,
+    turnover: text,
+    rolled: text,
+    batch: text,
+    baseline: text,
+    rounds: text,
+    root: text,
+  },
 })
-const { phase, counts } = (await world.status()) ?? {}
-const peakRssMiB = mib(process.resourceUsage().maxRSS * 1024)
-const result = {
-  bench: 'large-cluster',
+const nodes = Number(values.nodes ?? 1_000)
+const defaults = nodes > 1_000 ? { podsPerNode: 30, rolled: 50, batch: 50 } : { podsPerNode: 20, rolled: 5, batch: 1 }
+const size = {
   nodes,
-  pods: nodes * podsPerNode,
-  podJsonBytes: JSON.stringify(syntheticPod(0, 'worker-1', undefined)).length,
-  nodeJsonBytes: JSON.stringify(syntheticNode('worker-1')).length,
-  liveHeapMiB,
-  peakRssMiB,
-  untrimmedPodsMiB,
-  /** Includes generating the objects. */
-  cpuSeconds: { sync, plan, roll },
-  phase,
-  done: counts?.done,
-  requests: Object.fromEntries(world.counts),
+  pods: Number(values.pods ?? nodes * defaults.podsPerNode),
+  turnover: Number(values.turnover ?? 1),
 }
-console.log(JSON.stringify(result, null, 2))
-if (counts?.done !== batch || peakRssMiB > LIMIT_MIB) {
-  console.error(`expected ${batch} nodes done within ${LIMIT_MIB} MiB`)
-  process.exitCode = 1
+const [rolled, batch] = [Number(values.rolled ?? defaults.rolled), Number(values.batch ?? defaults.batch)]
+const round = (value: number): number => Math.round(value * 100) / 100
+
+async function measure(root: string): Promise<number> {
+  await using cleanup = new AsyncDisposableStack()
+  const cluster = await startLargeCluster(cleanup, size)
+  const operator = await startMeasuredOperator(cleanup, root)
+  const phase = async (name: string, work: () => Promise<unknown>) => {
+    const [before, bytes, leases, startedAt] = [
+      await operator.usage(),
+      cluster.bytes(),
+      operator.leaseSeconds.length,
+      performance.now(),
+    ]
+    await work()
+    const after = await operator.usage()
+    const figures = {
+      name,
+      seconds: round((performance.now() - startedAt) / 1_000),
+      cpuSeconds: round(after.cpuSeconds - before.cpuSeconds),
+      megabytes: round((cluster.bytes() - bytes) / 1e6),
+      longestStallSeconds: round(after.stallSeconds),
+      longestLeaseSeconds: round(Math.max(...operator.leaseSeconds.slice(leases))),
+      peakMiB: Math.round(after.peakMiB),
+    }
+    console.error(JSON.stringify(figures))
+    return figures
+  }
+  const register = async (): Promise<void> => {
+    const provider = ['--provider', 'webhook', '--webhook-url', cluster.providerUrl, '--webhook-secret-file', 'secret']
+    const files = { kubeconfig: cluster.kubeconfig, secret: `whsec_${btoa(crypto.randomUUID())}` }
+    await operator.cli(['cluster', 'create', 'large', '--kubeconfig', 'kubeconfig', ...provider], files)
+    await eventually('the cluster is Running', SYNC_MS, async () => {
+      await pause(2_000)
+      return JSON.stringify(await operator.json('cluster', 'list')).includes('"Running"')
+    })
+  }
+  const selection = cluster.nodeNames.slice(0, rolled).flatMap((name) => ['--node', name])
+  const phases = [await phase('only leases', () => pause(6_000)), await phase('first sync', register)]
+  if (values.root === undefined) phases.push(await phase('expired page token', cluster.expirePods))
+  const plan = await phase('plan', () => operator.cli(['node', 'plan', 'large', '--restart']))
+  const rollout = await phase('rollout', () =>
+    operator.cli([
+      'node',
+      'rollout',
+      'large',
+      '--restart',
+      '--fail-on-left-out',
+      '--max-unavailable',
+      String(batch),
+      ...selection,
+    ]),
+  )
+  const figures = {
+    megabytesPerNode: round(rollout.megabytes / rolled),
+    cpuSecondsPerNode: round(rollout.cpuSeconds / rolled),
+    planStallSeconds: plan.longestStallSeconds,
+  }
+  const { leaseErrors, leaseSeconds } = operator
+  const stayedLeader = !operator.log().includes('stopped leading')
+  const ok = stayedLeader && leaseErrors.length === 0 && rollout.peakMiB <= LIMIT_MIB
+  const setup = { bench: 'large-cluster', server: serverFor(nodes), ...size, rolled, batch }
+  const verdict = { leases: leaseSeconds.length, leaseErrors, stayedLeader, ok }
+  console.log(JSON.stringify({ ...setup, phases: [...phases, plan, rollout], figures, ...verdict }, null, 2))
+  return ok ? 0 : 1
+}
+
+const compareAt = (baseline: string, count: number, bounds: Record<string, Bound>): number =>
+  compareWithBaseline({
+    name: 'large-cluster',
+    about: { nodes: count, server: serverFor(count) },
+    args: ['--nodes', String(count), '--turnover', '0'],
+    baseline,
+    rounds: Number(values.rounds ?? 1),
+    sharesScript: true,
+    usesBundles: true,
+    figures: (printed) => (printed as { figures: Record<string, number> }).figures,
+    bounds,
+  })
+
+if (values.baseline !== undefined) {
+  process.exitCode = Math.max(compareAt(values.baseline, 100, NO_BOUNDS), compareAt(values.baseline, nodes, BOUNDS))
+} else {
+  if (values.root === undefined) bundle(ROOT)
+  process.exitCode = await measure(values.root ?? ROOT)
 }

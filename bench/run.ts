@@ -3,9 +3,6 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Without a limit, peak memory depends on the size of the machine. docs/reference/large-clusters.md recommends this one. */
-const NODE_FLAGS: Readonly<Record<string, readonly string[]>> = { 'large-cluster': ['--max-old-space-size=512'] }
-
 const [name = '', ...args] = process.argv.slice(2)
 const file = join(import.meta.dirname, `${name}.ts`)
 if (!/^[a-z0-9-]+$/.test(name) || name === 'run' || !existsSync(file)) {
@@ -13,6 +10,5 @@ if (!/^[a-z0-9-]+$/.test(name) || name === 'run' || !existsSync(file)) {
   console.error(`usage: npm run bench -- <${names.map((entry) => entry.replace(/\.ts$/, '')).join('|')}>`)
   process.exitCode = 2
 } else {
-  process.exitCode =
-    spawnSync(process.execPath, [...(NODE_FLAGS[name] ?? []), file, ...args], { stdio: 'inherit' }).status ?? 1
+  process.exitCode = spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' }).status ?? 1
 }

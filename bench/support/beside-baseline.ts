@@ -25,6 +25,8 @@ export interface BesideBaseline {
   /** Runs `bench/<name>.ts`. */
   readonly name: string
   readonly args: readonly string[]
+  /** What the result says about the set-up. */
+  readonly about?: object
   /** The commit to compare with. */
   readonly baseline: string
   readonly rounds: number
@@ -55,7 +57,13 @@ export function compareWithBaseline(options: BesideBaseline): number {
       return [name, compare(valuesOf(earlier), valuesOf(present), options.bounds?.[name] ?? NO_REGRESSION)] as const
     })
     const ok = compared.every(([, figure]) => figure.ok)
-    const result = { bench: options.name, baseline: baseline.commit, ok, figures: Object.fromEntries(compared) }
+    const result = {
+      bench: options.name,
+      ...options.about,
+      baseline: baseline.commit,
+      ok,
+      figures: Object.fromEntries(compared),
+    }
     console.log(JSON.stringify(result, null, 2))
     return ok ? 0 : 1
   } finally {
