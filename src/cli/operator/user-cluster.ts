@@ -64,6 +64,7 @@ export function clusterError({ context, server }: UserCluster, cause: unknown, i
   const fixes: Partial<Record<KubeErrorCode, string>> = {
     Forbidden: ifForbidden,
     Unauthorized: logIn,
+    Gone: 'the API server keeps discarding a list before its last page is read: try again, or from a faster connection',
     TooManyRequests: 'the API server is throttling requests: try again later',
   }
   return new UserError(what, {

@@ -9,7 +9,7 @@ import { type ClusterCheck, checkCluster } from '../../core/nodes/preview/cluste
 import type { MachineFacts } from '../../core/nodes/provider-facts.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { listInPages } from './list-in-pages.ts'
+import { listInPages } from '../../kube/list-in-pages.ts'
 import { groupMembers } from './members.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimNode } from './trim.ts'

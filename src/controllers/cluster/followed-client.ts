@@ -12,6 +12,8 @@ export interface FollowedClient {
   readonly client: KubeClient
   /** Whether the kind's watch is open, or ended normally a moment ago. */
   isFollowing(type: ResourceType): boolean
+  /** The monotonic time at which a long list last got a page. */
+  lastPageAt(): number
 }
 
 interface Followed {
@@ -50,8 +52,15 @@ export function followClient(inner: KubeClient, clock: Clock, changed: () => voi
       changed()
     }
   }
+  let pageAt = Number.NEGATIVE_INFINITY
+  const list: KubeClient['list'] = async (type, options) => {
+    const page = await inner.list(type, options)
+    if (options?.continue !== undefined) pageAt = clock.monotonic()
+    return page
+  }
   return {
-    client: { ...inner, watch },
+    client: { ...inner, watch, list },
+    lastPageAt: () => pageAt,
     isFollowing(type) {
       const { open, until } = of(type)
       return open > 0 || clock.monotonic() < until

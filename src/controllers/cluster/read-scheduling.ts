@@ -26,8 +26,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { discoverKind } from '../../kube/discovery.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import type { Selectors } from './list-in-pages.ts'
-import { listIfServed } from './list-in-pages.ts'
+import { listIfServed, type Selectors } from '../../kube/list-in-pages.ts'
 import {
   trimClaim,
   trimCsiNode,

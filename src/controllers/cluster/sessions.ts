@@ -59,11 +59,12 @@ interface OpenSession {
   /** When it was opened, or seen to be current; monotonic. */
   currentAt: number
   wasCurrent: boolean
+  readonly lastPageAt: () => number
   close(): Promise<void>
 }
 
 /**
- * How long a session may be out of sync before it is reopened, in case its credentials were rotated. The first sync of a large
+ * How long a session may be out of sync, and get no page, before it is reopened, in case its credentials were rotated. The first sync of a large
  * cluster gets longer.
  */
 const MAX_UNSYNCED_MS = { firstSync: 300_000, later: 60_000 }
@@ -134,7 +135,10 @@ function isUsable(held: OpenSession, now: number): boolean {
     held.currentAt = now
     held.wasCurrent = true
   }
-  return now - held.currentAt < (held.wasCurrent ? MAX_UNSYNCED_MS.later : MAX_UNSYNCED_MS.firstSync)
+  return (
+    now - Math.max(held.currentAt, held.lastPageAt()) <
+    (held.wasCurrent ? MAX_UNSYNCED_MS.later : MAX_UNSYNCED_MS.firstSync)
+  )
 }
 
 async function open(
@@ -157,6 +161,7 @@ async function open(
     connection,
     currentAt: clock.monotonic(),
     wasCurrent: false,
+    lastPageAt: followed.lastPageAt,
     session: { ...caches, client, recorder, clientAt: closable.clientAt },
     async close() {
       await Promise.all([caches.stop(), recorder.flush(FLUSH_MS)])

@@ -12,8 +12,8 @@ import type { UpgradeFacts } from '../../core/nodes/upgrade-facts.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
+import { listInPages } from '../../kube/list-in-pages.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { listInPages } from '../cluster/list-in-pages.ts'
 import type { ObservedCluster } from '../cluster/observe-cluster.ts'
 
 export async function observeUpgrade(

@@ -153,6 +153,12 @@ export class InformerStore<T extends KubeObject> {
     this.#lists += 1
   }
 
+  /** Returns the cached copy if the object has not changed, so that a second list does not double the memory. */
+  listed(object: T): T {
+    const held = this.#watched.get(objectKey(object))
+    return held !== undefined && isSame(held, object) ? held : freeze(slim(object))
+  }
+
   /** Applies a full list; objects missing from it were deleted. */
   replaceAll(objects: readonly T[], resourceVersion: string): Change<T>[] {
     const listed = new Map(objects.map((object) => [objectKey(object), object]))

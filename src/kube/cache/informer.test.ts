@@ -4,6 +4,7 @@ import { kubeconfigText } from '../../../test/support/fixtures/kubeconfig.ts'
 import { seededRandom } from '../../../test/support/fixtures/seeded-random.ts'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createKubeClient } from '../client/kube-client.ts'
+import { KubeError } from '../errors.ts'
 import { createInformer, type InformerOptions } from './informer.ts'
 
 const cleanups: (() => unknown)[] = []
@@ -157,7 +158,7 @@ describe('an informer', () => {
     expect(reasons).toHaveLength(1)
   })
 
-  it('lists in one piece when the token of a page has expired', async () => {
+  it('lists in pages again when the token of a page has expired', async () => {
     let pages = 0
     const collection = await startWatchedCollection({ pageSize: 2 })
     three(collection)
@@ -174,7 +175,21 @@ describe('an informer', () => {
     cleanups.push(collection.server.close, client.close, () => controller.abort())
     await informer.start(controller.signal)
     expect(informer.list()).toHaveLength(3)
-    expect(collection.server.requests.map(({ query }) => query.get('limit')).slice(0, 3)).toEqual(['500', '500', null])
+    expect(collection.server.requests.map(({ query }) => query.get('limit')).slice(0, 4)).toEqual(Array(4).fill('500'))
+  })
+
+  it('continues an interrupted list at its page', async () => {
+    const collection = await startWatchedCollection({ pageSize: 1 })
+    three(collection)
+    const client = createKubeClient({ kubeconfig: kubeconfigText(collection.server.url) })
+    const controller = new AbortController()
+    let pages = 0
+    const list: typeof client.list = (...args) =>
+      ++pages === 3 ? Promise.reject(new KubeError('Unreachable', 'cut')) : client.list(...args)
+    const informer = createInformer({ ...client, list }, CONFIG_MAPS)
+    cleanups.push(collection.server.close, client.close, () => controller.abort())
+    await informer.start(controller.signal)
+    expect([informer.list().length, pages]).toEqual([3, 4])
   })
 
   it('opens a silent watch again, and does not list', async () => {

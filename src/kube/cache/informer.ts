@@ -96,6 +96,7 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
       { client, type, namespace, labelSelector, fieldSelector, idleTimeoutMs, pageSize, clock, random },
       {
         beginList: () => this.#store.beginList(),
+        listed: (object) => this.#store.listed(object),
         replaceAll: (objects, resourceVersion) => this.#replaceAll(objects, resourceVersion),
         event: ({ type: kind, object }) => this.#notify(this.#store.apply(kind, object)),
         hooks: this.#loggingHooks(options.hooks ?? {}),

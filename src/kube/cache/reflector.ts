@@ -1,7 +1,7 @@
 /**
  * Keeps a consumer in step with the objects of one kind: list, then watch, for as long as it runs.
  *
- *   list    -> the whole state at one resourceVersion (in pages; once more in one piece when a page token has expired)
+ *   list    -> the whole state at one resourceVersion (in pages; a list that fails continues at its page)
  *   watch   -> events after it; bookmarks move the position on
  *   ended   -> watch again from the position
  *   silent  -> no event and no bookmark for `idleTimeoutMs`: the connection may be dead, watch again from the position
@@ -11,10 +11,11 @@
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { type Backoff, createBackoff, type Random } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient, ListResult, WatchEvent } from '../client/client.ts'
+import type { KubeClient, ListOptions, ListResult, WatchEvent } from '../client/client.ts'
 import { WatchEventError } from '../client/response-error.ts'
 import type { Clock } from '../clock.ts'
 import { isKubeError } from '../errors.ts'
+import { resumableList } from '../list-in-pages.ts'
 import { isNewer } from './resource-version.ts'
 
 interface ReflectorOptions<T extends KubeObject> {
@@ -32,8 +33,10 @@ interface ReflectorOptions<T extends KubeObject> {
 }
 
 interface ReflectorSink<T> {
-  /** Called before each attempt to list. */
+  /** Called before a list is first requested. */
   beginList?(): void
+  /** Returns what to keep of a listed object until the list is complete. */
+  listed?(object: T): T
   replaceAll(objects: readonly T[], resourceVersion: string): void
   event(event: Exclude<WatchEvent<T>, { type: 'BOOKMARK' }>): void
   hooks: ReflectorHooks
@@ -61,7 +64,6 @@ export interface Reflector {
   lastResourceVersion(): string
 }
 
-const PAGE_SIZE = 500
 const IDLE_TIMEOUT_MS = 90_000
 /** A watch that lasted this long counts as healthy. */
 const HEALTHY_AFTER_MS = 10_000
@@ -79,6 +81,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
   #position = ''
   #relist: RelistReason | undefined = 'start'
   #refusals = 0
+  #openList: (() => Promise<ListResult<T>>) | undefined
 
   constructor(options: ReflectorOptions<T>, sink: ReflectorSink<T>) {
     this.#options = options
@@ -99,8 +102,9 @@ class ListWatch<T extends KubeObject> implements Reflector {
 
   async #list(reason: RelistReason, signal: AbortSignal): Promise<void> {
     try {
-      this.#sink.beginList?.()
-      const { items, resourceVersion } = await this.#listAll(signal)
+      this.#openList ??= this.#beginList(signal)
+      const { items, resourceVersion } = await this.#openList()
+      this.#openList = undefined
       if (signal.aborted) return
       this.#relist = undefined
       this.#refusals = 0
@@ -112,33 +116,11 @@ class ListWatch<T extends KubeObject> implements Reflector {
     }
   }
 
-  async #listAll(signal: AbortSignal): Promise<ListResult<T>> {
-    try {
-      return await this.#listPages(this.#options.pageSize ?? PAGE_SIZE, signal)
-    } catch (error) {
-      // Continue tokens expire after a few minutes; an unpaginated list cannot.
-      if (!isKubeError(error, 'Gone')) throw error
-      return this.#listPages(undefined, signal)
-    }
-  }
-
-  async #listPages(limit: number | undefined, signal: AbortSignal): Promise<ListResult<T>> {
-    const items: T[] = []
-    let next: string | undefined
-    for (;;) {
-      const page: ListResult<T> = await this.#options.client.list(
-        this.#options.type,
-        omitUndefined({
-          ...this.#selection(),
-          limit,
-          continue: next,
-          signal,
-        }),
-      )
-      items.push(...page.items)
-      next = page.continue
-      if (next === undefined) return { items, resourceVersion: page.resourceVersion }
-    }
+  #beginList(signal: AbortSignal): () => Promise<ListResult<T>> {
+    const { client, type, pageSize: limit } = this.#options
+    const { beginList, listed = (object) => object } = this.#sink
+    beginList?.()
+    return resumableList(client, type, listed, omitUndefined<ListOptions>({ ...this.#selection(), limit, signal }))
   }
 
   async #watchOnce(signal: AbortSignal): Promise<void> {

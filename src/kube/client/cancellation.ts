@@ -7,6 +7,12 @@ import { unreachable } from './response-error.ts'
 export class Cancellation {
   #destroy: ((reason: Error) => void) | undefined
   #reason: Error | undefined
+  /** The transport calls it for each part of a response. */
+  readonly onData: () => void
+
+  constructor(onData: () => void) {
+    this.onData = onData
+  }
 
   /** Replaces any earlier callback. Runs immediately if already cancelled. */
   onCancel(destroy: (reason: Error) => void): void {
@@ -43,21 +49,30 @@ interface Limits {
   /** The request's name, for messages. */
   readonly name: string
   readonly timeoutMs: number
+  /** The deadline is extended for as long as data arrives. */
+  readonly isExtended: boolean
+  readonly onData: () => void
   readonly signal?: AbortSignal | undefined
 }
 
 /** @throws KubeError `Timeout`, `TooLarge` or `Unreachable`, or the reason of the signal. */
 export async function underDeadline<R>(
-  { name, timeoutMs, signal }: Limits,
+  { name, timeoutMs, signal, isExtended, onData }: Limits,
   exchange: (cancellation: Cancellation) => Promise<R>,
 ): Promise<R> {
   signal?.throwIfAborted()
-  const cancellation = new Cancellation()
-  let late = false
-  const cancelTimer = systemClock.setTimer(timeoutMs, () => {
-    late = true
-    cancellation.cancel(new Error('no answer in time'))
+  let [late, hasProgressed] = [false, false]
+  const cancellation = new Cancellation(() => {
+    hasProgressed = true
+    onData()
   })
+  const expire = (): void => {
+    late = !isExtended || !hasProgressed
+    hasProgressed = false
+    if (late) cancellation.cancel(new Error('no answer in time'))
+    else cancelTimer = systemClock.setTimer(timeoutMs, expire)
+  }
+  let cancelTimer = systemClock.setTimer(timeoutMs, expire)
   const abort = (): void => cancellation.cancel(new Error('aborted'))
   signal?.addEventListener('abort', abort, { once: true })
   try {

@@ -6,7 +6,7 @@ import type { WatchOptions } from './client.ts'
 import { type ClosableKube, createFallbackClient } from './fallback-client.ts'
 
 function server(name: string, calls: string[]) {
-  const state = { down: false, closed: false, hung: false, sick: false, disconnected: 0 }
+  const state = { down: false, closed: false, hung: false, sick: false, disconnected: 0, arrivals: 0 }
   const ask = async (method: string) => {
     calls.push(`${method} ${name}`)
     if (state.hung) return await new Promise<never>(() => undefined)
@@ -22,6 +22,7 @@ function server(name: string, calls: string[]) {
       opened?.()
       await new Promise((resolve) => signal?.addEventListener('abort', resolve, { once: true }))
     },
+    arrivals: () => state.arrivals,
     disconnect: () => {
       state.disconnected += 1
     },
@@ -108,11 +109,26 @@ describe('while there is a watch', () => {
     expect(calls.at(-1)).toBe('get b')
   })
 
+  test('a server whose data still arrives is kept, although its probe times out', async () => {
+    const { a, clock } = watching()
+    a.state.hung = true
+    for (; a.state.arrivals < 20; a.state.arrivals++) await clock.advance(3_000)
+    expect(a.state.disconnected).toBe(0)
+  })
+
+  test('the only server that answers is kept, although it is slower than the probe allows', async () => {
+    const { a, b, clock } = watching()
+    a.client.raw = () => clock.after(15_000)
+    b.state.down = true
+    await clock.advance(60_000)
+    expect(a.state.disconnected).toBe(0)
+  })
+
   test('when all hang the watches end all the same', async () => {
     const { a, b, clock, ended } = watching()
     a.state.hung = true
     b.state.hung = true
-    await clock.advance(13_000)
+    await clock.advance(29_000)
     expect(await ended).toMatchObject({ code: 'Unreachable' })
   })
 })

@@ -5,7 +5,7 @@
  * A server that dies silently leaves watches and requests hanging, so the current one is probed while any are open:
  * - serves: any response but 5xx
  * - sick: 5xx, as during shutdown; switch if another server is healthy
- * - silent: timeout; switch, and close open requests even if there is no other server
+ * - silent: a timeout while no other response arrives; switch, or without another server wait longer and then close open requests
  *
  * On a switch, watches and pending requests fail as `Unreachable`.
  */
@@ -18,6 +18,8 @@ export interface ClosableKube extends KubeClient {
   close(): void
   /** Ends every connection; the next request opens a new one. */
   disconnect?(): void
+  /** Grows whenever a part of a response arrives. */
+  arrivals?(): number
 }
 
 export interface FallbackOptions {
@@ -31,6 +33,8 @@ export interface FallbackOptions {
 
 const PROBE_EVERY_MS = 5_000
 const PROBE_TIMEOUT_MS = 4_000
+/** How many more timeouts a silent server gets if there is none to switch to. Reconnecting only adds to the load of a slow one. */
+const LAST_SERVER_TIMEOUTS = 4
 
 type Health = 'serves' | 'sick' | 'silent'
 
@@ -161,21 +165,29 @@ class Fallback implements ClosableKube {
 
   async #probeRound(): Promise<void> {
     const server = this.#current
-    const health = server.waiting.size === 0 ? 'serves' : await this.#probe(server)
+    if (server.waiting.size === 0) return
+    const healthWithin = this.#probe(server)
+    const health = await healthWithin(1)
     if (health === 'serves') return
     const others = this.#servers.filter((other) => other !== server)
-    const found = await Promise.all(others.map((other) => this.#probe(other)))
+    const found = await Promise.all(others.map((other) => this.#probe(other)(1)))
     const next = others[found.indexOf('serves')] ?? (health === 'silent' ? others[found.indexOf('sick')] : server)
     if (next !== undefined) this.#leave(server, next)
-    else this.#end(server)
+    else if ((await healthWithin(LAST_SERVER_TIMEOUTS)) === 'silent') this.#end(server)
   }
 
-  async #probe({ client }: Server): Promise<Health> {
+  /** Sends one probe, and returns a function that waits a number of timeouts for its result. */
+  #probe({ client }: Server): (timeouts: number) => Promise<Health> {
     const { clock, probeTimeoutMs } = this.#options
-    const late = Promise.withResolvers<Health>()
-    const cancel = clock.setTimer(probeTimeoutMs, () => late.resolve('silent'))
+    const arrivals = client.arrivals?.()
     const answered = client.raw('GET', '/readyz').then((): Health => 'serves', healthOf)
-    return await Promise.race([answered, late.promise]).finally(cancel)
+    return (timeouts) => {
+      const late = Promise.withResolvers<Health>()
+      const cancel = clock.setTimer(timeouts * probeTimeoutMs, () =>
+        late.resolve(client.arrivals?.() === arrivals ? 'silent' : 'serves'),
+      )
+      return Promise.race([answered, late.promise]).finally(cancel)
+    }
   }
 }
 

@@ -1,6 +1,10 @@
 /** Request and response types shared by all transports. */
+import { constants } from 'node:buffer'
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { ResponseTooLarge } from './cancellation.ts'
 import type { Credentials } from './connection.ts'
 
 export interface HttpRequest {
@@ -13,6 +17,8 @@ export interface HttpRequest {
   readonly onWarning?: ((message: string) => void) | undefined
   /** The caller does not read `managedFields`. */
   readonly slim?: boolean | undefined
+  /** The response may be long, so it is compressed, and may take any time while data arrives. */
+  readonly isPage?: boolean
 }
 
 export interface HttpAnswer {
@@ -49,10 +55,31 @@ export function headersOf(
           'content-type': request.contentType ?? 'application/json',
           'content-length': String(Buffer.byteLength(request.body)),
         }
-  return { accept: 'application/json', 'user-agent': userAgent, ...body, ...credentials.headers }
+  const encoding = request.isPage && { 'accept-encoding': 'gzip' }
+  return { accept: 'application/json', 'user-agent': userAgent, ...encoding, ...body, ...credentials.headers }
 }
 
-export function answerOf(status: number, headers: Headers, text: string): HttpAnswer {
+/** @throws ResponseTooLarge */
+export function answerOf(
+  status: number,
+  headers: Headers,
+  body: Buffer,
+  maxBytes: number,
+): HttpAnswer | Promise<HttpAnswer> {
+  if (headers['content-encoding'] !== 'gzip') return plainAnswer(status, headers, body.toString('utf8'))
+  const options = { chunkSize: GUNZIP_CHUNK_BYTES, maxOutputLength: Math.min(maxBytes, constants.MAX_STRING_LENGTH) }
+  return promisify(gunzip)(body, options).then(
+    (plain) => plainAnswer(status, headers, plain.toString('utf8')),
+    (error: NodeJS.ErrnoException) => {
+      throw error.code === 'ERR_BUFFER_TOO_LARGE' ? new ResponseTooLarge(options.maxOutputLength) : error
+    },
+  )
+}
+
+/** Each chunk takes a turn of the event loop. */
+const GUNZIP_CHUNK_BYTES = 1 << 20
+
+export function plainAnswer(status: number, headers: Headers, text: string): HttpAnswer {
   const retryAfter = retryAfterSeconds(headers['retry-after'])
   return omitUndefined({
     status,

@@ -48,7 +48,7 @@ export interface KubeClientOptions {
 }
 
 /** A client that owns connections. */
-export interface ClosableKubeClient extends KubeClient {
+export interface ClosableKubeClient extends KubeClient, Pick<Transport, 'arrivals'> {
   /** Closes all connections; requests in flight fail as `Unreachable`. Abort informers first. */
   close(): void
   /** Drops possibly dead connections; requests in flight fail as `Unreachable`, and the next one reconnects. */
@@ -83,6 +83,7 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
     server: connection.server,
     close: () => transport.close(),
     disconnect: () => transport.disconnect(),
+    arrivals: transport.arrivals,
   }
 }
 
@@ -211,6 +212,7 @@ async function list<T extends KubeObject>(
   const { items, metadata } = await exchangeObject<WireList<T>>(transport, {
     method: 'GET',
     path,
+    isPage: true,
     signal: options.signal,
   })
   return omitUndefined({

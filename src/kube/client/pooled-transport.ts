@@ -81,6 +81,7 @@ class Exchange implements Dispatcher.DispatchHandler {
   }
 
   onResponseData(_: unknown, chunk: Buffer): void {
+    this.#cancellation.onData()
     this.#bytes += chunk.length
     if (this.#bytes > this.#maxBytes) this.#cancellation.cancel(new ResponseTooLarge(this.#maxBytes))
     else this.#chunks.push(chunk)
@@ -90,7 +91,7 @@ class Exchange implements Dispatcher.DispatchHandler {
     if (this.client !== undefined) this.client.hasAnswered = true
     const { status = 0, headers = {} } = this.#head ?? {}
     const body = this.#chunks.length > 1 ? Buffer.concat(this.#chunks) : this.#chunks[0]
-    this.#answered.resolve(answerOf(status, headers, body?.toString('utf8') ?? ''))
+    this.#answered.resolve(answerOf(status, headers, body ?? Buffer.alloc(0), this.#maxBytes))
   }
 
   onResponseError(_: unknown, error: Error): void {

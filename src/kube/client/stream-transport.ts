@@ -64,17 +64,18 @@ export function createOwnConnections(connection: Connection, userAgent: string):
 }
 
 /** Uses events, because an async iterator costs more than reading most responses. */
-export function readAnswer(response: IncomingMessage, maxBytes: number): Promise<HttpAnswer> {
+export function readAnswer(response: IncomingMessage, maxBytes: number, onData?: () => void): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let bytes = 0
     response.on('data', (chunk: Buffer) => {
+      onData?.()
       bytes += chunk.length
       if (bytes > maxBytes) response.destroy(new ResponseTooLarge(maxBytes))
       else chunks.push(chunk)
     })
     response.on('end', () => {
-      resolve(answerOf(response.statusCode ?? 0, response.headers, Buffer.concat(chunks).toString('utf8')))
+      resolve(answerOf(response.statusCode ?? 0, response.headers, Buffer.concat(chunks), maxBytes))
     })
     response.on('error', reject)
     response.on('close', () => {

@@ -9,6 +9,8 @@ import { createOwnConnections, readAnswer } from './stream-transport.ts'
 
 export interface Transport {
   readonly readAttempts: number
+  /** Grows whenever a part of a response arrives, except on streams. */
+  arrivals(): number
   /** Returns the full response. @throws KubeError `Unreachable`, `Timeout` or `TooLarge`, or the signal's reason. */
   send(request: HttpRequest): Promise<HttpAnswer>
   /** Opens a streaming response on a dedicated connection. Aborting the signal closes it. */
@@ -38,7 +40,19 @@ export function createTransport(options: TransportOptions): Transport {
   const refuseWhenClosed = (request: HttpRequest): void => {
     if (isClosed) throw unreachable(requestName(request), new Error('the client was closed'))
   }
-  const limitsOf = (request: HttpRequest) => ({ name: requestName(request), timeoutMs, signal: request.signal })
+  let arrivals = 0
+  const onData = (): void => {
+    arrivals += 1
+  }
+  // A server whose responses are limited in size is not trusted with time either.
+  const isTrusted = maxResponseBytes === Number.POSITIVE_INFINITY
+  const limitsOf = (request: HttpRequest) => ({
+    name: requestName(request),
+    timeoutMs,
+    signal: request.signal,
+    onData,
+    isExtended: isTrusted && request.isPage === true,
+  })
   // A plugin may wait for a person to log in, which must not use up the request's time.
   const credentialsFor = (request: HttpRequest): Promise<Credentials> =>
     connection.credentials().catch((cause: unknown) => {
@@ -53,13 +67,14 @@ export function createTransport(options: TransportOptions): Transport {
     // A retry or a slow credential lookup may get here after `close`.
     refuseWhenClosed(request)
     if (credentials.agent ?? connection.proxy)
-      return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes)
+      return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes, cancellation.onData)
     const answer = await kept.send(request, credentials, cancellation)
     if (answer.status === 401) connection.rejected?.(credentials)
     return answer
   }
   return {
     readAttempts: options.readAttempts,
+    arrivals: () => arrivals,
     async send(request) {
       refuseWhenClosed(request)
       const credentials = await credentialsFor(request)

@@ -3,7 +3,6 @@ import { NODES, type Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
-import { listInPages } from '../../controllers/cluster/list-in-pages.ts'
 import { markOwnerOf } from '../../controllers/cluster/node-mark.ts'
 import { trimNode } from '../../controllers/cluster/trim.ts'
 import { currentBootId } from '../../core/maintain/command-stage.ts'
@@ -14,6 +13,7 @@ import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../../core/nodes/state/co
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
+import { listInPages } from '../../kube/list-in-pages.ts'
 
 export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode)
 

@@ -15,6 +15,7 @@ import { refOf } from '../../kube/client/request-path.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { discoverClusterApi } from '../../kube/discovery.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
+import { listInPages } from '../../kube/list-in-pages.ts'
 import { type ClusterTarget, ProviderError } from '../provider.ts'
 
 /** On a MachineDeployment under a ClusterClass: its name in the Cluster's topology. */
@@ -78,7 +79,7 @@ export async function listOfCluster<T extends KubeObject>(
   type: ResourceType<T>,
 ): Promise<T[]> {
   const labelSelector = `${CLUSTER_NAME_LABEL}=${place.name}`
-  return (await client.list(type, { namespace: place.namespace, labelSelector })).items
+  return await listInPages(client, type, (object) => object, { namespace: place.namespace, labelSelector })
 }
 
 export const isControlledBy = ({ metadata }: KubeObject, owner: KubeObject): boolean =>

@@ -11,7 +11,7 @@ import {
 } from '../../api/v1alpha1/provider-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { parseJson } from '../../base/parse-json.ts'
-import { answerOf, type HttpAnswer } from '../../kube/client/http-request.ts'
+import { type HttpAnswer, plainAnswer } from '../../kube/client/http-request.ts'
 import { RequestError, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
@@ -77,7 +77,7 @@ async function send(
       proxy: undefined,
       maxResponseBytes: MAX_RESPONSE_MIB * 2 ** 20,
     })
-    return answerOf(response.status, response.headers, response.text)
+    return plainAnswer(response.status, response.headers, response.text)
   } catch (cause) {
     if (!(cause instanceof RequestError)) throw cause
     if (cause.tooLarge) throw invalidResponse(`it is larger than ${MAX_RESPONSE_MIB} MiB`)

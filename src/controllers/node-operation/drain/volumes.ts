@@ -2,7 +2,7 @@
 
 import { PERSISTENT_VOLUMES, type PersistentVolume, VOLUME_ATTACHMENTS } from '../../../api/builtin/storage.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
-import { listIfServed } from '../../cluster/list-in-pages.ts'
+import { listIfServed } from '../../../kube/list-in-pages.ts'
 
 export class AttachedVolumes {
   #claimsByNode = new Map<string, Set<string>>()
