@@ -8,6 +8,7 @@ import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
 import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
+import { MemoryBudget } from '../controllers/cluster/memory-budget.ts'
 import { createNodeMeter } from '../controllers/cluster/meter.ts'
 import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
 import { createSessions } from '../controllers/cluster/sessions.ts'
@@ -53,6 +54,8 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   readonly probing?: Omit<FallbackOptions, 'clock'>
   /** Default: the connection in the cluster's spec. */
   readonly clientOf?: (cluster: ManagedCluster) => KubeClient | undefined
+  /** The heap that managed clusters get a share of. Default: the limit of this process. */
+  readonly heapBytes?: number | undefined
   /** The metrics registry. Default: a new one. */
   readonly registry?: Registry
   /** `KOBE_SYNC_IMAGE`. */
@@ -76,6 +79,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       options.clientOf?.(cluster) ?? (await connectCluster(client, cluster, { ...options.probing, clock }, log)),
     kubeconfigOf: (cluster) => cachedKubeconfig(caches, cluster),
     recorderOf,
+    memory: new MemoryBudget(options.heapBytes),
     clock,
     log,
   })

@@ -1,7 +1,7 @@
 /** Assembles the operator: clients, caches, controllers and HTTP. Every replica serves HTTP; only the leader runs the controllers. */
 
 import { once } from 'node:events'
-import { Registry } from 'prom-client'
+import { collectDefaultMetrics, Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -94,10 +94,14 @@ export interface RunningOperator {
 /** A plan preview ignores pending expectations. */
 const SEES_ALL = { satisfied: () => true }
 
+/** The default of 10 ms would wake an idle operator a hundred times a second. */
+const EVENT_LOOP_SAMPLE_MS = 100
+
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
   const { log, namespace } = options
   const [stopping, stopped] = [new AbortController(), new AbortController()]
   const registry = new Registry()
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS })
   const caches = createCaches(options)
   const diagnostics = await openDiagnostics(options)
   const deps = createControllerDeps(omitUndefined({ ...options, diagnostics, caches, registry }))

@@ -129,6 +129,8 @@ export const NodeReason = {
   StartFirst: 'StartFirst',
   /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
   TooManyDead: 'TooManyDead',
+  /** The cluster does not fit in the operator's memory. No operation starts, and a running one returns its nodes and fails. */
+  TooLarge: 'TooLarge',
   /** Waiting for `bakeTime` after the last batch. */
   Baking: 'Baking',
   /** The nodes or the machines could not be read. */

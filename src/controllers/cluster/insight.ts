@@ -36,6 +36,7 @@ import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from './observe-cluster.ts'
 import { operationsOf } from './operations-of.ts'
 import type { ClusterSession } from './sessions.ts'
+import { ifComplete } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
 
 /** A session that was just opened needs a moment to sync its caches. */
@@ -137,7 +138,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   const tried = { ...observed, refusedRestarts }
   const found = planRollout(tried, request, now)
   const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
-  return await withDrains(planner, factsOf(tried, request, now).facts, seen.session, withProvider)
+  return await withDrains(planner, factsOf(tried, request, now).facts, ifComplete(seen.session), withProvider)
 }
 
 export async function checkRotation(

@@ -23,6 +23,7 @@ import { CALL_TIMEOUT_MS } from './provider/provider-calls.ts'
 import type { ProviderLink } from './provider/provider-link.ts'
 import { BY_NODE } from './session-caches.ts'
 import type { ClusterSession } from './sessions.ts'
+import { ifComplete } from './sessions.ts'
 import { trimNode } from './trim.ts'
 
 export interface ObservedCluster {
@@ -72,7 +73,7 @@ export async function observeCluster(
     scheduling,
     duplicates: duplicatesOf(deps, cluster),
   }
-  const health = deps.health.results({ cluster, facts, session: seen.session })
+  const health = deps.health.results({ cluster, facts, session: ifComplete(seen.session) })
   return { ...seen, facts: { ...facts, health } }
 }
 
@@ -82,7 +83,7 @@ function withWorkloads(
   { facts, session }: ObservedNodes,
   now: number,
 ): readonly ClusterNode[] {
-  if (session === undefined) return facts.members
+  if (session === undefined || session.tooLarge) return facts.members
   const batch = lockOf(cluster)?.batch
   const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
   return facts.members.map((member) =>
@@ -136,6 +137,7 @@ export async function observeMembers(
     acceptedTerminations: link?.requests.acceptedTerminations(),
     nodesKnown: nodes !== undefined,
     nodesError,
+    tooLarge: session?.tooLarge?.(),
     machinesKnown: listed?.value !== undefined,
     machinesError: listed?.error && truncate(listed.error.message),
     providerDownMs: link === undefined ? Number.POSITIVE_INFINITY : link.downMs,
@@ -212,7 +214,7 @@ async function readScheduling(
   { freshControlPlane, freshVolumes, withoutScheduling }: ObserveOptions,
 ): Promise<SchedulingFacts | undefined> {
   const { session, nodes } = seen
-  if (session === undefined || nodes === undefined || withoutScheduling) return undefined
+  if (session === undefined || session.tooLarge || nodes === undefined || withoutScheduling) return undefined
   const lock = lockOf(cluster)
   const operation = lock && caches.operations.get(cluster.metadata.namespace, lock.name)
   const keepsMachines =

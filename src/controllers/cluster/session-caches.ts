@@ -10,13 +10,15 @@ import { isEndpoint } from '../../core/nodes/availability/workloads.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
+import type { CacheSize, Reduction } from './cache-size.ts'
 import type { FollowedClient } from './followed-client.ts'
 import type { SchedulingOptions, SchedulingReader } from './read-scheduling.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
-import { createPodTrimmer, trimmingClient, trimNode } from './trim.ts'
+import { createPodTrimmer, isReadByProviders, trimNode } from './trim.ts'
 
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'
@@ -40,6 +42,9 @@ interface CachesOptions {
   readonly followed: FollowedClient
   /** Plurals of the kinds that are cached whole. */
   readonly untrimmed: readonly string[]
+  readonly size: CacheSize
+  /** Only nodes and the pods that providers read are cached, which is enough to bring nodes back. The rest is only measured. */
+  readonly isRefused: boolean
   readonly notify: () => void
   readonly clock: Clock
   readonly log: Log
@@ -53,23 +58,30 @@ interface StartedCache {
 const isInSync = (followed: FollowedClient, informer: Informer<KubeObject>): boolean =>
   informer.hasSynced() && followed.isFollowing(informer.type)
 
-export function startSessionCaches({
-  followed,
-  untrimmed,
-  notify,
-  clock,
-  log,
-}: CachesOptions): SessionCaches & { stop(): Promise<void> } {
+const whole = <T>(object: T): T => object
+
+function clientFor<T extends KubeObject>(
+  { followed, size, untrimmed, isRefused }: CachesOptions,
+  { plural }: ResourceType<T>,
+  { trim = whole, keep = () => undefined }: Partial<Reduction<T>>,
+): KubeClient {
+  return size.clientFor(followed.client, {
+    trim: untrimmed.includes(plural) ? whole : trim,
+    keep: isRefused ? keep : whole,
+  })
+}
+
+export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches & { stop(): Promise<void> } {
+  const { followed, notify, clock, log } = cachesOptions
   const stopping = new AbortController()
   const started: StartedCache[] = []
   const errors = new Map<string, string>()
   const cache = <T extends KubeObject>(
     type: ResourceType<T>,
-    trim?: (object: T) => T,
+    reduction: Partial<Reduction<T>> = {},
     indexes: InformerOptions<T>['indexes'] = {},
   ) => {
-    const client =
-      trim === undefined || untrimmed.includes(type.plural) ? followed.client : trimmingClient(followed.client, trim)
+    const client = clientFor(cachesOptions, type, reduction)
     const hooks = { failed: (error: unknown) => isKubeError(error) && errors.set(type.plural, error.message) }
     const informer = createInformer(client, type, { clock, log, indexes, hooks })
     started.push({ informer, synced: informer.start(stopping.signal) })
@@ -77,15 +89,19 @@ export function startSessionCaches({
   }
   const inSync = (informer: Informer<KubeObject>): boolean => isInSync(followed, informer)
   const watched = {
-    nodes: cache(NODES, trimNode),
-    pods: cache(PODS, createPodTrimmer(), { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) }),
+    nodes: cache(NODES, { trim: trimNode, keep: trimNode }),
+    pods: cache<TrimmedPod>(
+      PODS,
+      { trim: createPodTrimmer(), keep: (pod) => (isReadByProviders(pod) ? pod : undefined) },
+      { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
+    ),
     budgets: cache(DISRUPTION_BUDGETS),
     daemonSets: cache(DAEMON_SETS),
   }
   const required: readonly Informer<KubeObject>[] = Object.values(watched)
   let isHeld = false
   subscribe(watched, notify, () => isHeld)
-  const optional = startOptionalCaches(followed, clock, stopping.signal)
+  const optional = startOptionalCaches(cachesOptions, stopping.signal)
   return {
     ...watched,
     isCurrent: () => required.every(inSync),
@@ -107,7 +123,8 @@ export function startSessionCaches({
 }
 
 /** Such a cache gives up once it is refused, and logs nothing: the reader lists the kind instead, and reports that error. */
-function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: AbortSignal) {
+function startOptionalCaches(options: CachesOptions, stop: AbortSignal) {
+  const { followed, clock } = options
   const started: StartedCache[] = []
   const read = createSchedulingReader({
     client: followed.client,
@@ -115,7 +132,7 @@ function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: Abort
     watch(type, trim, selectors) {
       const refused = new AbortController()
       const hooks = { failed: (error: unknown) => isKubeError(error, 'Forbidden', 'NotFound') && refused.abort() }
-      const informer = createInformer(trimmingClient(followed.client, trim), type, { ...selectors, clock, hooks })
+      const informer = createInformer(clientFor(options, type, { trim }), type, { ...selectors, clock, hooks })
       started.push({ informer, synced: informer.start(AbortSignal.any([stop, refused.signal])) })
       return () => (isInSync(followed, informer) ? informer.list() : undefined)
     },

@@ -5,6 +5,7 @@ import { NODES } from '../../api/builtin/node.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import { KubeError } from '../../kube/errors.ts'
 import { silentLog } from '../../kube/log.ts'
+import { MemoryBudget } from './memory-budget.ts'
 import { type ClosableClient, createSessions } from './sessions.ts'
 
 const cluster = withManagedClusterDefaults({
@@ -43,6 +44,7 @@ function world() {
   }
   const recorder = { record: () => undefined, flush: async () => undefined, close: () => undefined }
   const sessions = createSessions({
+    memory: new MemoryBudget(),
     connect,
     kubeconfigOf: () => undefined,
     recorderOf: () => recorder,

@@ -1,6 +1,7 @@
 /**
  * Connections to managed clusters, each with its watch caches. A session opens on first use and closes when the cluster is
- * deleted or its connection or kubeconfig changes. One whose watches stay down is reopened.
+ * deleted or its connection or kubeconfig changes. One whose watches stay down is reopened, and so is one that no longer fits
+ * in memory, or fits again.
  */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -11,6 +12,7 @@ import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import type { ClientAt } from '../../providers/provider.ts'
 import { followClient } from './followed-client.ts'
+import type { MemoryBudget } from './memory-budget.ts'
 import type { SessionCaches } from './session-caches.ts'
 import { startSessionCaches } from './session-caches.ts'
 import { untrimmedKinds } from './trim.ts'
@@ -23,7 +25,13 @@ export interface ClusterSession extends SessionCaches {
   /** Records Events in that cluster. */
   readonly recorder: EventRecorder
   readonly clientAt?: ClientAt | undefined
+  /** Set if the cluster does not fit in memory, and returns why. The caches then lack its pods and workloads. */
+  readonly tooLarge?: (() => string) | undefined
 }
+
+/** Returns the session if its caches have the pods and workloads. */
+export const ifComplete = (session: ClusterSession | undefined): ClusterSession | undefined =>
+  session?.tooLarge === undefined ? session : undefined
 
 export interface ClosableClient extends KubeClient {
   close?(): void
@@ -36,6 +44,7 @@ interface SessionsOptions {
   /** The kubeconfig as the cache has it. It is only compared, to notice a change. */
   readonly kubeconfigOf: (cluster: ManagedCluster) => string | undefined
   readonly recorderOf: (client: KubeClient) => EventRecorder
+  readonly memory: MemoryBudget
   readonly clock: Clock
   readonly log: Log
 }
@@ -60,6 +69,8 @@ interface OpenSession {
   currentAt: number
   wasCurrent: boolean
   readonly lastPageAt: () => number
+  /** Whether the cluster has to be refused now. */
+  isTooLarge(): boolean
   close(): Promise<void>
 }
 
@@ -94,9 +105,12 @@ export function createSessions(options: SessionsOptions): Sessions {
   const current = async (key: string, cluster: ManagedCluster): Promise<ClusterSession> => {
     const connection = fingerprint(options, cluster)
     const present = held.get(key)
-    if (present?.connection === connection && isUsable(present, options.clock.monotonic())) return present.session
+    const isSame = present?.connection === connection
+    const isRefused = isSame && present.isTooLarge()
+    const wasRefused = present?.session.tooLarge !== undefined
+    if (isSame && isRefused === wasRefused && isUsable(present, options.clock.monotonic())) return present.session
     await close(key)
-    const opened = await open(options, cluster, { connection, notify: () => notify(key) })
+    const opened = await open(options, cluster, { connection, isRefused, notify: () => notify(key) })
     held.set(key, opened)
     return opened.session
   }
@@ -141,32 +155,55 @@ function isUsable(held: OpenSession, now: number): boolean {
   )
 }
 
+/** Reading a large cluster is costly, so a refusal lasts at least this long. */
+const SHORTEST_REFUSAL_MS = 60_000
+
 async function open(
-  { connect, recorderOf, clock, log }: SessionsOptions,
+  { connect, recorderOf, memory, clock, log }: SessionsOptions,
   cluster: ManagedCluster,
-  { connection, notify }: { connection: string; notify: () => void },
+  { connection, isRefused, notify }: { connection: string; isRefused: boolean; notify: () => void },
 ): Promise<OpenSession> {
   const closable = await connect(cluster)
   const followed = followClient(closable, clock, notify)
   const { client } = followed
-  const caches = startSessionCaches({
-    followed,
-    untrimmed: untrimmedKinds(cluster),
-    notify,
-    clock,
-    log: log.child({ cluster: objectKey(cluster) }),
-  })
+  const [untrimmed, openedAt, ownLog] = [
+    untrimmedKinds(cluster),
+    clock.monotonic(),
+    log.child({ cluster: objectKey(cluster) }),
+  ]
+  let stopping: Promise<void> | undefined
+  const refuse = (): void => {
+    ownLog.warn({}, "the cluster does not fit in the operator's memory; its status will say how much it needs")
+    stopping = caches.stop()
+    notify()
+  }
+  const { size, fits, describe, release } = memory.allot(
+    isRefused ? undefined : { refuse, isEstablished: () => opened.wasCurrent },
+  )
+  const caches = startSessionCaches({ followed, untrimmed, size, isRefused, notify, clock, log: ownLog })
   const recorder = recorderOf(client)
-  return {
+  const otherwise =
+    untrimmed.length === 0 ? '' : `, or remove the cel health checks that read ${untrimmed.join(' or ')}`
+  const fitsAgain = (): boolean => clock.monotonic() - openedAt >= SHORTEST_REFUSAL_MS && caches.isCurrent() && fits()
+  const opened: OpenSession = {
     connection,
-    currentAt: clock.monotonic(),
+    currentAt: openedAt,
     wasCurrent: false,
     lastPageAt: followed.lastPageAt,
-    session: { ...caches, client, recorder, clientAt: closable.clientAt },
+    isTooLarge: () => (isRefused ? !fitsAgain() : stopping !== undefined),
+    session: {
+      ...caches,
+      client,
+      recorder,
+      clientAt: closable.clientAt,
+      tooLarge: isRefused ? () => describe() + otherwise : undefined,
+    },
     async close() {
-      await Promise.all([caches.stop(), recorder.flush(FLUSH_MS)])
+      release()
+      await Promise.all([stopping ?? caches.stop(), recorder.flush(FLUSH_MS)])
       recorder.close()
       closable.close?.()
     },
   }
+  return opened
 }

@@ -7,7 +7,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
-import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { controllerOf, type KubeObject } from '../../api/resource.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../base/is-record.ts'
@@ -17,7 +17,6 @@ import { INLINE_DISKS } from '../../core/placement/model.ts'
 import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
 import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
 import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
-import type { KubeClient, ListOptions, WatchOptions } from '../../kube/client/client.ts'
 
 /** `true` keeps a field whole. A list is trimmed item by item. */
 interface Fields {
@@ -220,12 +219,14 @@ function createSharing(): Share {
   }
 }
 
+/** Providers read these in full: see `ClusterApi`. */
+export const isReadByProviders = ({ metadata: { labels = {} } }: TrimmedPod): boolean =>
+  labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane'
+
 export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
   const share = createSharing()
   return (pod) => {
-    const { labels = {} } = pod.metadata
-    // Providers read these in full: see `ClusterApi`.
-    if (labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane') return pod
+    if (isReadByProviders(pod)) return pod
     const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
     return {
       metadata: select(pod.metadata, fields.metadata, share),
@@ -264,22 +265,6 @@ function withoutRoutine(pod: TrimmedPod): object {
     preemptionPolicy: preemptionPolicy === 'Never' ? preemptionPolicy : undefined,
     affinity: isBoundDaemon ? { ...affinity, nodeAffinity: undefined } : affinity,
     topologySpreadConstraints: spread.length === 0 ? undefined : spread,
-  }
-}
-
-/** A client for the informer of one kind. It trims page by page, so the full objects of a list never pile up. */
-export function trimmingClient<K extends KubeObject>(client: KubeClient, trimKind: (object: K) => K): KubeClient {
-  const trim = <T extends KubeObject>(object: KubeObject): T => trimKind(object as K) as KubeObject as T
-  return {
-    ...client,
-    async list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions) {
-      const page = await client.list(type, options)
-      return { ...page, items: page.items.map(trim<T>) }
-    },
-    async *watch<T extends KubeObject>(type: ResourceType<T>, options: WatchOptions) {
-      for await (const event of client.watch(type, options))
-        yield event.type === 'BOOKMARK' ? event : { type: event.type, object: trim<T>(event.object) }
-    },
   }
 }
 

@@ -17,6 +17,7 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { WantedGroup } from '../../providers/provider.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from '../cluster/observe-cluster.ts'
 import { CALL_TIMEOUT_MS } from '../cluster/provider/provider-calls.ts'
+import { ifComplete } from '../cluster/sessions.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
@@ -82,7 +83,7 @@ export async function observeOperation(
   const hooks = await hookJobs.observe({ cluster, operation, capabilities: capabilitiesOf(seen) }, seen.session)
   const watched = pods.observe(
     { ...seen.facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] },
-    seen.session,
+    ifComplete(seen.session),
   )
   const facts = await withDrains(
     deps,
@@ -123,7 +124,7 @@ async function withDrains(
 ): Promise<ClusterFacts> {
   const { session, facts, cluster, operation } = seen
   const lock = lockOf(cluster)
-  if (session === undefined || lock?.uid !== operation.metadata.uid) return facts
+  if (session === undefined || session.tooLarge || lock?.uid !== operation.metadata.uid) return facts
   const observed = { ...facts, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] }
   const optedIn = optedInWorkloads(runFacts(observed, lock, clock.now()))
   const refusedRestarts = await tryRestarts(session.client, optedIn, clock.now())

@@ -21,6 +21,7 @@ import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import { isStopped, type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import type { Note } from '../../core/plan.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
+import { ifComplete } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { namesOf } from './drain/drain-pass.ts'
 import { type TryEvictions, tryEvictions } from './drain/try-evictions.ts'
@@ -101,7 +102,7 @@ export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): 
   const made = new Map<string, Promise<RunPreview>>()
   return {
     async of(view) {
-      const { session } = view
+      const session = ifComplete(view.session)
       const facts = factsAtStart(view, deps.clock.now())
       if (facts === undefined || session === undefined) return { notes: [] }
       const uid = view.observed.operation.metadata.uid

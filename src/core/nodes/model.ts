@@ -174,6 +174,8 @@ export interface ClusterFacts {
   readonly machinesKnown: boolean
   /** Why the nodes could not be read. */
   readonly nodesError?: string
+  /** Set if the cluster does not fit in the operator's memory, with what it needs. Its nodes are known, but not its pods. */
+  readonly tooLarge?: string
   /** Why the machines could not be read, in the provider's words. */
   readonly machinesError?: string
   /** For how long every read of the machines has failed. */

@@ -53,7 +53,9 @@ export interface NodesOperator {
 }
 
 /** Options for an operator replica, such as the node it runs on and its metrics registry. */
-export type OperatorFacts = Partial<Pick<ControllerDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock'>>
+export type OperatorFacts = Partial<
+  Pick<ControllerDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock' | 'heapBytes'>
+>
 
 export interface NodesWorld extends AsyncDisposable {
   readonly client: KubeClient

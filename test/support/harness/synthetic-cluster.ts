@@ -1,5 +1,5 @@
 /**
- * The node controllers on a cluster of any size, for counting requests and measuring memory. Objects are generated when they are
+ * The node controllers on a cluster of any size, for counting requests. Objects are generated when they are
  * listed and pass through JSON, so the cluster itself takes almost no memory. Each node has one pod with an attached volume.
  */
 
@@ -28,6 +28,7 @@ export interface SyntheticOptions {
   readonly clock: Clock
   /** A budget refuses every eviction. */
   readonly blocked?: boolean
+  readonly heapBytes?: number
   readonly wrapProvider?: (provider: Provider) => Provider
 }
 
@@ -120,7 +121,7 @@ function createApi({ nodes, podsPerNode, blocked }: SyntheticOptions) {
 }
 
 export async function startSyntheticCluster(options: SyntheticOptions) {
-  const { clock, wrapProvider = (provider) => provider } = options
+  const { clock, heapBytes, wrapProvider = (provider) => provider } = options
   const { client, patchNode, podWatches } = createApi(options)
   const size = { control: 0, etcd: 0, workers: options.nodes }
   const cloud = createFakeCloud(Object.fromEntries(demoMachines(size)))
@@ -141,7 +142,7 @@ export async function startSyntheticCluster(options: SyntheticOptions) {
   )
   const counts: RequestCounts = new Map()
   const providers = [countProviderReads(wrapProvider({ ...fake, start }), counts)]
-  const operator = await startNodesOperator(countRequests(client, counts), silentLog, { providers, clock })
+  const operator = await startNodesOperator(countRequests(client, counts), silentLog, { providers, clock, heapBytes })
   const ref = { name: 'roll', namespace: NAMESPACE }
   return {
     client,

@@ -6,7 +6,7 @@ import type { ManagedCluster, OperationLock } from '../../../api/v1alpha1/manage
 import { type OperationOutcome, OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import type { NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { obstacleRefusal } from '../replace/obstacles.ts'
@@ -143,10 +143,10 @@ export function busyMessage({ metadata, spec, status }: ManagedCluster, lock: Op
 
 function refusalOfType(observed: NodesObserved): Problem | undefined {
   const { type } = observed.operation.spec
-  if (type in OWN_RULES) return rivalOperation(observed) ?? OWN_RULES[type]?.(observed)
+  if (type in OWN_RULES) return reasonToYield(observed) ?? OWN_RULES[type]?.(observed)
   const missing = unsupported(observed)
   if (missing !== undefined) return { reason: NodeReason.Unsupported, message: missing }
-  return rivalOperation(observed) ?? selectionRefusal(observed)
+  return reasonToYield(observed) ?? selectionRefusal(observed)
 }
 
 function unsupported(observed: NodesObserved): string | undefined {

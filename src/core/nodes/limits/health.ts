@@ -4,7 +4,7 @@ import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, ClusterNode } from '../model.ts'
-import { missingData, named, type Problem } from '../state/problem.ts'
+import { memoryProblem, missingData, named, type Problem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing } from '../state/run-facts.ts'
 import { isBehind, kubeletIsAt } from '../state/version.ts'
 import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
@@ -12,6 +12,7 @@ import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 /** Undefined if every machine is running, every node is Ready and etcd is healthy. Missing data is a problem. */
 export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   const wrong = (message: string): Problem => ({ reason: NodeReason.Unhealthy, message })
+  if (facts.tooLarge !== undefined) return memoryProblem(facts)
   if (!facts.machinesKnown) return missingData(facts)
   const down = facts.members.filter((member) => !isRunning(member))
   if (down.length > 0) return wrong(`${plural(down.length, 'machine is', 'machines are')} not running: ${named(down)}`)

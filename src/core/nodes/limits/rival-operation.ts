@@ -10,6 +10,11 @@ import type { NodesObserved } from '../model.ts'
 import { isMaintenanceOwner, runsCommands } from '../state/command.ts'
 import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
+import { memoryProblem } from '../state/problem.ts'
+
+/** Why the operation must take no more nodes down, return those that it holds, and fail. */
+export const reasonToYield = (observed: NodesObserved): Problem | undefined =>
+  rivalOperation(observed) ?? memoryProblem(observed)
 
 /** The operation of another ManagedCluster that this one must yield to. */
 export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesObserved): Problem | undefined {

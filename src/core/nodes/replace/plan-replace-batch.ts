@@ -12,7 +12,7 @@ import { isPostponed } from '../availability/long-jobs.ts'
 import { preflight } from '../batches/preflight.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import { withFailure } from '../run/auto-freeze.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
@@ -102,7 +102,7 @@ const hasRecovered = (facts: RunFacts, entry: BatchNode, member: ClusterNode): b
 
 function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | undefined): boolean {
   const { observed, lock, batch } = facts
-  if (lock.freeze !== undefined || rivalOperation(observed) !== undefined) return true
+  if (lock.freeze !== undefined || reasonToYield(observed) !== undefined) return true
   // Giving up before the replacement is Ready would leave a half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
   if (

@@ -11,7 +11,7 @@ import { pendingProblem } from '../availability/recovery.ts'
 import { type BatchSelection, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import { hasDisrupted } from '../limits/repair.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import { labelling, liftAdvanceCordons, markOldNodes } from '../neighbours/node-labels.ts'
 import { planAutoFreeze } from '../run/auto-freeze.ts'
 import { freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
@@ -60,7 +60,7 @@ function makeRoom(facts: RunFacts): Step | undefined {
 /** These only add capacity, so they do not wait for the cluster to be healthy: it may be unhealthy for lack of them. */
 function prepare(facts: RunFacts): Step | undefined {
   const { observed } = facts
-  if ((missingData(observed) ?? rivalOperation(observed)) !== undefined) return undefined
+  if ((missingData(observed) ?? reasonToYield(observed)) !== undefined) return undefined
   const missing = replacementsOf(observed).find((replacement) => isMissing(observed, replacement))
   const group = facts.groups.get(missing?.group ?? '')
   if (group === undefined) return updateLaunchSettings(facts)

@@ -18,7 +18,7 @@ import { plural } from '../../../base/plural.ts'
 import { preflight } from '../batches/preflight.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import { takesNodeDown } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
@@ -37,7 +37,7 @@ import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { stepOf } from './node-step.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
-  const fatal = rivalOperation(facts.observed) ?? lateReboot(facts.observed)
+  const fatal = reasonToYield(facts.observed) ?? lateReboot(facts.observed)
   const steps = batch.nodes.map((entry) => withCordon(nextStepOf(facts, entry)))
   const views = steps
     .map((view) => withCause(facts, steps, view, withDeadline(facts, view)))

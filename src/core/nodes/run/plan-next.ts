@@ -18,7 +18,7 @@ import { pendingProblem, soakProblem, strandedProblem } from '../availability/re
 import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../batches/pick-batch.ts'
 import { failingCheck, preflight } from '../batches/preflight.ts'
 import { hasDisrupted, tooManyDead } from '../limits/repair.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
@@ -110,7 +110,7 @@ export function cancelled(facts: RunFacts): Step | undefined {
 }
 
 const fatalProblem = (facts: RunFacts): Problem | undefined =>
-  rivalOperation(facts.observed) ?? lateReboot(facts.observed) ?? tooManyDead(facts)
+  reasonToYield(facts.observed) ?? lateReboot(facts.observed) ?? tooManyDead(facts)
 
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))

@@ -1,7 +1,7 @@
 /** One pass of a Scale. Until its work has begun it can be cancelled or frozen, and waits for the cluster to be readable. */
 
 import { plural } from '../../../base/plural.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import { cancelled, freezesOf, frozen, wait } from '../run/plan-next.ts'
 import { fail, succeed } from '../state/outcome.ts'
 import { missingData } from '../state/problem.ts'
@@ -19,7 +19,7 @@ export function planScale(facts: RunFacts, scale: ScaleTarget): Step {
 }
 
 function notYet(facts: RunFacts): Step | undefined {
-  const rival = rivalOperation(facts.observed)
+  const rival = reasonToYield(facts.observed)
   if (rival !== undefined) return fail(facts, rival)
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, [])

@@ -17,7 +17,7 @@ import { strandedProblem } from '../availability/recovery.ts'
 import { preflight } from '../batches/preflight.ts'
 import { dataAtRisk, dataProblem } from '../limits/local-data.ts'
 import { isDead } from '../limits/repair.ts'
-import { rivalOperation } from '../limits/rival-operation.ts'
+import { reasonToYield } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
@@ -96,7 +96,7 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
       batch,
       views.map((view) => ({ ...view, ...failStep(reason, message(view)) })),
     )
-  const fatal = rivalOperation(facts.observed) ?? dataAtRisk(facts.observed, leavingMembers(facts, scale))
+  const fatal = reasonToYield(facts.observed) ?? dataAtRisk(facts.observed, leavingMembers(facts, scale))
   if (fatal !== undefined) return failAll(fatal.reason, () => fatal.message)
   if (views.some(hasFailed)) return failBatch(facts, batch, views)
   const isDrained = views.every(({ action }) => action === undefined)

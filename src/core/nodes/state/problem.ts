@@ -25,6 +25,9 @@ export function missingData(facts: ClusterFacts): Problem | undefined {
   return parts.length === 0 ? undefined : { reason: NodeReason.NoData, message: parts.join('; ') }
 }
 
+export const memoryProblem = ({ tooLarge }: ClusterFacts): Problem | undefined =>
+  tooLarge === undefined ? undefined : { reason: NodeReason.TooLarge, message: tooLarge }
+
 /** Maximum number of names in a message. */
 const NAMED = 5
 

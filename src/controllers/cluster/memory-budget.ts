@@ -1,0 +1,66 @@
+/** Shares the operator's heap among the caches of its managed clusters, so that one of them cannot end the process. */
+import { getHeapStatistics } from 'node:v8'
+import { CacheSize } from './cache-size.ts'
+
+const MIB = 2 ** 20
+/** The rest is for pools, plans and garbage. */
+const HEAP_SHARE = 0.45
+/** A refused cluster needs this much spare room to be accepted again, or it would come and go with its pods. */
+const MARGIN = 1.1
+
+export interface Allotment {
+  readonly size: CacheSize
+  /** Whether the cluster would fit beside those that are accepted. */
+  fits(): boolean
+  /** What the cluster needs, and how to provide it. */
+  describe(): string
+  release(): void
+}
+
+interface Holder {
+  /** Whether the cluster has been in sync. One that is still loading is refused first. */
+  isEstablished(): boolean
+  /** Must stop the caches from growing. */
+  refuse(): void
+}
+
+const roundUp = (bytes: number, stepMiB: number): number => Math.ceil(bytes / MIB / stepMiB) * stepMiB
+
+export class MemoryBudget {
+  readonly #limit: number
+  readonly #accepted = new Map<CacheSize, Holder>()
+
+  constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
+    this.#limit = heapBytes * HEAP_SHARE
+  }
+
+  get #used(): number {
+    return [...this.#accepted.keys()].reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
+  /** Without a holder, the cluster is only measured. */
+  allot(holder: Holder | undefined): Allotment {
+    const size = new CacheSize(() => this.#enforce())
+    if (holder !== undefined) this.#accepted.set(size, holder)
+    const wanted = (): number => this.#used + size.bytes * MARGIN
+    return {
+      size,
+      fits: () => !size.isListing && wanted() <= this.#limit,
+      describe() {
+        // The figures are coarse, so that the status does not change with every pod.
+        const heapMiB = roundUp(wanted() / HEAP_SHARE, 128)
+        return `the cluster does not fit in the operator's memory, where its objects would take about ${roundUp(size.bytes, 10)} MiB: give the operator ${2 * heapMiB} MiB and NODE_OPTIONS=--max-old-space-size=${heapMiB}`
+      },
+      release: () => this.#accepted.delete(size),
+    }
+  }
+
+  #enforce(): void {
+    if (this.#used <= this.#limit) return
+    const largestFirst = [...this.#accepted].sort(([a], [b]) => b.bytes - a.bytes)
+    const [size, holder] =
+      largestFirst.find(([{ bytes }, one]) => bytes > 0 && !one.isEstablished()) ?? largestFirst[0] ?? []
+    if (size !== undefined) this.#accepted.delete(size)
+    holder?.refuse()
+  }
+}
