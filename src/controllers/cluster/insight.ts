@@ -26,6 +26,7 @@ import { imageChanges } from '../../core/nodes/targets/rotate-request.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/targets/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
+import { runInSlices } from '../../kube/run-in-slices.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
@@ -38,6 +39,7 @@ import { operationsOf } from './operations-of.ts'
 import type { ClusterSession } from './sessions.ts'
 import { ifComplete } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
+import { createTurns, type Turns } from './turns.ts'
 
 /** A session that was just opened needs a moment to sync its caches. */
 const CACHE_SYNC_MS = 5_000
@@ -47,6 +49,7 @@ const PROVIDER_TIMEOUT_MS = 10_000
 export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
   const deadlines: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
+  const { inTurn } = createTurns()
   return {
     nodes: async (cluster, options) => {
       await waitForCacheSync(deps, deadlines, cluster)
@@ -59,7 +62,7 @@ export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
     },
     plan: async (cluster, request) => {
       await waitForCacheSync(deps, deadlines, cluster)
-      return await plan({ deps, tryAll }, cluster, request)
+      return await plan({ deps, tryAll, inTurn }, cluster, request)
     },
   }
 }
@@ -110,6 +113,7 @@ function currentWithin(ms: number, { sessions, clock, session, key }: SyncWait):
 interface Planner {
   readonly deps: ControllerDeps
   readonly tryAll: TryEvictions
+  readonly inTurn: Turns['inTurn']
 }
 
 async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan> {
@@ -133,12 +137,25 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     ...(await observeObstacles(seen, verdict.nodeGroups, PROVIDER_TIMEOUT_MS)),
     clusterWide: verdict.clusterWide,
   })
+  // Each plan works on a copy of the cluster, so many at once would exhaust the heap.
+  const found = await planner.inTurn(objectKey(cluster), () =>
+    predict(planner, observed, request, ifComplete(seen.session)),
+  )
+  return verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
+}
+
+async function predict(
+  planner: Planner,
+  observed: RolloutObserved,
+  request: RolloutRequest,
+  session: ClusterSession | undefined,
+): Promise<RolloutPlan> {
+  const { deps } = planner
   const now = deps.clock.now()
-  const refusedRestarts = seen.session && (await previewRestarts(factsOf(observed, request, now).facts, seen.session))
+  const refusedRestarts = session && (await previewRestarts(factsOf(observed, request, now).facts, session))
   const tried = { ...observed, refusedRestarts }
-  const found = planRollout(tried, request, now)
-  const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
-  return await withDrains(planner, factsOf(tried, request, now).facts, ifComplete(seen.session), withProvider)
+  const found = await runInSlices(deps.clock, planRollout(tried, request, now))
+  return await withDrains(planner, factsOf(tried, request, now).facts, session, found)
 }
 
 export async function checkRotation(

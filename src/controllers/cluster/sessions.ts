@@ -16,6 +16,7 @@ import type { MemoryBudget } from './memory-budget.ts'
 import type { SessionCaches } from './session-caches.ts'
 import { startSessionCaches } from './session-caches.ts'
 import { untrimmedKinds } from './trim.ts'
+import { createTurns } from './turns.ts'
 
 /** How long a closing session waits for its queued Events to be written. */
 const FLUSH_MS = 1_000
@@ -83,19 +84,10 @@ const MAX_UNSYNCED_MS = { firstSync: 300_000, later: 60_000 }
 export function createSessions(options: SessionsOptions): Sessions {
   const held = new Map<string, OpenSession>()
   /** Serializes access per cluster, so that concurrent reconciles share one session. */
-  const turns = new Map<string, Promise<unknown>>()
+  const { inTurn, busy } = createTurns()
   const listeners = new Set<(cluster: string) => void>()
   const notify = (cluster: string): void => {
     for (const listener of listeners) listener(cluster)
-  }
-  const inTurn = <R>(key: string, act: () => Promise<R>): Promise<R> => {
-    const turn = (turns.get(key) ?? Promise.resolve()).then(act)
-    const settled = turn.then(
-      () => undefined,
-      () => undefined,
-    )
-    turns.set(key, settled)
-    return turn
   }
   const close = async (key: string): Promise<void> => {
     const open = held.get(key)
@@ -114,10 +106,7 @@ export function createSessions(options: SessionsOptions): Sessions {
     held.set(key, opened)
     return opened.session
   }
-  const forget = async (key: string): Promise<void> => {
-    await inTurn(key, () => close(key))
-    turns.delete(key)
-  }
+  const forget = (key: string): Promise<void> => inTurn(key, () => close(key))
   return {
     of: (cluster) => inTurn(objectKey(cluster), () => current(objectKey(cluster), cluster)),
     on(listener) {
@@ -128,7 +117,7 @@ export function createSessions(options: SessionsOptions): Sessions {
     forget,
     sameClusterAs: (key) => sharingNodes(held, key),
     async close() {
-      await Promise.all([...turns.keys()].map(forget))
+      await Promise.all([...held.keys(), ...busy()].map(forget))
     },
   }
 }

@@ -33,7 +33,8 @@ const CONTAINER = {
   ports: { hostPort: true, hostIP: true, protocol: true },
 } as const
 const VOLUME_SOURCES: Fields = {
-  ...each(['emptyDir', 'ephemeral', 'hostPath', 'nfs', ...INLINE_DISKS], {}),
+  emptyDir: { medium: true },
+  ...each(['ephemeral', 'hostPath', 'nfs', ...INLINE_DISKS], {}),
   persistentVolumeClaim: true,
 }
 const EXIT = { terminated: { exitCode: true } } as const

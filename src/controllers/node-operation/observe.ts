@@ -74,11 +74,11 @@ export async function observeOperation(
   { operation, cluster }: OperationSubject,
   { freshness, goingDown }: Reread = FROM_CACHES,
 ): Promise<OperationView> {
-  const everything = freshness === Freshness.Everything
+  const freshControlPlane = freshness >= Freshness.ControlPlane
   const seen = await observeCluster(deps, cluster, {
     freshMachines: freshness >= Freshness.Machines,
-    freshNodes: everything,
-    freshControlPlane: everything,
+    freshNodes: freshness === Freshness.Everything,
+    freshControlPlane,
   })
   const hooks = await hookJobs.observe({ cluster, operation, capabilities: capabilitiesOf(seen) }, seen.session)
   const watched = pods.observe(
@@ -93,7 +93,7 @@ export async function observeOperation(
   )
   const validation = await validateSettings(seen, { operation, cluster })
   const groups = groupsToCheck(seen, { operation, cluster })
-  const obstacles = groups && (await observeObstacles(seen, groups, everything ? CALL_TIMEOUT_MS : undefined))
+  const obstacles = groups && (await observeObstacles(seen, groups, freshControlPlane ? CALL_TIMEOUT_MS : undefined))
   const mayClaim = cluster.status?.operation === undefined && !hasEnded(operation)
   const upgrade = mayClaim ? await observeUpgrade(seen, operation.spec) : {}
   // Read last and past the cache: a lagging watch must not let another node start.

@@ -3,7 +3,7 @@
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { isMemberBudget } from '../../core/drain/member-budgets.ts'
-import { type Finding, type FindingKind, previewDrain } from '../../core/drain/preview.ts'
+import { type Finding, type FindingKind, previewDrainInSteps } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
 import { optedInWorkloads, startsFirst } from '../../core/nodes/availability/start-first.ts'
 import { allWorkloads } from '../../core/nodes/availability/workloads.ts'
@@ -12,7 +12,7 @@ import { workOf } from '../../core/nodes/batches/pick-batch.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import { placementsOf } from '../../core/nodes/limits/room.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
-import { MOST_PREVIEWED_NODES, placementNotes } from '../../core/nodes/preview/planned-pods.ts'
+import { placementNotes } from '../../core/nodes/preview/planned-pods.ts'
 import { foresee, workloadNotes } from '../../core/nodes/preview/planned-workloads.ts'
 import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
 import { deadNodes } from '../../core/nodes/preview/rollout-plan.ts'
@@ -20,6 +20,7 @@ import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import { isStopped, type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import type { Note } from '../../core/plan.ts'
+import { runInSlices } from '../../kube/run-in-slices.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { ifComplete } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -51,15 +52,11 @@ export async function previewDrains(
 ): Promise<DrainsPreview> {
   const { cluster, operation } = facts.observed
   const dead = deadNodes(facts)
-  const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
-  const nodes = drained.slice(0, MOST_PREVIEWED_NODES)
-  const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
-  const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were previewed`
-  const notes = nodes.length < drained.length ? [info(part)] : []
+  const nodes = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
   const budgets = session.budgets.list()
   const { namespace = '' } = cluster.metadata
   const leases = budgets.some(isMemberBudget) ? (await host.list(CLUSTER_LEASES, { namespace })).items : []
-  const previews = previewDrain(
+  const steps = previewDrainInSteps(
     {
       nodes,
       pods: session.pods.list(),
@@ -71,15 +68,16 @@ export async function previewDrains(
     },
     clock.now(),
   )
+  const previews = await runInSlices(clock, steps)
   const unlessDead = (finding: Finding): Finding => (dead.has(finding.node) ? { ...finding, blocks: false } : finding)
   const held = heldFindings(facts).filter(({ node }) => nodes.includes(node))
   const findings = [...previews.flatMap((preview) => preview.findings), ...held].map(unlessDead)
   const pods = podsToTry(previews)
-  if (pods.length === 0) return { findings, notes }
+  if (pods.length === 0) return { findings, notes: [] }
   const answers = await tryAll(session.client, pods)
   return {
     findings: [...findings, ...trialFindings(previews, answers).map(unlessDead)],
-    notes: [...notes, info(describeTrials(previews, answers))],
+    notes: [{ reason: NodeReason.DrainPreview, level: 'Info', message: describeTrials(previews, answers) }],
   }
 }
 
@@ -143,16 +141,17 @@ async function previewRun(
     scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)
   const batches =
     scale === undefined
-      ? predictBatches(facts, work, MOST_PREVIEWED_NODES)
+      ? await runInSlices(deps.clock, predictBatches(facts, work))
       : [{ members, placements: placementsOf(facts, members) }]
   const placements = batches.flatMap((batch) => batch.placements)
   const drains = await previewDrains(deps, { facts, session, members })
+  const foreseen = await runInSlices(deps.clock, foresee(facts, batches))
   const notes = [
     ...(members.length === 0 ? [] : placementNotes(scheduling, placements)),
-    ...workloadNotes(facts, batches),
+    ...(await runInSlices(deps.clock, workloadNotes(facts, batches, foreseen))),
     ...notesOf(drains),
   ]
-  return { notes, forecast: [...new Set(foresee(facts, batches).gaps.map(({ workload }) => workload))] }
+  return { notes, forecast: [...new Set(foreseen.gaps.map(({ workload }) => workload))] }
 }
 
 /** Nearly every pod has an emptyDir, so its loss is not worth reporting. */

@@ -39,6 +39,10 @@ export function hasEmptyDir({ spec }: TrimmedPod): boolean {
   return (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined)
 }
 
+/** A volume in memory does not outlast its node's restart anyway, and service meshes add one to every pod. */
+export const hasEmptyDirOnDisk = ({ spec }: TrimmedPod): boolean =>
+  (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined && !emptyDir.medium)
+
 /** `namespace/claim` of each volume that has to be detached from one node before it can be attached to another. */
 export const claimsOf = (pod: TrimmedPod): readonly string[] => [...lastingClaimsOf(pod), ...ephemeralClaimsOf(pod)]
 

@@ -7,6 +7,7 @@ import { causesOf, isFailure } from '../../api/pod-causes.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { mapInSteps, runSteps, type Steps } from '../../base/steps.ts'
 import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
 import { UNMANAGED_ADVICE, UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
@@ -14,7 +15,7 @@ import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
-import { hasEmptyDir, hasOperator, ownerName, podName, podsByController, toleratesCordon } from './pod.ts'
+import { hasEmptyDirOnDisk, hasOperator, ownerName, podName, podsByController, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */
@@ -83,7 +84,10 @@ export interface NodePreview {
   readonly findings: readonly Finding[]
 }
 
-export function previewDrain(input: PreviewInput, now: number): readonly NodePreview[] {
+export const previewDrain = (input: PreviewInput, now: number): readonly NodePreview[] =>
+  runSteps(previewDrainInSteps(input, now))
+
+export function* previewDrainInSteps(input: PreviewInput, now: number): Steps<readonly NodePreview[]> {
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')
   const closed = input.budgets.filter((budget) => budgetState(budget) === 'closed')
   const covered = Map.groupBy(closed.length === 0 ? [] : input.pods, (pod) => budgetsOf(pod, closed)[0])
@@ -95,7 +99,7 @@ export function previewDrain(input: PreviewInput, now: number): readonly NodePre
     unready,
     stuck: new Set(closed.filter((one) => isStuck(one, covered.get(one) ?? [], now))),
   }
-  return input.nodes.map((node) => previewNode(cluster, node, byNode.get(node) ?? []))
+  return yield* mapInSteps(input.nodes, (node) => previewNode(cluster, node, byNode.get(node) ?? []))
 }
 
 /** The status of a budget lags behind its pods, so they are counted. */
@@ -136,7 +140,7 @@ function previewNode(input: PreviewContext, node: string, pods: readonly Trimmed
   const running = evicted.filter((pod) => !isFinished(pod))
   for (const pod of running) noteEviction(found, pod, input)
   // A pod that is replaced by a rolling update loses its data too.
-  for (const pod of leaving.filter((one) => !isFinished(one) && hasEmptyDir(one))) append(found, 'EmptyDir', pod)
+  for (const pod of leaving.filter((one) => !isFinished(one) && hasEmptyDirOnDisk(one))) append(found, 'EmptyDir', pod)
   const findings = [...found].flatMap(([kind, pods]) =>
     [...Map.groupBy(pods, (pod) => whyOf(kind, pod, input))].map(([why, group]) =>
       finding(input, { kind, node, group, why }),

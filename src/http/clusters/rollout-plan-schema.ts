@@ -50,7 +50,7 @@ const PlannedNodeView = object('One node.', {
   findings: array('Obstacles to draining it.', FindingView),
   pods: optional(
     array(
-      'Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.',
+      'Where its evicted pods would go. Absent if none is evicted. After the first 500 nodes of a plan, pods that fit are left out.',
       PodView,
     ),
   ),

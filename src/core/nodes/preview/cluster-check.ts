@@ -1,8 +1,9 @@
 /** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
 
 import { controllerOf } from '../../../api/resource.ts'
+import { runSteps } from '../../../base/steps.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { hasEmptyDir, ownerName } from '../../drain/pod.ts'
+import { hasEmptyDirOnDisk, ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import { servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
@@ -17,7 +18,7 @@ import type { NodesObserved } from '../model.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { dryRun } from './dry-run.ts'
 import type { ForeseenGap } from './foreseen-gaps.ts'
-import { consequenceOf, MOST_PREVIEWED_NODES } from './planned-pods.ts'
+import { consequenceOf } from './planned-pods.ts'
 import { alreadyShort, foresee, interceptedEvictions, JOB_FIX, unrecoverable } from './planned-workloads.ts'
 import { type PredictedBatch, predictBatches } from './predict-batches.ts'
 
@@ -53,7 +54,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
   const { scheduling, members } = observed
   const facts = dryRun(observed, { type: 'Rollout', strategy: 'Restart', restart: {} }, now)
   const work = workOf(facts)
-  const batches = predictBatches(facts, work)
+  const batches = runSteps(predictBatches(facts, work))
   const workers = batches.flatMap((batch) => batch.members.map(({ name }) => name))
   const findings = drainFindings(facts, scheduling, workers)
   const stops = [
@@ -62,7 +63,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     ...batches.flatMap(withoutRoom),
     ...work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message: `it is left out: ${message}` })),
   ]
-  const { gaps, jobs, pods, others } = foresee(facts, batches)
+  const { gaps, jobs, pods, others } = runSteps(foresee(facts, batches))
   // A pod without a controller blocks its node, so it is not ended.
   const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
   const unjudged = others.map(ownerName).filter((name) => !jobs.includes(name))
@@ -103,7 +104,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
       ...about('whether these recover, because they are short of Ready pods already', alreadyShort(facts)),
       ...about(
         'whether these need the data in their emptyDir volumes, which a drain deletes',
-        pods.filter((pod) => needsNewPlace(pod) && hasEmptyDir(pod)).map(ownerName),
+        pods.filter((pod) => needsNewPlace(pod) && hasEmptyDirOnDisk(pod)).map(ownerName),
       ),
     ],
   }
@@ -204,7 +205,6 @@ function notChecked(
       'whether these pods fit on another node',
       unknown.map(({ pod }) => pod),
     ),
-    ...(batches.length > MOST_PREVIEWED_NODES ? [`room and gaps after the first ${MOST_PREVIEWED_NODES} workers`] : []),
     ...scheduling.unreadable.map(
       (one) =>
         `${one.resource} could not be listed (${one.forbidden ? 'forbidden' : one.message}); in an operation without that right, ${consequenceOf(one)}`,

@@ -9,9 +9,6 @@ import type { PlannedNode } from '../state/cluster-insight.ts'
 import type { Problem } from '../state/problem.ts'
 import { note } from '../state/step.ts'
 
-/** Pods are previewed for the first nodes only: the cluster will have changed before it is the turn of later ones. */
-export const MOST_PREVIEWED_NODES = 500
-
 const podsWith = (placements: readonly PodPlacement[], wanted: Verdict): string[] => [
   ...new Set(placements.flatMap(({ pod, verdict }) => (verdict === wanted ? pod : []))),
 ]

@@ -3,6 +3,7 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { mapInSteps, type Steps } from '../../../base/steps.ts'
 import { budgetState } from '../../drain/budgets.ts'
 import { DRAIN_LABELS, isLongJob, needsNewPlace } from '../../drain/filters.ts'
 import { hasOperator, ownerName, podName } from '../../drain/pod.ts'
@@ -37,11 +38,23 @@ const listing = (reason: NodeReason, what: string, names: readonly string[], lev
 
 export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
 
+export interface Foresight {
+  /** The pods of the nodes that serve. */
+  readonly pods: readonly TrimmedPod[]
+  readonly victims: readonly TrimmedPod[]
+  readonly gaps: readonly ForeseenGap[]
+  readonly jobs: readonly string[]
+  /** Evicted pods whose successors do not have to become Ready. */
+  readonly others: readonly TrimmedPod[]
+  readonly starts: readonly Note[]
+}
+
 /** What the tenants of the cluster will notice of these batches. */
-export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
-  const forecasts = batches.flatMap((batch) => forecast(facts, batch))
+export function* foresee(facts: RunFacts, batches: readonly DrainedTogether[]): Steps<Foresight> {
+  const forecasts = (yield* mapInSteps(batches, (batch) => forecast(facts, batch))).flat()
   const members = batches.flatMap((batch) => batch.members)
-  const pods = members.filter(isServing).flatMap(({ name }) => podsOn(facts, name))
+  const podsByNode = yield* mapInSteps(members.filter(isServing), ({ name }) => podsOn(facts, name))
+  const pods = podsByNode.flat()
   const isLong = (pod: TrimmedPod): boolean => isLongJob(pod, facts.spec.drain.waitCompleted?.matchLabels)
   const jobs = members
     .flatMap(({ name }) => podsOn(facts, name))
@@ -49,9 +62,9 @@ export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
   const victims = batches.map((batch) => victimsOf(facts, batch))
   const gaps = [
     ...forecasts.flatMap(({ gap }) => gap ?? []),
-    ...undrained(facts, pods),
+    ...(yield* mapInSteps(podsByNode, (own) => undrained(facts, own))).flat(),
     ...soleDaemons(facts, pods),
-    ...failovers(facts, pods),
+    ...(yield* mapInSteps(podsByNode, (own) => failovers(facts, own))).flat(),
     ...victims.flatMap((own) => preemptedWhole(facts, own)),
   ]
   return {
@@ -59,15 +72,21 @@ export function foresee(facts: RunFacts, batches: readonly DrainedTogether[]) {
     victims: victims.flat(),
     gaps: [...new Map(gaps.map((gap) => [JSON.stringify(gap), gap])).values()],
     jobs: [...new Set(jobs.map(ownerName))],
-    /** Evicted pods whose successors do not have to become Ready. */
     others: pods.filter((pod) => needsNewPlace(pod) && controllerOf(pod)?.kind !== 'Job' && !workloadOfPod(facts, pod)),
     starts: [...new Map(forecasts.flatMap(({ start }) => (start ? [[start.message, start]] : []))).values()],
   }
 }
 
-export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether[]): Note[] {
+export function* workloadNotes(
+  facts: RunFacts,
+  batches: readonly DrainedTogether[],
+  foreseen?: Foresight,
+): Steps<Note[]> {
   if (batches.every(({ members }) => members.length === 0)) return []
-  const { pods, gaps, jobs, starts, others, victims } = foresee(facts, batches)
+  const { pods, gaps, jobs, starts, others, victims } = foreseen ?? (yield* foresee(facts, batches))
+  yield
+  const lost = unrecoverable(facts, pods)
+  yield
   const without = (what: ForeseenGap['loses']): string[] =>
     gaps.flatMap(({ workload, loses, cause }) => (loses === what ? `${workload} (${cause})` : []))
   const flapping = pods.filter((pod) => isFlapping(pod, facts.now))
@@ -91,7 +110,7 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
     ...listing(
       Interruption,
       'the pods of these workloads would not come back after an eviction, which holds the operation',
-      unrecoverable(facts, pods).map(({ workload, cause }) => `${workload} (${cause})`),
+      lost.map(({ workload, cause }) => `${workload} (${cause})`),
       'Warning',
     ),
     ...listing(
@@ -100,7 +119,7 @@ export function workloadNotes(facts: RunFacts, batches: readonly DrainedTogether
       victims.map(podName),
       'Warning',
     ),
-    ...starts.sort((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
+    ...starts.toSorted((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
     ...listing(DrainPreview, 'the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
     ...listing(
       DrainPreview,

@@ -3,6 +3,7 @@
  * obstacle is reported and then assumed fixed. The queue is computed once and only shrinks, which keeps 5,000 nodes fast.
  */
 
+import type { Steps } from '../../../base/steps.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
 import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch.ts'
@@ -25,12 +26,7 @@ export interface PredictedBatch {
   readonly placements: readonly PodPlacement[]
 }
 
-/** The prediction ends with the batch that reaches `mostNodes`. */
-export function predictBatches(
-  facts: RunFacts,
-  { queue, leftOut }: Work,
-  mostNodes = Number.POSITIVE_INFINITY,
-): PredictedBatch[] {
+export function* predictBatches(facts: RunFacts, { queue, leftOut }: Work): Steps<PredictedBatch[]> {
   const course: Prediction = {
     cluster: createProjection(facts),
     left: queue.map(({ candidates, ...stage }) => ({ ...stage, names: new Set(candidates.map(({ name }) => name)) })),
@@ -38,11 +34,9 @@ export function predictBatches(
     isClean: false,
   }
   const batches: PredictedBatch[] = []
-  for (let nodes = 0; nodes < mostNodes; ) {
-    const batch = nextBatch(course)
-    if (batch === undefined) break
+  for (let batch = nextBatch(course); batch !== undefined; batch = nextBatch(course)) {
     batches.push(batch)
-    nodes += batch.members.length
+    yield
   }
   return batches.map((batch) => ({
     ...batch,

@@ -13,7 +13,6 @@ import { changesOf } from '../state/out-of-date.ts'
 import { restartIdOf } from '../state/restart.ts'
 import { hasNode, isServing, type RunFacts, replacementTarget, wantedOf } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
-import { MOST_PREVIEWED_NODES } from './planned-pods.ts'
 
 export interface ProjectedCluster {
   /** The projected state after the batches so far. */
@@ -32,7 +31,6 @@ export function createProjection(start: RunFacts): ProjectedCluster {
   const placesInGroup = new Map([...byGroup.values()].flatMap((own) => own.map(({ name }, at) => [name, at] as const)))
   const pods = start.observed.scheduling && projectPlacement(start.observed.scheduling)
   let facts: RunFacts = { ...start, byName, byGroup, observed: { ...start.observed, members, scheduling: pods?.facts } }
-  let previewed = 0
   const replace = (next: ClusterNode): void => {
     members[places.get(next.name) ?? members.length] = next
     byName.set(next.name, next)
@@ -47,9 +45,7 @@ export function createProjection(start: RunFacts): ProjectedCluster {
       return facts
     },
     renew(renewed) {
-      const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed))
-      previewed += renewed.length
-      if (placements !== undefined && previewed >= MOST_PREVIEWED_NODES) observe({ scheduling: undefined })
+      const placements = pods?.apply(placementRequest(facts, renewed))
       for (const member of renewed) replace(renewedMember(facts, member))
       const back = renewed.filter(({ type }) => type !== 'worker')
       if (back.length > 0) observe({ etcd: etcdWith(facts, back), serving: servingWith(facts, back) })

@@ -6,6 +6,7 @@
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { mapInSteps, type Steps } from '../../../base/steps.ts'
 import type { Finding } from '../../drain/preview.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { placePods } from '../../placement/place-pods.ts'
@@ -58,7 +59,7 @@ export interface RolloutObserved
   readonly problems: ProviderProblems
 }
 
-export function planRollout(observed: RolloutObserved, request: RolloutRequest, now: number): RolloutPlan {
+export function* planRollout(observed: RolloutObserved, request: RolloutRequest, now: number): Steps<RolloutPlan> {
   const { facts, unknown } = factsOf(observed, request, now)
   const work = canTell(observed) ? workOf(facts) : { queue: [], leftOut: [] }
   const pace = paceOf({
@@ -68,8 +69,9 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
       (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
     ),
   })
-  const { batches, placements, notes } =
-    request.type === 'Scale' ? scaleBatches(facts, pace) : rolloutBatches(facts, work, pace)
+  const { batches, placements, notes } = yield* request.type === 'Scale'
+    ? scaleBatches(facts, pace)
+    : rolloutBatches(facts, work, pace)
   const refused = [...unknown, ...refusals(observed, facts, request)]
   return omitUndefined({
     cluster: observed.cluster.metadata.name,
@@ -157,22 +159,28 @@ interface PlannedBatches {
   readonly notes: readonly Note[]
 }
 
-function rolloutBatches(facts: RunFacts, work: Work, pace: Pace): PlannedBatches {
-  const predicted = predictBatches(facts, work)
-  const batches = predicted.map(({ group, members, waitsFor, placements }) => ({
+/** Later nodes list only the pods that do not simply fit. The others would be most of the plan, and will have moved by then. */
+const NODES_WITH_ALL_PODS = 500
+
+function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace): Steps<PlannedBatches> {
+  const predicted = yield* predictBatches(facts, work)
+  const first = new Set(predicted.flatMap(({ members }) => members).slice(0, NODES_WITH_ALL_PODS))
+  const listed = (member: ClusterNode, all: readonly PodPlacement[]) =>
+    first.has(member) ? all : all.filter(({ verdict }) => verdict !== 'Fits')
+  const batches = yield* mapInSteps(predicted, ({ group, members, waitsFor, placements }) => ({
     group,
-    nodes: members.map((member) => withPods(plannedNode(facts, member), placements, waitsFor)),
+    nodes: members.map((member) => withPods(plannedNode(facts, member), listed(member, placements), waitsFor)),
     waitsFor: waitsFor.map(({ message }) => message),
     estimateMs: estimateBatch(pace, facts.groups.get(group)?.type ?? 'worker'),
   }))
   return {
     batches,
     placements: predicted.flatMap(({ placements }) => placements),
-    notes: workloadNotes(facts, predicted),
+    notes: yield* workloadNotes(facts, predicted),
   }
 }
 
-function scaleBatches(facts: RunFacts, pace: Pace): PlannedBatches {
+function* scaleBatches(facts: RunFacts, pace: Pace): Steps<PlannedBatches> {
   const { scheduling } = facts.observed
   const [batch] = previewScale(facts, estimateBatch(pace, 'worker'))
   if (batch === undefined) return { batches: [], placements: [], notes: [] }
@@ -182,7 +190,7 @@ function scaleBatches(facts: RunFacts, pace: Pace): PlannedBatches {
   return {
     batches: [{ ...batch, nodes: batch.nodes.map((node) => withPods(node, placements, problems)) }],
     placements,
-    notes: workloadNotes(facts, [{ members: leaving, placements }]),
+    notes: yield* workloadNotes(facts, [{ members: leaving, placements }]),
   }
 }
 

@@ -1,5 +1,6 @@
 /** What must be read again, bypassing the caches, before an action may run. The operation and its ManagedCluster always are. */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { NodeAction } from '../state/action.ts'
 import { takesNodeDown } from '../state/action.ts'
 
@@ -8,8 +9,10 @@ export const Freshness = {
   Cached: 0,
   /** The provider's list of machines. */
   Machines: 1,
-  /** Also all nodes, etcd, the API servers, and the pods and volumes of nodes about to go down. */
-  Everything: 2,
+  /** Also etcd, the API servers, and the volumes while machines are terminated. */
+  ControlPlane: 2,
+  /** Also all nodes, and the pods and volumes of nodes about to go down. */
+  Everything: 3,
 } as const
 export type Freshness = (typeof Freshness)[keyof typeof Freshness]
 
@@ -28,7 +31,18 @@ export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluste
   if (takesNodeDown(action)) return Freshness.Everything
   // Progress within a batch of workers is the bulk of a large rollout, and does not depend on other nodes.
   const { batch, outcome } = status?.operation ?? {}
-  const isWorkerBatch = spec.nodeGroups.some(({ name, type }) => name === batch?.group && type === 'worker')
+  const isOfWorkers = (one: Batch | undefined): boolean =>
+    spec.nodeGroups.some(({ name, type }) => name === one?.group && type === 'worker')
   const closesBatch = action.kind === 'SetCluster' && action.status.operation?.batch === undefined
-  return isWorkerBatch && outcome === undefined && !closesBatch ? Freshness.Machines : Freshness.Everything
+  if (isOfWorkers(batch) && outcome === undefined && !closesBatch) return Freshness.Machines
+  const next = action.kind === 'SetCluster' ? action.status.operation : undefined
+  const isBookkeeping =
+    status?.operation !== undefined &&
+    isUnderWay(next) &&
+    [batch, next.batch].every((one) => one === undefined || isOfWorkers(one))
+  return isBookkeeping ? Freshness.ControlPlane : Freshness.Everything
 }
+
+/** Such a claim decides neither the result nor the size of a group, and all nodes are read again before one of its workers goes down. */
+const isUnderWay = (lock: OperationLock | undefined): lock is OperationLock =>
+  (lock?.type === 'Rollout' || lock?.type === 'Upgrade') && (lock.outcome ?? lock.freeze) === undefined
