@@ -41,6 +41,7 @@ service:
   port: 443
   # 0: for a NodePort, the port of publicUrl; for a LoadBalancer, any.
   nodePort: 0
+  # For a LoadBalancer, merged over annotations that raise the idle timeouts of AWS and Azure.
   annotations: {}
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
@@ -59,6 +60,8 @@ gateway:
   namespace: ""
   # One of its listeners. Default: all that fit.
   sectionName: ""
+  # The route turns the request timeout off. Set it to false for a controller that rejects `timeouts`, such as GKE's.
+  timeouts: true
 
 tls:
   # The certificate for publicUrl.

@@ -15,8 +15,10 @@ spec:
   rules:
     - matches: [{path: {type: PathPrefix, value: /}}]
       backendRefs: [{name: kobe, port: {{ $.Values.service.port }}}]
+      {{- if ne (toString $.Values.gateway.timeouts) "false" }}
       # Watches and exec sessions of leased clusters pass through.
       timeouts: {request: 0s}
+      {{- end }}
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy

@@ -4,6 +4,11 @@
 {{- $nodePort = (urlParse .Values.publicUrl).host | regexFind ":[0-9]+$" | trimPrefix ":" }}
 {{- end }}
 {{- $annotations := dict "kobe.kunobi.ninja/public-url" .Values.publicUrl }}
+{{- if eq $service.type "LoadBalancer" }}
+{{- /* Kobe cannot keep a quiet `kubectl logs -f` alive. */}}
+{{- $_ := set $annotations "service.beta.kubernetes.io/aws-load-balancer-connection-idle-timeout" "3600" }}
+{{- $_ := set $annotations "service.beta.kubernetes.io/azure-load-balancer-tcp-idle-timeout" "30" }}
+{{- end }}
 {{- if include "kobe.withTraefik" . }}
 {{- $_ := set $annotations "traefik.ingress.kubernetes.io/service.serverstransport" (print .Release.Namespace "-kobe@kubernetescrd") }}
 {{- end }}

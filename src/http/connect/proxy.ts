@@ -104,9 +104,13 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
   }
 }
 
-function requestHandler({ shutdown }: ConnectProxyDeps, visit: ProxiedRequest, outgoing: ServerResponse): Handler {
+function requestHandler(
+  { shutdown, clock }: ConnectProxyDeps,
+  visit: ProxiedRequest,
+  outgoing: ServerResponse,
+): Handler {
   const rewrite = isWatch(visit.route.target)
-    ? (answer: IncomingMessage) => endableWatch(answer, shutdown.signal)
+    ? (answer: IncomingMessage) => endableWatch(answer, shutdown.signal, clock)
     : undefined
   return {
     pass: (relay) => forward({ ...relay, rewrite }, outgoing),

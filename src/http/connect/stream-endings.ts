@@ -1,17 +1,44 @@
-/** Ends a proxied stream early, in a way that its client understands correctly. */
+/** Keeps a proxied watch open while it is quiet, and ends a stream early, in a way that its client understands correctly. */
 import type { IncomingMessage } from 'node:http'
-import type { Duplex } from 'node:stream'
+import { type Duplex, pipeline, Transform } from 'node:stream'
+import type { Clock } from '../../kube/clock.ts'
 import type { Answer } from '../../net/relay.ts'
 
 const NEWLINE = 0x0a
+/** Load balancers close a connection that is idle for 60 s, and some after 30 s. kubectl then exits as if the watch were over. */
+const KEEP_ALIVE_MS = 20_000
+/** JSON may begin with a space. An empty line would fail in clients that parse each line. */
+const KEEP_ALIVE = Buffer.from(' ')
 
 /** Passes a watch on until `stop` aborts, and then ends it after a whole event, so that the client resumes it elsewhere. */
-export function endableWatch(answer: IncomingMessage, stop: AbortSignal): Answer {
+export function endableWatch(answer: IncomingMessage, stop: AbortSignal, clock: Clock): Answer {
   const { rawHeaders, headers, statusCode } = answer
   if (statusCode !== 200 || headers['content-length'] !== undefined) return { rawHeaders, body: answer }
   // Only client-go asks for other encodings, and it resumes a watch that ends within an event.
   const hasLines = headers['content-type']?.includes('json') === true && headers['content-encoding'] === undefined
-  return { rawHeaders, body: eventsUntil(answer, stop, hasLines) }
+  const events = eventsUntil(answer, stop, hasLines)
+  return { rawHeaders, body: hasLines ? keptAlive(events, clock) : events }
+}
+
+async function* keptAlive(chunks: AsyncIterable<Buffer>, clock: Clock): AsyncGenerator<Buffer> {
+  let isBetweenEvents = true
+  const output = new Transform({
+    transform(chunk: Buffer, _, done) {
+      isBetweenEvents = chunk.at(-1) === NEWLINE
+      done(null, chunk)
+    },
+  })
+  const tick = (): void => {
+    if (isBetweenEvents && output.writable && output.readableLength === 0) output.push(KEEP_ALIVE)
+    cancel = clock.setTimer(KEEP_ALIVE_MS, tick)
+  }
+  let cancel = clock.setTimer(KEEP_ALIVE_MS, tick)
+  try {
+    // An error destroys `output`, and so reaches its reader.
+    yield* pipeline(chunks, output, () => undefined)
+  } finally {
+    cancel()
+  }
 }
 
 async function* eventsUntil(answer: IncomingMessage, stop: AbortSignal, hasLines: boolean): AsyncGenerator<Buffer> {

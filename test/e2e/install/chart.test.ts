@@ -119,6 +119,17 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server',
     expect(await policies('--api-versions=cilium.io/v2/CiliumNetworkPolicy')).toContain('toEntities: [kube-apiserver]')
   })
 
+  test('quiet streams outlast the default timeouts, unless the values say otherwise', async () => {
+    const rendered = (name: string, values: string) =>
+      render(
+        `--set=image.repository=kobe,crds.enabled=false,publicUrl=https://kobe.example,${values}`,
+        `--show-only=templates/${name}.yaml`,
+      )
+    expect(await rendered('service', 'service.type=LoadBalancer')).toContain('connection-idle-timeout: "3600"')
+    expect(await rendered('gateway', 'gateway.name=public')).toContain('timeouts: {request: 0s}')
+    expect(await rendered('gateway', 'gateway.name=public,gateway.timeouts=false')).not.toContain('timeouts')
+  })
+
   test("vkobe members get the architecture of the operator's nodes", async () => {
     const settings =
       'image.repository=kobe,crds.enabled=false,vkobe.enabled=true,nodeSelector.kubernetes\\.io/arch=arm64'
