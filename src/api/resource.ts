@@ -87,3 +87,7 @@ export const isDeleting = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean 
 
 export const controllerOf = ({ metadata }: Pick<KubeObject, 'metadata'>): OwnerReference | undefined =>
   metadata.ownerReferences?.find(({ controller }) => controller === true)
+
+/** Whether no operator has written the object's status. Its CRD may have given it a default one. */
+export const isUnobserved = ({ status }: { readonly status?: { readonly observedGeneration?: number } }): boolean =>
+  status === undefined || status.observedGeneration === 0

@@ -5,7 +5,7 @@ import { CUSTOM_RESOURCE_DEFINITIONS, type CustomResourceDefinition } from '../a
 import type { Draft } from '../api/resource.ts'
 import type { KubeClient } from './client/client.ts'
 import type { Clock } from './clock.ts'
-import { isKubeError } from './errors.ts'
+import { isKubeError, KubeError } from './errors.ts'
 
 const ESTABLISH_TIMEOUT_MS = 30_000
 
@@ -71,7 +71,8 @@ async function waitEstablished(client: KubeClient, name: string, clock: Clock): 
     const condition = establishedCondition(definition)
     if (condition?.status === 'True') return
     if (clock.monotonic() > deadline) {
-      throw new Error(
+      throw new KubeError(
+        'Timeout',
         `${name} was not established within ${ESTABLISH_TIMEOUT_MS / 1000} s: ${condition?.message ?? 'no condition yet'}`,
       )
     }

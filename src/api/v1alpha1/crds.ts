@@ -70,6 +70,9 @@ function withDurationMessages(schema: StructuralSchema): StructuralSchema {
  * watches, or may even read, why nothing happens.
  */
 function statusDefault({ resource, schema }: Kind) {
+  // Flux counts an object without a status as healthy, and one with an older generation as in progress.
+  if (['ClusterLease', 'ManagedCluster', 'NodeOperation'].includes(resource.kind))
+    return { status: { ...schema.properties?.['status'], default: { observedGeneration: 0 } } }
   if (resource.kind !== 'ClusterPool') return {}
   const notice = {
     status: 'Unknown',

@@ -1,4 +1,6 @@
 /** Turns a listen error into a message that names the flag to change. */
+
+import { isKubeError } from '../../kube/errors.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
 export function listenError(error: unknown, ports: { readonly httpsPort: number; readonly httpPort: number }): unknown {
@@ -25,4 +27,15 @@ export function listenError(error: unknown, ports: { readonly httpsPort: number;
     })
   }
   return error
+}
+
+export function slowHostError(error: unknown): UserError | undefined {
+  if (!isKubeError(error, 'Timeout', 'TooManyRequests')) return undefined
+  const fix = 'start Kobe again once that server and this machine are less busy'
+  return new UserError("the host's API server is too slow", {
+    why: error.message,
+    fix,
+    exitCode: EXIT.unavailable,
+    cause: error,
+  })
 }

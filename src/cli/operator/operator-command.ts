@@ -17,7 +17,7 @@ import { openStatelessTls } from '../../operator/tls/stateless/stateless-tls.ts'
 import { createTlsContext, refreshTls, type TlsSource } from '../../operator/tls/tls-refresh.ts'
 import { otherHostError } from '../up/same-host.ts'
 import { connectHost, type HostOptions } from './connect-host.ts'
-import { listenError } from './listen-error.ts'
+import { listenError, slowHostError } from './listen-error.ts'
 
 interface OperatorCommandOptions extends ListenerOptions, HostOptions {
   readonly namespace: string
@@ -85,7 +85,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
     )
     await serve(operator, tls, { ...context, log }, signal)
   } catch (error) {
-    throw listenError(error, options)
+    throw slowHostError(error) ?? listenError(error, options)
   } finally {
     await backends?.close()
     client.close()

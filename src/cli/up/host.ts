@@ -10,6 +10,7 @@ import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
 import { isLoopback } from '../../net/proxy.ts'
 import { compileCacheDir } from '../../operator/start/compile-cache.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
+import { slowHostError } from '../operator/listen-error.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import type { UpSettings } from './settings.ts'
 import { EMBEDDED_VERSION, type UpContext, type UpOptions } from './up-options.ts'
@@ -53,11 +54,11 @@ function givenHost(path: string): HostHandle {
   }
 }
 
-/** Explains why a host from `--host-kubeconfig` turned a request down. Returns undefined for any other error. */
+/** Explains why a host was too slow, or why one from `--host-kubeconfig` turned a request down. Returns undefined for any other error. */
 export function givenHostError(error: unknown, { hostKubeconfig }: UpOptions): UserError | undefined {
-  if (hostKubeconfig === undefined || !isKubeError(error)) return undefined
+  if (hostKubeconfig === undefined || !isKubeError(error)) return slowHostError(error)
   const fix = HOST_FIXES[error.code]
-  if (fix === undefined) return undefined
+  if (fix === undefined) return slowHostError(error)
   return new UserError(`the host in ${hostKubeconfig} cannot be used`, { why: error.message, fix, cause: error })
 }
 

@@ -1,5 +1,6 @@
 /** Runs the Freeze/Rotate state machine of each cluster. The caches only show whether there is work: writes follow fresh reads. */
 
+import { isUnobserved } from '../../api/resource.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { planRotation, type RotationPlan } from '../../core/nodes/rotation/plan-rotation.ts'
 import { triggerCluster } from '../../core/nodes/state/freeze.ts'
@@ -24,13 +25,14 @@ export function createRotationController(deps: ControllerDeps): Controller {
 
   async function reconcile(cluster: ManagedCluster, key: string): Promise<ReconcileResult> {
     // The cluster controller writes the first status.
-    if (cluster.status === undefined) {
+    if (isUnobserved(cluster)) {
       notes.forget(key)
       return {}
     }
     const observed = await observeCached(deps, cluster)
     const draft = planRotation(observed, clock.now())
-    const isIdle = draft.actions.length + observed.triggers.length === 0 && sameStatus(cluster.status, draft.status)
+    const isIdle =
+      draft.actions.length + observed.triggers.length === 0 && sameStatus(cluster.status ?? {}, draft.status)
     const plan = isIdle ? draft : await act(deps, cluster)
     notes.publish(cluster, plan?.notes ?? [], (about) => caches.triggers.get(cluster.metadata.namespace, about.name))
     return { requeueAfterMs: plan?.requeueAfterMs }

@@ -1,4 +1,6 @@
 /** What a pending lease reports: reason, estimate and queue timeout. */
+
+import { isUnobserved } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { estimateWait } from '../../core/lease/estimate.ts'
@@ -17,8 +19,8 @@ export function waitingView(
   const pool = deps.caches.pools.get(deps.namespace, poolRef)
   const now = deps.clock.now()
   // The outlook knows only the members that are not free, and a new lease is about to get one that is. A fork has its own while it is copied.
-  const isAboutToBind = lease.status === undefined ? (pool?.status?.ready ?? 0) > 0 : lease.status.binding !== undefined
-  const estimate = isAboutToBind ? undefined : estimateWait(outlooks.of(poolRef), lease.status?.queuePosition ?? 1, now)
+  const isAboutToBind = isUnobserved(lease) ? (pool?.status?.ready ?? 0) > 0 : lease.status?.binding !== undefined
+  const estimate = isAboutToBind ? undefined : estimateWait(outlooks.of(poolRef), lease.status?.queuePosition || 1, now)
   const timeoutAt = queueTimeoutAt({ lease, pool })
   return omitUndefined({
     ...waiting,
