@@ -5,6 +5,7 @@ import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
 import { printNotes } from '../planner-notes.ts'
 import { printFields } from '../show-lease.ts'
+import { type FindingRow, printGrouped } from './grouped-section.ts'
 
 export type RolloutPlan = Answer<'planRolloutOfSettings'>
 type Batch = RolloutPlan['batches'][number]
@@ -19,19 +20,33 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
     ['Nodes', `${plan.totalNodes} in ${plural(plan.batches.length, 'batch', 'batches')}`],
     ['Estimate', plan.totalNodes === 0 ? undefined : `${estimateOf(plan)} (${plan.estimateBasis})`],
   ])
+  const { warnings = [], others = [] } = Object.groupBy(plan.notes, ({ level }) =>
+    level === 'Warning' ? 'warnings' : 'others',
+  )
+  printGrouped(
+    context,
+    ['WARNING', 'OBJECT', 'MESSAGE'],
+    warnings.map(({ reason, about = '-', message }) => ({ group: reason, cells: [reason, about, message] })),
+    0,
+  )
+  printFindings(context, plan)
   output.line()
   const nothing = plan.leftOut.length === 0 ? 'Nothing to roll.' : 'No node can be rolled: see LEFT OUT below.'
   if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? nothing)
-  else {
-    output.table(
-      ['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'],
-      plan.batches.flatMap((batch, index) => batchRows(batch, index + 1, estimateOf(plan, batch))),
-    )
-  }
-  printPods(context, plan)
-  printFindings(context, plan)
+  else printBatches(context, plan)
   printLeftOut(context, plan)
-  printNotes(output, plan.notes, format === 'wide')
+  printPods(context, plan)
+  printNotes(output, others, format === 'wide')
+}
+
+const MOST_NODES = 30
+const MOST_NAMES = 11
+
+function printBatches({ output, format }: CommandContext, plan: RolloutPlan): void {
+  const rows = plan.batches.flatMap((batch, index) => batchRows(batch, index + 1, estimateOf(plan, batch)))
+  const shown = format === 'wide' ? rows : rows.slice(0, MOST_NODES)
+  output.table(['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'], shown)
+  if (shown.length < rows.length) output.line(`and ${rows.length - shown.length} more: -o wide lists all`)
 }
 
 /** An operation waits for these answers, so it may restart nodes that its plan does not list. */
@@ -85,18 +100,22 @@ function printPods({ output, format }: CommandContext, { batches }: RolloutPlan)
   if (shown.size < all.length) output.line(`and ${all.length - shown.size} more: -o wide lists all`)
 }
 
-/** Prints what would affect the drains, and what the operation would wait for. */
-function printFindings({ output }: CommandContext, { batches }: RolloutPlan): void {
-  const rows = batches.flatMap(({ nodes, waitsFor }, index) => [
-    ...waitsFor.map((message) => [`batch ${index + 1}`, 'waits', message]),
-    ...nodes.flatMap(({ name, findings }) =>
-      findings.map(({ blocks, message }) => [name, blocks ? 'blocked' : 'note', message]),
-    ),
-  ])
-  output.section(['WHERE', 'WHAT', 'DETAILS'], rows)
+/** Prints what would block a drain, what the operation would wait for, and what else would affect the drains. */
+function printFindings(context: CommandContext, { batches }: RolloutPlan): void {
+  const findings = batches
+    .flatMap(({ nodes }) => nodes)
+    .flatMap(({ name, findings }) => findings.map((one) => ({ name, ...one })))
+  const rowsOf = (what: 'blocked' | 'note'): FindingRow[] =>
+    findings
+      .filter(({ blocks }) => blocks === (what === 'blocked'))
+      .map(({ name, kind, message }) => ({ group: `${what}: ${kind}`, cells: [name, what, message] }))
+  const waits = batches.flatMap(({ waitsFor }, index) =>
+    waitsFor.map((message) => ({ group: 'waits', cells: [`batch ${index + 1}`, 'waits', message] })),
+  )
+  printGrouped(context, ['WHERE', 'WHAT', 'DETAILS'], [...rowsOf('blocked'), ...waits, ...rowsOf('note')], MOST_NAMES)
 }
 
-function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPlan): void {
+function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan): void {
   // A group's reason may be that of a single node, whose siblings are done. Older servers do not name a node's group.
   const isOfGroup = (name: string, why: string | undefined): why is string =>
     why !== undefined &&
@@ -107,7 +126,11 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
       isOfGroup(name, skipped) ? [[`all of ${name}`, 'skipped', skipped]] : [],
     ),
   ]
-  output.section(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
+  printGrouped(
+    context,
+    ['LEFT OUT', 'REASON', 'MESSAGE'],
+    rows.map((cells) => ({ group: cells[1] ?? '', cells })),
+  )
 }
 
 const durationOf = ({ estimateUnknown, estimateMs }: RolloutPlan): string =>

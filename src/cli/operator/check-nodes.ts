@@ -4,11 +4,14 @@ import { checkWorkers } from '../../controllers/cluster/check-cluster.ts'
 import { acceptFindings, type ClusterCheck } from '../../core/nodes/preview/cluster-check.ts'
 import { systemClock } from '../../kube/clock.ts'
 import type { CommandContext } from '../define-command.ts'
+import { type FindingRow, printGrouped } from '../nodes/grouped-section.ts'
 import type { ClusterChoice } from '../nodes/kubeconfig-options.ts'
 import { EXIT, type ExitCode } from '../user-error.ts'
 import { clusterError, connectUserCluster, describeCluster } from './user-cluster.ts'
 
 const NEEDED_RIGHTS = 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
+
+const MOST_WAITING_NODES = 11
 
 export async function checkNodes(
   context: CommandContext,
@@ -27,7 +30,7 @@ export async function checkNodes(
   for (const name of unmatched) output.note(`kobe: --accept ${name} matches no finding`)
   await output.result({ context: cluster.context, server: cluster.server, ...check }, () => {
     output.line(describeCluster(cluster))
-    print(output, check)
+    print(context, check)
   })
   const { workers, blocked, warnings, gaps, jobs, unreadable } = check
   if (blocked.length > 0) return EXIT.faulty
@@ -37,9 +40,12 @@ export async function checkNodes(
 }
 
 function print(
-  output: CommandContext['output'],
+  context: CommandContext,
   { workers, blocked, warnings, gaps, jobs, unreadable, addOns, accepted, notChecked }: ClusterCheck,
 ): void {
+  const { output } = context
+  const byNode = (findings: ClusterCheck['blocked']): FindingRow[] =>
+    findings.map(({ node, reason, message }) => ({ group: reason, cells: [node, message] }))
   const counts = [
     `${new Set(blocked.map(({ node }) => node)).size} blocked`,
     `${plural(new Set(gaps.map(({ workload }) => workload)).size, 'workload')} with a gap`,
@@ -48,27 +54,21 @@ function print(
   output.line(`Restarting ${plural(workers.length, 'worker')}, one at a time: ${counts.join(', ')}.`)
   if (unreadable.length > 0)
     output.line(`There may be more, because these could not be listed: ${unreadable.join(', ')}.`)
-  output.section(
-    ['BLOCKED', 'WHY'],
-    blocked.map(({ node, message }) => [node, message]),
-  )
-  output.section(
+  printGrouped(context, ['BLOCKED', 'WHY'], byNode(blocked))
+  printGrouped(
+    context,
     ['GAP', 'SERVICES', 'WHY', 'FIX'],
-    gaps.map(({ workload, loses, services, cause, fix }) => [
-      loses === 'Majority' ? `the majority of ${workload}` : workload,
-      services.join(', ') || '-',
-      cause,
-      fix,
-    ]),
+    gaps.map(({ workload, loses, services, cause, fix }) => ({
+      group: `${cause}: ${fix}`,
+      cells: [loses === 'Majority' ? `the majority of ${workload}` : workload, services.join(', ') || '-', cause, fix],
+    })),
   )
-  output.section(
+  printGrouped(
+    context,
     ['ENDED', 'FIX'],
-    jobs.map(({ job, fix }) => [job, fix]),
+    jobs.map(({ job, fix }) => ({ group: fix, cells: [job, fix] })),
   )
-  output.section(
-    ['MAY WAIT', 'WHY'],
-    warnings.map(({ node, message }) => [node, message]),
-  )
+  printGrouped(context, ['MAY WAIT', 'WHY'], byNode(warnings), MOST_WAITING_NODES)
   output.section(
     ['ADD-ON WITH A GAP', 'WHY'],
     addOns.map(({ workload, cause }) => [workload, cause]),

@@ -4108,7 +4108,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.
+           * Where its evicted pods would go. Absent if none is evicted. After the first 500 nodes of a plan, pods that fit are left out.
            *
            * Items: One pod.
            */
@@ -4141,6 +4141,29 @@ export interface Operations {
          * Estimated duration of the batch, in milliseconds.
          */
         estimateMs: number
+      }[]
+      /**
+       * Every workload or Service that is expected to have a gap. The notes name only the first ones.
+       *
+       * Items: One gap.
+       */
+      gaps?: {
+        /**
+         * `Kind namespace/name`.
+         */
+        workload: string
+        /**
+         * What it will be without.
+         */
+        loses: 'EveryPod' | 'Majority'
+        /**
+         * Why.
+         */
+        cause: string
+        /**
+         * The change that would avoid it.
+         */
+        fix: string
       }[]
       /**
        * Outdated or stopped nodes that would be skipped.
@@ -4551,7 +4574,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.
+           * Where its evicted pods would go. Absent if none is evicted. After the first 500 nodes of a plan, pods that fit are left out.
            *
            * Items: One pod.
            */
@@ -4584,6 +4607,29 @@ export interface Operations {
          * Estimated duration of the batch, in milliseconds.
          */
         estimateMs: number
+      }[]
+      /**
+       * Every workload or Service that is expected to have a gap. The notes name only the first ones.
+       *
+       * Items: One gap.
+       */
+      gaps?: {
+        /**
+         * `Kind namespace/name`.
+         */
+        workload: string
+        /**
+         * What it will be without.
+         */
+        loses: 'EveryPod' | 'Majority'
+        /**
+         * Why.
+         */
+        cause: string
+        /**
+         * The change that would avoid it.
+         */
+        fix: string
       }[]
       /**
        * Outdated or stopped nodes that would be skipped.
@@ -6187,7 +6233,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.
+           * Where its evicted pods would go. Absent if none is evicted. After the first 500 nodes of a plan, pods that fit are left out.
            *
            * Items: One pod.
            */
@@ -6220,6 +6266,29 @@ export interface Operations {
          * Estimated duration of the batch, in milliseconds.
          */
         estimateMs: number
+      }[]
+      /**
+       * Every workload or Service that is expected to have a gap. The notes name only the first ones.
+       *
+       * Items: One gap.
+       */
+      gaps?: {
+        /**
+         * `Kind namespace/name`.
+         */
+        workload: string
+        /**
+         * What it will be without.
+         */
+        loses: 'EveryPod' | 'Majority'
+        /**
+         * Why.
+         */
+        cause: string
+        /**
+         * The change that would avoid it.
+         */
+        fix: string
       }[]
       /**
        * Outdated or stopped nodes that would be skipped.

@@ -87,6 +87,17 @@ export const RolloutPlanView = object('A read-only preview of a rollout.', {
       estimateMs: count('Estimated duration of the batch, in milliseconds.'),
     }),
   ),
+  gaps: optional(
+    array(
+      'Every workload or Service that is expected to have a gap. The notes name only the first ones.',
+      object('One gap.', {
+        workload: text('`Kind namespace/name`.'),
+        loses: choice(['EveryPod', 'Majority'] as const, 'What it will be without.'),
+        cause: text('Why.'),
+        fix: text('The change that would avoid it.'),
+      }),
+    ),
+  ),
   leftOut: array(
     'Outdated or stopped nodes that would be skipped.',
     object('One node.', {

@@ -25,6 +25,7 @@ export function rolloutPlanView(plan: RolloutPlan, cluster: ManagedCluster): Rol
     digest: digestOf(plan, cluster),
     groups: [...plan.groups],
     batches: plan.batches.map(batchView),
+    gaps: [...(plan.gaps ?? [])],
     leftOut: [...plan.leftOut],
     notes: plan.notes.map(noteView),
   }

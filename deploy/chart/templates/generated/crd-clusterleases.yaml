@@ -609,6 +609,8 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
+              default:
+                observedGeneration: 0
           required:
             - spec
       subresources:

@@ -16,22 +16,13 @@ import { healthOfPod, workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, isReadyPod, nameWithKind, type Workload, workloadOfPod } from '../availability/workloads.ts'
 import { podsWithoutRoom } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
+import type { ForeseenGap } from '../state/cluster-insight.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 import { allowsSurge, isReplace } from '../state/strategy.ts'
 
 export interface DrainedTogether {
   readonly members: readonly ClusterNode[]
   readonly placements: readonly PodPlacement[]
-}
-
-export interface ForeseenGap {
-  /** `Kind namespace/name`. */
-  readonly workload: string
-  /** What it will be without. */
-  readonly loses: 'EveryPod' | 'Majority'
-  readonly cause: string
-  /** The change that would avoid it. */
-  readonly fix: string
 }
 
 type Cause = Pick<ForeseenGap, 'cause' | 'fix'>

@@ -24,6 +24,7 @@ import { obstacleNotes, obstacleRefusal } from '../replace/obstacles.ts'
 import { healthyLeftovers } from '../run/plan-next.ts'
 import { previewScale } from '../scale/preview-scale.ts'
 import type {
+  ForeseenGap,
   PlannedBatch,
   PlannedFinding,
   PlannedGroup,
@@ -41,9 +42,10 @@ import type { OperationOptions } from '../targets/rotate-request.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../targets/store-settings.ts'
 import { dryRun } from './dry-run.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
+import type { DrainedTogether } from './foreseen-gaps.ts'
 import { planNotes } from './plan-notes.ts'
 import { placementNotes, withPods } from './planned-pods.ts'
-import { workloadNotes } from './planned-workloads.ts'
+import { foresee, workloadNotes } from './planned-workloads.ts'
 import { predictBatches } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
@@ -69,7 +71,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
       (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
     ),
   })
-  const { batches, placements, notes } = yield* request.type === 'Scale'
+  const { batches, placements, notes, gaps } = yield* request.type === 'Scale'
     ? scaleBatches(facts, pace)
     : rolloutBatches(facts, work, pace)
   const refused = [...unknown, ...refusals(observed, facts, request)]
@@ -79,6 +81,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
     refused: refused.length === 0 ? undefined : allOf(refused),
     groups: orderedGroups(facts).map((group) => plannedGroup(facts, work, group)),
     batches,
+    gaps,
     leftOut: work.leftOut.map(({ name, reason, message }) => ({
       node: name,
       group: facts.byName.get(name)?.group ?? '',
@@ -157,6 +160,7 @@ interface PlannedBatches {
   /** The pod placements of all batches, in order. */
   readonly placements: readonly PodPlacement[]
   readonly notes: readonly Note[]
+  readonly gaps: readonly ForeseenGap[]
 }
 
 /** Later nodes list only the pods that do not simply fit. The others would be most of the plan, and will have moved by then. */
@@ -176,21 +180,29 @@ function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace): Steps<Planned
   return {
     batches,
     placements: predicted.flatMap(({ placements }) => placements),
-    notes: yield* workloadNotes(facts, predicted),
+    ...(yield* effectsOf(facts, predicted)),
   }
+}
+
+function* effectsOf(
+  facts: RunFacts,
+  batches: readonly DrainedTogether[],
+): Steps<Pick<PlannedBatches, 'notes' | 'gaps'>> {
+  const foreseen = yield* foresee(facts, batches)
+  return { notes: yield* workloadNotes(facts, batches, foreseen), gaps: foreseen.gaps }
 }
 
 function* scaleBatches(facts: RunFacts, pace: Pace): Steps<PlannedBatches> {
   const { scheduling } = facts.observed
   const [batch] = previewScale(facts, estimateBatch(pace, 'worker'))
-  if (batch === undefined) return { batches: [], placements: [], notes: [] }
+  if (batch === undefined) return { batches: [], placements: [], notes: [], gaps: [] }
   const leaving = batch.nodes.flatMap(({ name }) => facts.byName.get(name) ?? [])
   const placements = scheduling === undefined ? [] : placePods(scheduling, placementRequest(facts, leaving))
   const problems = [roomProblem(facts, leaving) ?? []].flat()
   return {
     batches: [{ ...batch, nodes: batch.nodes.map((node) => withPods(node, placements, problems)) }],
     placements,
-    notes: yield* workloadNotes(facts, [{ members: leaving, placements }]),
+    ...(yield* effectsOf(facts, [{ members: leaving, placements }])),
   }
 }
 

@@ -162,6 +162,7 @@ export interface RolloutPlan {
   readonly groups: readonly PlannedGroup[]
   /** In the order in which they would go. */
   readonly batches: readonly PlannedBatch[]
+  readonly gaps?: readonly ForeseenGap[]
   readonly leftOut: readonly LeftOutNode[]
   /** Nodes in all batches. */
   readonly totalNodes: number
@@ -171,4 +172,14 @@ export interface RolloutPlan {
   /** Set if the estimates are only timeouts. */
   readonly estimateUnknown?: boolean
   readonly notes: readonly Note[]
+}
+
+export interface ForeseenGap {
+  /** `Kind namespace/name`. */
+  readonly workload: string
+  /** What it will be without. */
+  readonly loses: 'EveryPod' | 'Majority'
+  readonly cause: string
+  /** The change that would avoid it. */
+  readonly fix: string
 }
