@@ -63,6 +63,15 @@ test('the outage of a preempted service is in the result, although an override h
     )
   }))
 
+test('the replacement of a dead node joins before its pods can preempt others', () =>
+  watching(
+    restartOf({ apps: crowdedWorkers('shop', 'confined'), dead: 2 }, { operation: 'rotation' }),
+    async ({ operate }) => {
+      const { phase, message } = await operate(only('worker-2'))
+      expect([phase, message]).toEqual(['Succeeded', expect.not.stringContaining('shop-low')])
+    },
+  ))
+
 test('preempted pods are waited for like evicted ones', () => {
   const [low, ...high] = crowdedWorkers('shop', 'movable')
   return watching(restartOf({ apps: [{ ...low!, trouble: 'unready' }, ...high] }), async ({ operate }) => {

@@ -13,7 +13,7 @@ import { describeUnplaced, type PlacementRequest, placePods } from '../../placem
 import { someOf } from '../../some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
-import { notInService } from '../state/ledger.ts'
+import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
@@ -97,6 +97,25 @@ export function podsWithoutRoom({ observed }: RunFacts, placements: readonly Pod
   const givenUp = podsGivenUp(observed)
   return placements.filter(({ verdict, pod, preemption }) =>
     preemption?.harm ? !allowPendingPods : verdict === 'DoesNotFit' && !allowNoRoom && !givenUp.has(pod),
+  )
+}
+
+/**
+ * Whether the replacements of these dead workers should join first, because their pods would otherwise take the place of protected ones.
+ * Without room for that, the repair goes on, since it is what brings the room back.
+ */
+export function needsRoomFirst(facts: RunFacts, going: readonly ClusterNode[]): boolean {
+  const { observed } = facts
+  const isDown = (member: ClusterNode): boolean =>
+    member.type === 'worker' && isAlive(member) && !isServing(member) && !isInLedger(observed, member)
+  if (
+    observed.scheduling === undefined ||
+    !going.every(isDown) ||
+    surgeRoom(observed, going[0]?.group ?? '') < going.length
+  )
+    return false
+  return podsWithoutRoom(facts, placePods(observed.scheduling, placementRequest(facts, going))).some(
+    ({ preemption }) => preemption?.harm,
   )
 }
 

@@ -12,6 +12,7 @@ import { beforeBatch } from '../availability/records.ts'
 import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../batches/pick-batch.ts'
 import { leavesOut } from '../limits/left-out.ts'
 import { imageChangesWith } from '../limits/repair.ts'
+import { needsRoomFirst } from '../limits/room.ts'
 import { needsRepair } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { setCluster } from '../state/held-cluster.ts'
@@ -78,7 +79,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
     startedAt: formatTimestamp(facts.now),
     group,
     nodes,
-    surge: surges(facts, members) || undefined,
+    surge: surges(facts, members) || needsRoomFirst(facts, members) || undefined,
     outdated: othersInGroup(facts, { group, nodes }).filter((member) => differs(facts, member)).length,
   })
   const ledger = observed.capabilities.scalingGroups ? withSurge(facts, batch) : withReplacements(facts, members)

@@ -8,7 +8,7 @@ export function isSpareMember(facts: RunFacts, member: ClusterNode): boolean {
   return record !== undefined && isAlive(predecessorOf(facts.observed, record))
 }
 
-/** There is no point in keeping a node that is down until its replacement is Ready. */
+/** A node that is down is not kept until its replacement is Ready, unless `needsRoomFirst` says so. */
 export const surges = (facts: RunFacts, members: readonly ClusterNode[]): boolean =>
   members[0] !== undefined &&
   surgeRoom(facts.observed, members[0].group) > 0 &&
