@@ -9,19 +9,21 @@ export interface Usage {
 }
 
 const seconds = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1e6
-let [last, stallSeconds] = [0, 0]
+let [last, stallSeconds, peakMiB] = [0, 0, 0]
 
 if (process.argv[2] === 'up') {
   setInterval(() => {
     const now = seconds(process.threadCpuUsage())
     stallSeconds = Math.max(stallSeconds, now - last)
     last = now
+    // The kernel's own peak includes the memory of the parent process.
+    peakMiB = Math.max(peakMiB, process.memoryUsage.rss() / 2 ** 20)
   }, 10).unref()
   createServer((socket) => {
     const usage: Usage = {
       cpuSeconds: seconds(process.cpuUsage()),
       stallSeconds,
-      peakMiB: process.resourceUsage().maxRSS / 1024,
+      peakMiB,
     }
     stallSeconds = 0
     socket.end(JSON.stringify(usage))

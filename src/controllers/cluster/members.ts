@@ -5,6 +5,7 @@ import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeGroup, NodeType } from '../../api/v1alpha1/node-group.ts'
 import type { Replacement } from '../../api/v1alpha1/replacement-status.ts'
+import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import type { ClusterFacts, ClusterNode, NodeFacts } from '../../core/nodes/model.ts'
@@ -109,7 +110,7 @@ function assignGroups(
       groupBySelector(cluster, one, replacements.get(one.machine?.name)) ??
       groupBeforeJoining(cluster, one)
     if (group === undefined || one.machine?.unmanaged) rest.push(one)
-    else members.push({ ...one, group })
+    else members.push({ group, ...one })
   }
   return {
     members,
@@ -146,16 +147,10 @@ function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedNode): str
 const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
   !isControlNode(node) && !runsEtcd?.(node.metadata.name)
 
-function nodeFacts(
-  node: Node,
-  cluster: ManagedCluster,
-  { ownNode, now }: Inventory,
-  machine?: MachineFacts,
-): NodeFacts {
+/** The facts of a node that nobody works on, as nearly all of a large cluster are. */
+const idleFacts = memoize((node: Node): NodeFacts => {
   const { metadata, status } = node
   const { nodeInfo = {} } = status ?? {}
-  const inMaintenance = isInMaintenance(node, cluster) || undefined
-  const isHeldByOthers = inMaintenance || foreignOwnerOf(node, cluster, now) !== undefined
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
@@ -169,13 +164,24 @@ function nodeFacts(
     bootId: nodeInfo.bootID ?? '',
     kubeletVersion: nodeInfo.kubeletVersion,
     osImage: nodeInfo.osImage,
-    ...ownership(node, cluster, now),
-    inMaintenance,
-    keepsCordon: isHeldByOthers || machine?.command?.keepsCordon,
+    cordon: 'none',
     guards: guardsOf(metadata.labels, metadata.annotations),
     doNotDisrupt: saysDoNotDisrupt(metadata.annotations) || undefined,
-    holdsOperator: metadata.name === ownNode || undefined,
   })
+})
+
+function nodeFacts(
+  node: Node,
+  cluster: ManagedCluster,
+  { ownNode, now }: Inventory,
+  machine?: MachineFacts,
+): NodeFacts {
+  const inMaintenance = isInMaintenance(node, cluster) || undefined
+  const keepsCordon = inMaintenance || foreignOwnerOf(node, cluster, now) !== undefined || machine?.command?.keepsCordon
+  const holdsOperator = node.metadata.name === ownNode || undefined
+  const owned = ownership(node, cluster, now)
+  if (owned.cordon === 'none' && (owned.mark ?? keepsCordon ?? holdsOperator) === undefined) return idleFacts(node)
+  return omitUndefined({ ...idleFacts(node), ...owned, inMaintenance, keepsCordon, holdsOperator })
 }
 
 function ownership(

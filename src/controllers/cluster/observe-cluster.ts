@@ -1,10 +1,12 @@
 /** Observes a managed cluster: machines, nodes, etcd and API servers. What does not answer is reported as unknown, with the cause. */
 import { NODES, type Node } from '../../api/builtin/node.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { workloadOf } from '../../core/nodes/limits/workload.ts'
-import type { ClusterFacts, ClusterNode, EtcdFacts, ObstacleFacts } from '../../core/nodes/model.ts'
+import type { ClusterFacts, ClusterNode, EtcdFacts, ObstacleFacts, WorkloadFacts } from '../../core/nodes/model.ts'
 import type { Capabilities, MachineFacts } from '../../core/nodes/provider-facts.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
@@ -86,14 +88,27 @@ function withWorkloads(
   if (session === undefined || session.tooLarge) return facts.members
   const batch = lockOf(cluster)?.batch
   const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
-  return facts.members.map((member) =>
-    claimed?.has(member.name) === false
-      ? member
-      : {
-          ...member,
-          workload: workloadOf(cluster.spec, session.pods.byIndex(BY_NODE, member.name), claimed !== undefined, now),
-        },
-  )
+  const byNode = session.pods.groups(BY_NODE)
+  return facts.members.map((member) => {
+    if (claimed?.has(member.name) === false) return member
+    const pods = byNode.get(member.name) ?? []
+    return {
+      workload: claimed ? workloadOf(cluster.spec, pods, true, now) : idleWorkload(cluster, pods, now),
+      ...member,
+    }
+  })
+}
+
+const idleWorkloads = new WeakMap<readonly TrimmedPod[], { readonly rules: string; readonly workload: WorkloadFacts }>()
+const rulesOf = memoize(({ spec }: ManagedCluster) => JSON.stringify([spec.order, spec.drain]))
+
+/** Kept until the node's pods or the rules change. A pod's protection also ends with time, so such a result is not kept. */
+function idleWorkload(cluster: ManagedCluster, pods: readonly TrimmedPod[], now: number): WorkloadFacts {
+  const [known, rules] = [idleWorkloads.get(pods), rulesOf(cluster)]
+  if (known?.rules === rules) return known.workload
+  const workload = workloadOf(cluster.spec, pods, false, now)
+  if (!workload.protectedPods?.length) idleWorkloads.set(pods, { rules, workload })
+  return workload
 }
 
 interface ObservedNodes extends Omit<ObservedCluster, 'facts'> {

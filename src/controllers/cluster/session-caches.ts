@@ -6,6 +6,7 @@ import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { budgetState } from '../../core/drain/budgets.ts'
+import { controllerKey, podsByController } from '../../core/drain/pod.ts'
 import { isEndpoint } from '../../core/nodes/availability/workloads.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
@@ -22,6 +23,19 @@ import { createPodTrimmer, isReadByProviders, trimNode } from './trim.ts'
 
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'
+
+const BY_CONTROLLER = 'controller'
+const POD_INDEXES: InformerOptions<TrimmedPod>['indexes'] = {
+  [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []),
+  [BY_CONTROLLER]: (pod) => [controllerKey(pod)],
+}
+
+/** All pods, for a planner, which then need not group them. */
+export function podsToPlanWith(cache: SessionCaches['pods']): readonly TrimmedPod[] {
+  const pods = cache.snapshot()
+  podsByController.supply(pods, cache.groups(BY_CONTROLLER))
+  return pods
+}
 
 export interface SessionCaches {
   readonly nodes: Informer<Node>
@@ -93,7 +107,7 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
     pods: cache<TrimmedPod>(
       PODS,
       { trim: createPodTrimmer(), keep: (pod) => (isReadByProviders(pod) ? pod : undefined) },
-      { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
+      POD_INDEXES,
     ),
     budgets: cache(DISRUPTION_BUDGETS),
     daemonSets: cache(DAEMON_SETS),
@@ -108,9 +122,9 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
     lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
     async scheduling(options) {
       isHeld = options.isHeld
-      const pods = watched.pods.list()
+      const pods = podsToPlanWith(watched.pods)
       const listed = await optional.read.all(pods, options)
-      return { ...listed, pods, budgets: watched.budgets.list(), daemonSets: watched.daemonSets.list() }
+      return { ...listed, pods, budgets: watched.budgets.snapshot(), daemonSets: watched.daemonSets.snapshot() }
     },
     workloads: optional.read.workloads,
     async stop() {
@@ -134,7 +148,7 @@ function startOptionalCaches(options: CachesOptions, stop: AbortSignal) {
       const hooks = { failed: (error: unknown) => isKubeError(error, 'Forbidden', 'NotFound') && refused.abort() }
       const informer = createInformer(clientFor(options, type, { trim }), type, { ...selectors, clock, hooks })
       started.push({ informer, synced: informer.start(AbortSignal.any([stop, refused.signal])) })
-      return () => (isInSync(followed, informer) ? informer.list() : undefined)
+      return () => (isInSync(followed, informer) ? informer.snapshot() : undefined)
     },
   })
   return { read, started }

@@ -26,7 +26,7 @@ import { Drains } from './drains.ts'
 import { AT_ONCE_MS, type Execution, executeOperation } from './execute.ts'
 import { HookJobs } from './hook-jobs.ts'
 import { recordNodeEvents } from './node-events.ts'
-import { observeOperation, type RunMemory } from './observe.ts'
+import { type OperationView, observeOperation, type RunMemory } from './observe.ts'
 import { PodWatch } from './pod-watch.ts'
 import { createPreviews } from './preview.ts'
 
@@ -74,6 +74,7 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
       dropMemory(key)
       previews.forget(operation.metadata.uid)
     }
+    await rest(deps, view, signal)
     return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, writeInMs, recordInMs) }
   }
 
@@ -89,6 +90,15 @@ export function createOperationController(deps: ControllerDeps, statusIntervalMs
       dropMemory(key)
     },
   })
+}
+
+/** A pass takes roughly a millisecond for this many pods. */
+const PODS_PER_MS = 300
+
+/** In a large cluster some pod always changes, so passes would follow each other without leaving any time to leases. */
+async function rest({ clock }: ControllerDeps, { observed }: OperationView, signal: AbortSignal): Promise<void> {
+  const ms = (observed.scheduling?.pods.length ?? 0) / PODS_PER_MS
+  if (ms > DEBOUNCE_MS) await clock.after(ms, signal)
 }
 
 /** The next leader could not work out the gaps again. */

@@ -113,7 +113,7 @@ export class Drains {
     const restartedAt = momentOf(lock?.batch?.drainStartedAt, 0)
     const shared = {
       successorWait: lock && successorWait(runFacts(context, lock, this.#deps.clock.now())),
-      budgets: session.budgets.list(),
+      budgets: session.budgets.snapshot(),
       daemonSets: namesOf(session.daemonSets.list()),
     }
     return members.flatMap(({ name, node, machine }) => {
@@ -124,7 +124,7 @@ export class Drains {
         ...drain,
         startedAt: Math.max(drain.startedAt, restartedAt),
         policy: { ...drainPolicyOf(cluster), ...drain.overrides },
-        unservedClaims: drain.evicted.length === 0 ? [] : unservedClaims(drain.evicted, session.pods.list()),
+        unservedClaims: drain.evicted.length === 0 ? [] : unservedClaims(drain.evicted, session.pods.snapshot()),
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
         pods: session.pods.byIndex(BY_NODE, name),
         attachedClaims: this.#volumes.claimsOn(name),

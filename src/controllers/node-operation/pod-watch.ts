@@ -20,6 +20,7 @@ import { type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import type { Change, Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 
 /** Events pile up only while reconciles fail. Beyond this many, that time counts as unwatched. */
@@ -67,7 +68,7 @@ export class PodWatch {
     this.#record ??= operation.status?.gaps ?? recordFromTotals(lock)
     if (session === undefined || observed.scheduling === undefined) return { gaps: this.#record }
     // IMPORTANT: the pods and the events must be of the same instant, and the observation has awaited other reads since it listed pods.
-    const scheduling = { ...observed.scheduling, pods: session.pods.list() }
+    const scheduling = { ...observed.scheduling, pods: podsToPlanWith(session.pods) }
     this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record)
     this.#preempted = this.#preempted.filter(({ at }) => now - at < PREEMPTION_MS)
     return { scheduling, gaps: this.#record, preempted: this.#preempted.map(({ pod }) => pod) }

@@ -53,13 +53,13 @@ export async function previewDrains(
   const { cluster, operation } = facts.observed
   const dead = deadNodes(facts)
   const nodes = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
-  const budgets = session.budgets.list()
+  const budgets = session.budgets.snapshot()
   const { namespace = '' } = cluster.metadata
   const leases = budgets.some(isMemberBudget) ? (await host.list(CLUSTER_LEASES, { namespace })).items : []
   const steps = previewDrainInSteps(
     {
       nodes,
-      pods: session.pods.list(),
+      pods: session.pods.snapshot(),
       budgets,
       leases,
       daemonSets: namesOf(session.daemonSets.list()),

@@ -84,6 +84,18 @@ export const isPreempted = ({ status }: TrimmedPod): boolean =>
 export const hasOperator = (pod: TrimmedPod): boolean =>
   /^(?!apps\/|batch\/).+\//.test(controllerOf(pod)?.apiVersion ?? '')
 
-export const podsByController = memoize((pods: readonly TrimmedPod[]) =>
-  Map.groupBy(pods, (pod) => controllerOf(pod)?.uid),
+/** Empty for a pod without a controller. */
+export const controllerKey = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? ''
+
+/** The operator supplies it from its cache, where a controller's list changes only with its pods. What is kept with a list outlasts a pass. */
+export const podsByController = memoize(
+  (pods: readonly TrimmedPod[]): ReadonlyMap<string, readonly TrimmedPod[]> => Map.groupBy(pods, controllerKey),
 )
+
+/** Returns a filter of all pods that looks again only at those whose controller's pods have changed. */
+export function podFilter(
+  matches: (pod: TrimmedPod) => unknown,
+): (pods: readonly TrimmedPod[]) => readonly TrimmedPod[] {
+  const among = memoize((own: readonly TrimmedPod[]) => own.filter(matches))
+  return memoize((pods) => [...podsByController(pods).values()].flatMap(among))
+}

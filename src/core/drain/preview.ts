@@ -210,7 +210,7 @@ const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' ||
  * member of a StatefulSet follows a role, which its operator hands to another member.
  */
 function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): boolean {
-  const { kind, uid } = controllerOf(pod) ?? {}
+  const { kind, uid = '' } = controllerOf(pod) ?? {}
   if (kind !== 'StatefulSet') return hasOperator(pod)
   const own = budgetsOf(pod, budgets)
   const siblings =

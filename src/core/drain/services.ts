@@ -5,6 +5,7 @@ import { labelsMatch } from '../../api/label-selector.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
 import { append } from '../placement/pod-index.ts'
+import { podsByController } from './pod.ts'
 
 const NO_SERVICES: readonly Service[] = []
 
@@ -19,14 +20,25 @@ export function servicesOf({ metadata: { namespace, labels } }: TrimmedPod, serv
     .filter(({ spec }) => labelsMatch(spec?.selector, labels))
 }
 
-/** Replicas share one object for their labels, so each is matched once. */
-export const podsByService = memoize(({ pods, services }: SchedulingFacts) => {
-  const index = new Map<Service, TrimmedPod[]>()
-  const alike = [...Map.groupBy(pods, ({ metadata }) => metadata.labels).values()].flatMap((replicas) => [
-    ...Map.groupBy(replicas, ({ metadata }) => metadata.namespace).values(),
-  ])
-  for (const own of alike)
-    for (const service of own.slice(0, 1).flatMap((pod) => servicesOf(pod, services)))
-      for (const pod of own) append(index, service, pod)
+/** The pods of one controller by their Services. Replicas share one object for their labels, so each is matched once. */
+const selectionsBy = memoize((services: readonly Service[]) =>
+  memoize((own: readonly TrimmedPod[]): (readonly [Service, readonly TrimmedPod[]])[] => {
+    const selected = new Map<Service, TrimmedPod[]>()
+    let last: { readonly metadata: TrimmedPod['metadata']; readonly services: Service[] } | undefined
+    for (const pod of own) {
+      const { metadata } = pod
+      const isAlike = last?.metadata.labels === metadata.labels && last?.metadata.namespace === metadata.namespace
+      last = (isAlike && last) || { metadata, services: servicesOf(pod, services) }
+      for (const service of last.services) append(selected, service, pod)
+    }
+    return [...selected].map(([service, pods]) => [service, pods.length === own.length ? own : pods])
+  }),
+)
+
+export const podsByService = memoize(({ pods, services = NO_SERVICES }: SchedulingFacts) => {
+  const [index, selectionsOf] = [new Map<Service, readonly TrimmedPod[]>(), selectionsBy(services)]
+  for (const own of podsByController(pods).values())
+    for (const [service, selected] of selectionsOf(own))
+      index.set(service, index.get(service)?.concat(selected) ?? selected)
   return index
 })

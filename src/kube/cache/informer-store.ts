@@ -44,6 +44,8 @@ function slim<T extends KubeObject>(object: T): T {
 class Index<T> {
   readonly #objects = new Map<string, Map<string, T>>()
   readonly #valuesOf: IndexFunction<T>
+  /** The last result of `groups`, and the values that have changed since. */
+  #grouped: { readonly groups: ReadonlyMap<string, readonly T[]>; readonly changed: Set<string> } | undefined
 
   constructor(valuesOf: IndexFunction<T>) {
     this.#valuesOf = valuesOf
@@ -54,6 +56,7 @@ class Index<T> {
     if (before !== undefined) this.#remove(key, before, values)
     if (after === undefined) return
     for (const value of values) {
+      this.#touch(value)
       this.#objects.set(value, (this.#objects.get(value) ?? new Map<string, T>()).set(key, after))
     }
   }
@@ -64,8 +67,25 @@ class Index<T> {
       if (except.includes(value)) continue
       const objects = this.#objects.get(value)
       objects?.delete(key)
+      this.#touch(value)
       if (objects?.size === 0) this.#objects.delete(value)
     }
+  }
+
+  #touch(value: string): void {
+    // Values come and go, so the set would grow for as long as nobody asks.
+    if ((this.#grouped?.changed.add(value).size ?? 0) > this.#objects.size) this.#grouped = undefined
+  }
+
+  groups(): ReadonlyMap<string, readonly T[]> {
+    if (this.#grouped?.changed.size === 0) return this.#grouped.groups
+    const groups = new Map(this.#grouped?.groups)
+    for (const value of this.#grouped?.changed ?? this.#objects.keys()) {
+      if (this.#objects.has(value)) groups.set(value, this.get(value))
+      else groups.delete(value)
+    }
+    this.#grouped = { groups, changed: new Set() }
+    return groups
   }
 
   get(value: string): T[] {
@@ -78,6 +98,7 @@ export class InformerStore<T extends KubeObject> {
   readonly #own = new Map<string, OwnWrite<T>>()
   readonly #indexes = new Map<string, Index<T>>()
   #lists = 0
+  #snapshot: readonly T[] | undefined
 
   get(key: string): T | undefined {
     const own = this.#own.size === 0 ? undefined : this.#own.get(key)
@@ -92,6 +113,11 @@ export class InformerStore<T extends KubeObject> {
     return objects.concat(this.ownWrites())
   }
 
+  snapshot(): readonly T[] {
+    this.#snapshot ??= this.list()
+    return this.#snapshot
+  }
+
   watched(): T[] {
     return [...this.#watched.values()]
   }
@@ -101,9 +127,17 @@ export class InformerStore<T extends KubeObject> {
   }
 
   byIndex(name: string, value: string): T[] {
+    return this.#index(name).get(value)
+  }
+
+  groups(name: string): ReadonlyMap<string, readonly T[]> {
+    return this.#index(name).groups()
+  }
+
+  #index(name: string): Index<T> {
     const index = this.#indexes.get(name)
     if (index === undefined) throw new RangeError(`the informer has no index ${JSON.stringify(name)}`)
-    return index.get(value)
+    return index
   }
 
   addIndex(name: string, valuesOf: IndexFunction<T>): void {
@@ -187,7 +221,9 @@ export class InformerStore<T extends KubeObject> {
     const before = this.get(key)
     const result = change()
     const after = this.get(key)
-    if (after !== before) for (const index of this.#indexes.values()) index.update(key, before, after)
+    if (after === before) return result
+    this.#snapshot = undefined
+    for (const index of this.#indexes.values()) index.update(key, before, after)
     return result
   }
 

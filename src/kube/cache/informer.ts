@@ -50,6 +50,10 @@ export interface Informer<T extends KubeObject> {
   get(namespace: string | undefined, name: string): Readonly<T> | undefined
   /** In no particular order. */
   list(): Readonly<T>[]
+  /** Like `list`, but returns the same array until an object changes, so that results can be kept with it. */
+  snapshot(): readonly Readonly<T>[]
+  /** The whole index. Each array stays the same until one of its objects changes. */
+  groups(index: string): ReadonlyMap<string, readonly Readonly<T>[]>
   /** @throws RangeError for an index that was not declared. */
   byIndex(index: string, value: string): Readonly<T>[]
   /** Declares an index, or replaces the one of that name. */
@@ -124,6 +128,14 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
 
   list(): Readonly<T>[] {
     return this.#store.list()
+  }
+
+  snapshot(): readonly Readonly<T>[] {
+    return this.#store.snapshot()
+  }
+
+  groups(index: string): ReadonlyMap<string, readonly Readonly<T>[]> {
+    return this.#store.groups(index)
   }
 
   byIndex(index: string, value: string): Readonly<T>[] {

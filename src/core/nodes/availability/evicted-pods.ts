@@ -10,7 +10,7 @@ import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { podName, podsByController } from '../../drain/pod.ts'
+import { podFilter, podName, podsByController } from '../../drain/pod.ts'
 import { priorityOf } from '../../placement/find-place.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod } from '../../placement/pending-pods.ts'
@@ -24,19 +24,17 @@ import { findWorkload, isLive, isRevised, nodeNameOf, podsOn } from './workloads
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
-/** The rules below concern only pods that are not simply Ready on a node. One scan of each observation finds them. */
-const unsettledIn = memoize(({ pods }: SchedulingFacts) =>
-  pods.filter(
-    (pod) =>
-      !pod.spec?.nodeName ||
-      isDeleting(pod) ||
-      !hasReadyCondition(pod) ||
-      pod.status?.containerStatuses?.some(hasCrashedBefore),
-  ),
+/** The rules below concern only pods that are not simply Ready on a node. */
+const unsettledIn = podFilter(
+  (pod) =>
+    !pod.spec?.nodeName ||
+    isDeleting(pod) ||
+    !hasReadyCondition(pod) ||
+    pod.status?.containerStatuses?.some(hasCrashedBefore),
 )
 
 const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly TrimmedPod[] =>
-  scheduling === undefined ? [] : unsettledIn(scheduling)
+  scheduling === undefined ? [] : unsettledIn(scheduling.pods)
 
 const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
   Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)

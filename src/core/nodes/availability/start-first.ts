@@ -145,8 +145,10 @@ const isGivenUp = (facts: RunFacts, workload: Workload): boolean =>
 export const keptByDrain = ({ drain }: ClusterNode): readonly string[] =>
   drain?.blockers?.find(({ cause }) => cause === 'AwaitsSuccessor')?.pods ?? []
 
-export const optedInWorkloads = (facts: RunFacts, among = leavingWorkloads(facts)): DeploymentWorkload[] =>
-  among.filter((workload) => optsIn(facts, workload))
+export const optedInWorkloads = (
+  facts: RunFacts,
+  among: readonly Workload[] = leavingWorkloads(facts),
+): DeploymentWorkload[] => among.filter((workload) => optsIn(facts, workload))
 
 /** The Deployments whose restart is due. A rollout that is under way replaces their pods anyway. */
 function dueRestarts(facts: RunFacts): { workload: DeploymentWorkload; pod: TrimmedPod }[] {

@@ -14,7 +14,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { budgetsOf } from '../../drain/budgets.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
-import { belongsToNode, ownerName, podsByController } from '../../drain/pod.ts'
+import { ownerName, podsByController } from '../../drain/pod.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'
@@ -22,7 +22,7 @@ import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing } from '../state/run-facts.ts'
-import { kindKey, servesForOtherOwner } from './other-owners.ts'
+import { kindKey, podsOfOtherOwners, servesForOtherOwner } from './other-owners.ts'
 import { isUnready } from './pod-health.ts'
 
 export type Workload = {
@@ -45,33 +45,44 @@ export type Workload = {
 export const nameWithKind = (kind: string, { metadata }: KubeObject): string =>
   `${kind} ${metadata.namespace}/${metadata.name}`
 
-/** Each workload under its name and its UID, and under the UIDs of its pods' controllers. */
+type BuiltInWorkload = Exclude<Workload, { kind: 'Other' }>
+
+const ownerOfGroup = memoize(([pod]: readonly TrimmedPod[]): string => (pod ? ownerName(pod) : ''))
+const NO_PODS: readonly TrimmedPod[] = []
+const joined = (groups: (readonly TrimmedPod[])[] = []): readonly TrimmedPod[] =>
+  groups.length > 1 ? groups.flat() : (groups[0] ?? NO_PODS)
+/** A workload stays the same value while neither its object nor its pods change. */
+const lastWorkloads = new WeakMap<KubeObject, BuiltInWorkload>()
+
+function builtInWorkload(
+  kind: BuiltInWorkload['kind'],
+  object: BuiltInWorkload['object'],
+  pods: readonly TrimmedPod[],
+): BuiltInWorkload {
+  const { metadata, spec } = object
+  const revision =
+    kind === 'StatefulSet'
+      ? (object as StatefulSet).status?.updateRevision
+      : metadata.annotations?.[Annotation.deploymentRevision]
+  const [name, wanted] = [nameWithKind(kind, object), spec.replicas ?? 1]
+  return { kind, object, uid: metadata.uid, name, wanted, revision, optsOut: optsOut(object), pods } as BuiltInWorkload
+}
+
+/** Each workload under its name and its UID. */
 const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSets = [] }: SchedulingFacts) => {
-  const controllers = Map.groupBy(podsByController(pods), ([, [pod]]) => pod && ownerName(pod))
-  const objects = [
-    ...deployments.map((object) => ({ kind: 'Deployment' as const, object })),
-    ...statefulSets.map((object) => ({ kind: 'StatefulSet' as const, object })),
-    ...replicaSets.map((object) => ({ kind: 'ReplicaSet' as const, object })),
-  ]
-  const index = new Map<string | undefined, Workload>()
-  for (const one of objects.filter(({ object }) => !isDeleting(object))) {
-    const { metadata, spec } = one.object
-    const name = nameWithKind(one.kind, one.object)
-    const own = controllers.get(name) ?? []
-    const workload = {
-      ...one,
-      uid: metadata.uid,
-      name,
-      wanted: spec.replicas ?? 1,
-      revision:
-        one.kind === 'StatefulSet'
-          ? one.object.status?.updateRevision
-          : metadata.annotations?.[Annotation.deploymentRevision],
-      optsOut: optsOut(one.object),
-      pods: own.flatMap(([, all]) => all),
-    }
-    for (const uid of [name, metadata.uid, ...own.map(([controller]) => controller)]) index.set(uid, workload)
+  const owned = Map.groupBy(podsByController(pods).values(), ownerOfGroup)
+  const index = new Map<string, Workload>()
+  const add = (kind: BuiltInWorkload['kind'], object: BuiltInWorkload['object']): void => {
+    if (isDeleting(object)) return
+    const last = lastWorkloads.get(object)
+    const own = joined(owned.get(last?.name ?? nameWithKind(kind, object)))
+    const workload = last?.pods === own ? last : builtInWorkload(kind, object, own)
+    if (workload !== last) lastWorkloads.set(object, workload)
+    index.set(workload.name, workload).set(workload.uid, workload)
   }
+  for (const object of deployments) add('Deployment', object)
+  for (const object of statefulSets) add('StatefulSet', object)
+  for (const object of replicaSets) add('ReplicaSet', object)
   return index
 })
 
@@ -123,8 +134,9 @@ const otherWorkloads = memoize((_facts: RunFacts) => new Map<string, Workload | 
 /** `uid` is that of the workload or of one of its ReplicaSets. Returns undefined for pods that are no workload, and after a deletion. */
 export function findWorkload(facts: RunFacts, uid: string | undefined): Workload | undefined {
   const { scheduling } = facts.observed
-  if (scheduling === undefined || uid === undefined) return undefined
-  const builtIn = indexOf(scheduling).get(uid)
+  if (scheduling === undefined || !uid) return undefined
+  const index = indexOf(scheduling)
+  const builtIn = index.get(ownerOfGroup(podsByController(scheduling.pods).get(uid) ?? NO_PODS)) ?? index.get(uid)
   if (builtIn !== undefined) return builtIn
   const others = otherWorkloads(facts)
   if (!others.has(uid)) others.set(uid, otherWorkload(facts, scheduling, uid))
@@ -138,14 +150,12 @@ export const workloadNamed = (scheduling: SchedulingFacts, name: string): Worklo
 export const workloadOfPod = (facts: RunFacts, pod: TrimmedPod): Workload | undefined =>
   findWorkload(facts, controllerOf(pod)?.uid)
 
-export function allWorkloads(facts: RunFacts): Workload[] {
+export const allWorkloads = memoize((facts: RunFacts): readonly Workload[] => {
   const { scheduling } = facts.observed
   if (scheduling === undefined) return []
-  const withPods = [...podsByController(scheduling.pods)].flatMap(
-    ([uid, [pod]]) => (pod && !belongsToNode(pod) && findWorkload(facts, uid)) || [],
-  )
-  return [...new Set([...indexOf(scheduling).values(), ...withPods])]
-}
+  const others = podsOfOtherOwners(scheduling.pods).flatMap((pod) => workloadOfPod(facts, pod) ?? [])
+  return [...new Set([...indexOf(scheduling).values(), ...others])]
+})
 
 /** A revision that was made after the workload had recovered is its owner's doing, so the stored number no longer applies. */
 export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload): boolean {

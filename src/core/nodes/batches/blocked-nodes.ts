@@ -75,7 +75,7 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
     const isClosed = covering.some((one) => budgetFailure(one) ?? ['never', 'closed'].includes(budgetState(one)))
     return !belongsToNode(pod) && (losesData || covering.length > 1 || isClosed)
   }
-  const samples = (own: TrimmedPod[]): TrimmedPod[] =>
+  const samples = (own: readonly TrimmedPod[]): readonly TrimmedPod[] =>
     own[0] && (belongsToNode(own[0]) || controllerOf(own[0])?.kind === 'ReplicaSet') ? [own[0]] : own
   const pods = [...podsByController(all)].flatMap(([uid, own]) => (!uid || samples(own).some(isSuspect) ? own : []))
   const nodes = [...new Set(pods.map(nodeNameOf))]

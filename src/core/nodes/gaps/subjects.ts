@@ -1,5 +1,6 @@
 /** What can have a gap: a workload, a DaemonSet or a Service. One that was deleted or scaled to zero is no subject any more. */
 
+import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf, isDeleting, type KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
@@ -18,11 +19,13 @@ export interface Subject extends Pick<RecordedGap, 'uid' | 'name' | 'loses' | 'm
   readonly pods: readonly TrimmedPod[]
 }
 
-const byUid = <T extends KubeObject>(objects: readonly T[] = []): Map<string, T> =>
+const byUid = <T extends KubeObject>(objects: readonly T[]): Map<string, T> =>
   new Map(objects.filter((one) => !isDeleting(one)).map((one) => [one.metadata.uid, one]))
 
-const indexOf = memoize(({ services, daemonSets, namespaces = [] }: SchedulingFacts) => ({
-  services: byUid(services),
+const servicesByUid = memoize(byUid<Service>)
+
+const indexOf = memoize(({ services = [], daemonSets, namespaces = [] }: SchedulingFacts) => ({
+  services: servicesByUid(services),
   daemonSets: byUid(
     daemonSets.filter(
       ({ metadata, status }) =>
@@ -33,7 +36,7 @@ const indexOf = memoize(({ services, daemonSets, namespaces = [] }: SchedulingFa
   closing: new Set<string | undefined>(namespaces.filter(isDeleting).map(({ metadata }) => metadata.name)),
 }))
 
-const podsOf = ({ pods }: SchedulingFacts, uid: string): TrimmedPod[] => podsByController(pods).get(uid) ?? []
+const podsOf = ({ pods }: SchedulingFacts, uid: string): readonly TrimmedPod[] => podsByController(pods).get(uid) ?? []
 
 /** A Ready pod counts for each of these. */
 export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
