@@ -6,9 +6,10 @@ import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { processEnv } from '../config.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
 import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
-import { MemoryBudget } from '../controllers/cluster/memory-budget.ts'
+import { heapLimit, MemoryBudget } from '../controllers/cluster/memory-budget.ts'
 import { createNodeMeter } from '../controllers/cluster/meter.ts'
 import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
 import { createSessions } from '../controllers/cluster/sessions.ts'
@@ -79,7 +80,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       options.clientOf?.(cluster) ?? (await connectCluster(client, cluster, { ...options.probing, clock }, log)),
     kubeconfigOf: (cluster) => cachedKubeconfig(caches, cluster),
     recorderOf,
-    memory: new MemoryBudget(options.heapBytes),
+    memory: new MemoryBudget(options.heapBytes ?? heapLimit(processEnv()['NODE_OPTIONS'])),
     clock,
     log,
   })

@@ -18,7 +18,7 @@ if (process.argv[2] === 'up') {
     last = now
     // The kernel's own peak includes the memory of the parent process.
     peakMiB = Math.max(peakMiB, process.memoryUsage.rss() / 2 ** 20)
-  }, 10).unref()
+  }, 20).unref()
   createServer((socket) => {
     const usage: Usage = {
       cpuSeconds: seconds(process.cpuUsage()),

@@ -3,7 +3,7 @@ import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient, ListOptions, WatchEvent, WatchOptions } from '../../kube/client/client.ts'
 
 /** Sizes in V8 on a 64-bit machine. `entry` covers an object's key and its places in the indexes. */
-const BYTES = { header: 24, slot: 8, entry: 200 }
+const BYTES = { header: 24, slot: 8, entry: 350 }
 /** The parser shares strings up to this length. */
 const LONGEST_SHARED_STRING = 10
 

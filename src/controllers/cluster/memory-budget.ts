@@ -26,11 +26,17 @@ interface Holder {
 
 const roundUp = (bytes: number, stepMiB: number): number => Math.ceil(bytes / MIB / stepMiB) * stepMiB
 
+/** V8's own figure includes up to 192 MiB for new objects, which matters once a flag has made the rest small. */
+export function heapLimit(nodeOptions = ''): number {
+  const flags = [...`${nodeOptions} ${process.execArgv.join(' ')}`.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)]
+  return Number(flags.at(-1)?.[1]) * MIB || getHeapStatistics().heap_size_limit
+}
+
 export class MemoryBudget {
   readonly #limit: number
   readonly #accepted = new Map<CacheSize, Holder>()
 
-  constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
+  constructor(heapBytes: number) {
     this.#limit = heapBytes * HEAP_SHARE
   }
 

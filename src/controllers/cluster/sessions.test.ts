@@ -44,7 +44,7 @@ function world() {
   }
   const recorder = { record: () => undefined, flush: async () => undefined, close: () => undefined }
   const sessions = createSessions({
-    memory: new MemoryBudget(),
+    memory: new MemoryBudget(2 ** 30),
     connect,
     kubeconfigOf: () => undefined,
     recorderOf: () => recorder,
