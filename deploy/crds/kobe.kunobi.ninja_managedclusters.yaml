@@ -54,7 +54,7 @@ spec:
                       description: Manage the cluster that the operator runs in.
                       type: boolean
                     endpoints:
-                      description: Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it does not respond within 4 s, or is not ready while another is. While none responds, the state of the nodes is unknown.
+                      description: Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it sends nothing for 4 s, or is not ready while another is. The last one gets 20 s. While none responds, the state of the nodes is unknown.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array

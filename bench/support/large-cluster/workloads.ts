@@ -146,7 +146,11 @@ export class Workloads {
     const { annotations, managedFields } = SAMPLE
     const ownerReferences = [{ ...owner, apiVersion: 'apps/v1', controller: true }]
     const metadata = { name, namespace, labels, annotations, managedFields, ownerReferences }
-    return this.#server.add(PODS, { metadata, spec: { ...spec, nodeName: machine.name }, status })
+    return this.#server.add(PODS, {
+      metadata,
+      spec: { ...spec, serviceAccountName: 'default', nodeName: machine.name },
+      status,
+    })
   }
 
   /** Deletes a pod of each large application in turn. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { kstatus } from '../../../test/support/checks/kstatus.ts'
 import { customResourceDefinitions } from './crds.ts'
 import { KINDS } from './kinds.ts'
 import { INSTANCE_PHASES, InstancePhase, LEASE_PHASES, LeasePhase, POOL_PHASES, PoolPhase } from './phases.ts'
@@ -22,6 +23,15 @@ describe('customResourceDefinitions', () => {
     )
     expect(crds.every((crd) => crd.spec.names.categories?.includes('kobe'))).toBe(true)
   })
+
+  it.each(['ClusterPool', 'ClusterLease', 'ManagedCluster', 'NodeOperation'])(
+    'a new %s is in progress for Flux',
+    (kind) => {
+      const { schema } = crds.find(({ spec }) => spec.names.kind === kind)!.spec.versions[0]!
+      const status = JSON.parse(JSON.stringify(schema)).openAPIV3Schema.properties.status.default
+      expect(kstatus({ metadata: { generation: 1 }, status })).toBe('InProgress')
+    },
+  )
 
   it('hands out fresh objects', () => {
     customResourceDefinitions()[0]!.spec.group = 'changed'

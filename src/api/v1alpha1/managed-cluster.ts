@@ -51,7 +51,7 @@ const ConnectionSchema = withRules(
     inCluster: optional(flag('Manage the cluster that the operator runs in.')),
     endpoints: defaulted(
       list(
-        'Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it does not respond within 4 s, or is not ready while another is. While none responds, the state of the nodes is unknown.',
+        'Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it sends nothing for 4 s, or is not ready while another is. The last one gets 20 s. While none responds, the state of the nodes is unknown.',
         name('URL, https.'),
         {
           maxItems: 16,

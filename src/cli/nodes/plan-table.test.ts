@@ -65,3 +65,17 @@ test.each([printPlan, printPlanInShort])('a timeout is not shown as an estimate'
   expect(text).toContain('unknown')
   expect(text).not.toContain('30m')
 })
+
+test('a long plan begins with its warnings and blocks, and groups equal findings', () => {
+  const batches = Array.from({ length: 1_000 }, (_, at) => {
+    const finding =
+      at === 999 ? ({ kind: 'Unmanaged', blocks: true } as const) : ({ kind: 'EmptyDir', blocks: false } as const)
+    const findings = [{ ...finding, pods: [], budgets: [], message: `about ${finding.kind}` }]
+    return { group: 'workers', waitsFor: [], estimateMs: 0, nodes: [{ name: `n${at}`, reasons: [], findings }] }
+  })
+  const plan = { batches, notes: [{ level: 'Warning' as const, reason: 'Interruption', message: 'a gap' }] }
+  const text = printed(printPlan, plan)
+  expect(text).toMatch(/a gap.*n999 +blocked.*and 996 more \(note: EmptyDir\).*BATCH.*and 970 more/s)
+  expect(text.split('\n').length).toBeLessThan(60)
+  expect(printed(printPlan, plan, 'wide').match(/about EmptyDir/g)).toHaveLength(999)
+})

@@ -39,6 +39,19 @@ test('a batch shares its lists of volumes and nodes', async () => {
   expect(world.counts.get('list nodes')).toBeLessThan(10)
 })
 
+test('each further batch of workers lists the nodes once', async () => {
+  const listsFor = async (batches: number) => {
+    const clock = new FakeClock()
+    await using world = await startSyntheticCluster({ nodes: 5, podsPerNode: 1, clock })
+    await clock.advance(15_000)
+    await world.roll(batches, 1)
+    await clock.advance(3 * MINUTE)
+    expect((await world.status())?.phase).toBe('Succeeded')
+    return world.counts.get('list nodes') ?? 0
+  }
+  expect((await listsFor(4)) - (await listsFor(1))).toBe(3)
+})
+
 test('a throttled provider is left alone for as long as it asks', async () => {
   let calls = 0
   const throttled = new ProviderError('Throttled', 'slow down', { retryAfterMs: MINUTE })

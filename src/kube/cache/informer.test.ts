@@ -6,6 +6,7 @@ import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createKubeClient } from '../client/kube-client.ts'
 import { KubeError } from '../errors.ts'
 import { createInformer, type InformerOptions } from './informer.ts'
+import { InformerStore } from './informer-store.ts'
 
 const cleanups: (() => unknown)[] = []
 afterEach(async () => {
@@ -176,6 +177,24 @@ describe('an informer', () => {
     await informer.start(controller.signal)
     expect(informer.list()).toHaveLength(3)
     expect(collection.server.requests.map(({ query }) => query.get('limit')).slice(0, 4)).toEqual(Array(4).fill('500'))
+  })
+
+  it('keeps the arrays of a snapshot and of each group until their objects change', () => {
+    const store = new InformerStore()
+    const object = (name: string, resourceVersion: string) => ({ metadata: { name, uid: name, resourceVersion } })
+    store.addIndex('initial', ({ metadata }) => [metadata.name.slice(0, 1)])
+    store.replaceAll(
+      ['a1', 'b1', 'c1', 'd1'].map((name) => object(name, '1')),
+      '1',
+    )
+    const [all, groups] = [store.snapshot(), store.groups('initial')]
+    expect(store.snapshot()).toBe(all)
+    store.record(object('b2', '3'), '1')
+    store.apply('DELETED', object('c1', '2'))
+    const now = store.groups('initial')
+    expect(now.get('a')).toBe(groups.get('a'))
+    expect([now.get('b')?.length, now.has('c'), groups.get('b')?.length, groups.has('c')]).toEqual([2, false, 1, true])
+    expect(store.snapshot().map(({ metadata }) => metadata.name)).toEqual(['a1', 'b1', 'd1', 'b2'])
   })
 
   it('continues an interrupted list at its page', async () => {

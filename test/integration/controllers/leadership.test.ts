@@ -90,6 +90,7 @@ describe('of two operators', () => {
     expect(works(one)).toBe(before)
     const text = await (await fetch(`${one.operator.httpUrl}/metrics`)).text()
     expect(text).toMatch(/^kobe_leading 0$/m)
+    expect(text).toMatch(/^process_resident_memory_bytes \d.*^nodejs_eventloop_lag_max_seconds /ms)
     expect(text.split('\n').filter((line) => line.startsWith('kobe_pool_size{'))).toEqual([])
     // The other never renews.
     const again = world.untilLogged('started leading')

@@ -154,13 +154,13 @@ export async function startSyntheticCluster(options: SyntheticOptions) {
     stopLeader: operator.stop,
     startFollower: () => startNodesOperator(client, silentLog, { providers, clock }, { leads: false }),
     cluster: () => client.get(MANAGED_CLUSTERS, refOf(cluster)),
-    /** Rolls the first `count` nodes in one batch. */
-    async roll(count: number): Promise<void> {
+    /** Rolls the first `count` nodes, by default in one batch. */
+    async roll(count: number, maxUnavailable = count): Promise<void> {
       const selector = { names: Array.from({ length: count }, (_, index) => nodeName(index)) }
       const rollout = {
         type: 'Rollout',
         clusterRef: { name: cluster.metadata.name },
-        maxUnavailable: count,
+        maxUnavailable,
         selector,
       } as const
       await client.create(NODE_OPERATIONS, withNodeOperationDefaults({ metadata: ref, spec: rollout }))
