@@ -75,7 +75,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   },
   embedded: {
     summary:
-      'An API server beside the operator. It runs no containers, but can [simulate workloads](../guides/embedded-clusters.md).',
+      'An API server beside the operator. It runs no containers, but can [simulate workloads](embedded-clusters.md).',
     needsRealHost: false,
     create: createEmbeddedBackend,
   },

@@ -48,7 +48,7 @@ const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'helm.md': HELM,
   'uninstall.md': HELM,
   'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts'],
-  'docs/reference/upgrade-steps.md': ['test/e2e/upgrading/previous-release.test.ts'],
+  'docs/reference/upgrade-from-0.1.md': ['test/e2e/upgrading/previous-release.test.ts'],
   'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
   'docs/reference/certificates.md': ['test/e2e/access/certificates.test.ts'],

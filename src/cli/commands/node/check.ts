@@ -4,7 +4,7 @@ import { clusterChoice, KUBECONFIG_OPTIONS } from '../../nodes/kubeconfig-option
 export const checkNodesCommand = defineCommand({
   details: [
     'Says what restarting every worker would do at default settings: which nodes are blocked, which workloads get a gap,',
-    'which Jobs end, and the change that mends each. Needs no running Kobe and no registration. It only lists objects: it',
+    'which Jobs end, and the change that fixes each. Needs no running Kobe and no registration. It only lists objects: it',
     'reads no Secret and tries no eviction. Exits with 13 if a node is blocked, and with 14 for a gap, an ended Job, a drain',
     'that may wait, a kind that it may not list, or a cluster without workers.',
   ].join('\n'),
