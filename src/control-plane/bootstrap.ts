@@ -1,6 +1,7 @@
 /** The initial objects of a new control plane. */
 
 import { randomUUID } from 'node:crypto'
+import { atOnce } from '../base/steps.ts'
 import { SYSTEM_PRIORITIES } from './builtin/priority-classes.ts'
 import { apiServerAddress, DEFAULT_RANGE } from './builtin/service-addresses.ts'
 import { namespaceStrategy } from './builtin/strategies/configuration.ts'
@@ -13,7 +14,6 @@ import type { ResourceDefinition, StoredObject } from './registry/resource-defin
 import { PRIORITY_CLASSES, serviceAddresses } from './registry/store-lookups.ts'
 import { equalJson } from './schema/json.ts'
 import { keyOf } from './store/entry.ts'
-import { atOnce } from './turns.ts'
 
 const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 

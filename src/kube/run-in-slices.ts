@@ -1,5 +1,5 @@
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Steps } from '../base/steps.ts'
+import { setImmediate } from 'node:timers/promises'
+import { advance, type Steps } from '../base/steps.ts'
 import type { Clock } from './clock.ts'
 
 /** Binding a lease takes dozens of turns of the event loop, and waits this long at each. */
@@ -7,11 +7,10 @@ const SLICE_MS = 5
 
 /** Runs a long computation without holding up leases or the renewal of the leadership. */
 export async function runInSlices<Result>(clock: Pick<Clock, 'monotonic'>, steps: Steps<Result>): Promise<Result> {
-  for (let since = clock.monotonic(); ; ) {
-    const step = steps.next()
+  for (;;) {
+    const end = clock.monotonic() + SLICE_MS
+    const step = advance(steps, () => clock.monotonic() >= end)
     if (step.done) return step.value
-    if (clock.monotonic() - since < SLICE_MS) continue
-    await nextTurn()
-    since = clock.monotonic()
+    await (step.value ?? setImmediate())
   }
 }

@@ -2,8 +2,9 @@
  * The door to admission. A write is prepared, admitted and then committed; it may wait only while it is admitted. If no plugin is
  * concerned, nothing is loaded and nothing waits.
  */
+
+import { awaited, type Steps } from '../../base/steps.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { awaited, type Steps } from '../turns.ts'
 import type { AdmissionHost, Change, Plugin, Sender } from './plugin.ts'
 import { PLUGINS, type PluginEntry } from './plugins.ts'
 import type { Runner } from './runner.ts'

@@ -1,11 +1,12 @@
 /** Runs the loaded plugins on a change. */
+
+import { atOnce, awaited, type Steps } from '../../base/steps.ts'
 import { badRequest } from '../errors.ts'
 import { decodeObject, fillDefaults } from '../registry/decode-object.ts'
 import { FieldFindings } from '../registry/field-findings.ts'
 import type { StoredMeta, StoredObject } from '../registry/resource-definition.ts'
 import { apiVersionOf } from '../registry/resource-definition.ts'
 import { cloneJson, equalJson, isObject } from '../schema/json.ts'
-import { atOnce, awaited, type Steps } from '../turns.ts'
 import { AuditLog } from './audit-log.ts'
 import type { AdmissionRequest, Change, Mutation, Plugin, Sender } from './plugin.ts'
 

@@ -3,12 +3,12 @@
  * rejects changes to other managers' fields unless forced.
  */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { apiVersionOf } from '../registry/resource-definition.ts'
 import { cloneJson, equalJson, isObject, type JsonObject } from '../schema/json.ts'
-import { type Steps, step } from '../turns.ts'
 import { Comparisons, effectsOf } from './change-owners.ts'
 import { misfitsOf } from './check-applied.ts'
 import type { Conflict } from './conflict-error.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { atOnce } from '../turns.ts'
+import { atOnce } from '../../base/steps.ts'
 import {
   differenceOf,
   type FieldSet,

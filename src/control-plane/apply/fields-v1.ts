@@ -3,8 +3,8 @@
  * with nothing below, `.` inside of an object makes that object's own path a member too.
  */
 
+import type { Steps } from '../../base/steps.ts'
 import { isObject, type JsonObject, MAX_DEPTH } from '../schema/json.ts'
-import type { Steps } from '../turns.ts'
 import { type FieldSet, LEAF, sortedElements } from './field-set.ts'
 import { canonicalElement, type PathElement } from './path-element.ts'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../../base/steps.ts'
 import { builtinResources } from '../builtin/index.ts'
 import { Registry } from '../registry/registry.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { atOnce } from '../turns.ts'
 import { applyForManager } from './last-applied.ts'
 import { updateOwnership } from './update-ownership.ts'
 

@@ -3,11 +3,11 @@
  * `kubectl` later applies server-side, the fields in that annotation cause no conflicts.
  */
 
+import type { Steps } from '../../base/steps.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { apiVersionOf } from '../registry/resource-definition.ts'
 import { parseExactJson } from '../schema/exact-integer.ts'
 import { canonicalJson, isObject, type JsonObject, own } from '../schema/json.ts'
-import type { Steps } from '../turns.ts'
 import { type ApplyOutcome, type ApplyRequest, applyServerSide } from './apply.ts'
 import { compareObjects } from './compare-objects.ts'
 import { differenceOf, type FieldSet, hasPath } from './field-set.ts'

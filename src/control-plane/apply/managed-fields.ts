@@ -1,7 +1,7 @@
 /** `metadata.managedFields`: who owns which fields. Kept as JSON; an entry's set is read when it is needed. */
 
+import { atOnce, type Steps } from '../../base/steps.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
-import { atOnce, type Steps } from '../turns.ts'
 import type { FieldSet } from './field-set.ts'
 import { type Origin, parseFieldsV1, toFieldsV1 } from './fields-v1.ts'
 import { compareTexts } from './path-element.ts'

@@ -1,9 +1,9 @@
 /** Comparing, merging and removing by the list and map types of a schema. */
 
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../../base/steps.ts'
 import { noReferences } from '../schema/resolve-schema.ts'
 import type { Schema } from '../schema/schema.ts'
-import { atOnce } from '../turns.ts'
 import { misfitsOf } from './check-applied.ts'
 import { compareObjects } from './compare-objects.ts'
 import { fieldSetOf } from './field-set.ts'

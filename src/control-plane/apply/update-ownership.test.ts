@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
+import { atOnce } from '../../base/steps.ts'
 import { builtinResources } from '../builtin/index.ts'
 import { Registry } from '../registry/registry.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { atOnce } from '../turns.ts'
 import { updateOwnership } from './update-ownership.ts'
 
 const registry = new Registry(builtinResources())

@@ -3,11 +3,11 @@
  * lose their owners. A no-op write leaves ownership unchanged.
  */
 
+import type { Steps } from '../../base/steps.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { apiVersionOf } from '../registry/resource-definition.ts'
 import { equalJson, type JsonObject } from '../schema/json.ts'
-import type { Steps } from '../turns.ts'
 import { capUpdaters } from './cap-updaters.ts'
 import { Comparisons, effectsOf } from './change-owners.ts'
 import { isSame, writtenFields } from './compare-objects.ts'

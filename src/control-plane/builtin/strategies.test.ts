@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { atOnce } from '../../base/steps.ts'
 import { ApiError } from '../errors.ts'
 import { applyMergePatch } from '../patch/merge-patch.ts'
 import { createObject } from '../registry/create-object.ts'
@@ -13,7 +14,6 @@ import { updateObject } from '../registry/update-object.ts'
 import type { Written } from '../registry/write-request.ts'
 import { createMemoryPersistence } from '../store/persistence.ts'
 import { Store } from '../store/store.ts'
-import { atOnce } from '../turns.ts'
 import { builtinResources } from './index.ts'
 
 interface WriteCase {

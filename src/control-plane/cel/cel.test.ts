@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../../base/steps.ts'
 import type { Schema } from '../schema/schema.ts'
-import { atOnce } from '../turns.ts'
 import { CelCostError, CelError } from './cel-error.ts'
 import { compileExpression } from './compile-expression.ts'
 import { CostMeter } from './cost.ts'

@@ -2,11 +2,11 @@
 
 import { createRequire } from 'node:module'
 import { extname } from 'node:path'
+import type { Steps } from '../../base/steps.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { hasRulesBelow } from '../schema/schema-search.ts'
-import type { Steps } from '../turns.ts'
 import type * as Cel from './index.ts'
 
 type CelModule = Pick<typeof Cel, 'compileErrors' | 'evaluateRules'>

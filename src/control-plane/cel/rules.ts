@@ -4,13 +4,13 @@
  * transition rules, validation ratcheting]
  */
 
+import type { Steps } from '../../base/steps.ts'
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from '../schema/correlate.ts'
 import { childPath, indexPath, keyPath } from '../schema/field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { hasRulesBelow } from '../schema/schema-search.ts'
 import { NO_FIELD } from '../schema/validate-scalar.ts'
-import type { Steps } from '../turns.ts'
 import type { CelValue } from './cel-value.ts'
 import { CALL_COST_LIMIT, CostMeter, REQUEST_COST_LIMIT, REQUEST_TIME_LIMIT_MS } from './cost.ts'
 import { judge, type Subject } from './judge.ts'

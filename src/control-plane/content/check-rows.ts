@@ -2,6 +2,8 @@
  * Checks objects that come from a user's file. They are decoded, defaulted and validated like a write, so that the server never holds
  * what its code does not expect. Admission is left out, because the administrator who sends them can switch it off.
  */
+
+import type { Steps } from '../../base/steps.ts'
 import { readManagedFields } from '../apply/managed-fields.ts'
 import { textAt } from '../builtin/fields.ts'
 import { builtinResources } from '../builtin/index.ts'
@@ -27,7 +29,6 @@ import type { FieldError } from '../schema/schema.ts'
 import { keyOf } from '../store/entry.ts'
 import { objectText } from '../store/object-text.ts'
 import type { PersistedRow } from '../store/persistence.ts'
-import type { Steps } from '../turns.ts'
 
 /** The server adds defaults and managed fields to the largest body. */
 const MAX_OBJECT_LENGTH = 2 * BODY_LIMIT_BYTES

@@ -1,4 +1,6 @@
 /** The writes of the server's own controllers. They pass admission under the names that kube-controller-manager uses. */
+
+import type { Steps } from '../../base/steps.ts'
 import type { AdmissionChain, Caller } from '../admission/chain.ts'
 import { AUTHENTICATED_GROUP, serviceAccountGroups, serviceAccountUser } from '../auth/user.ts'
 import { invalid } from '../errors.ts'
@@ -15,7 +17,6 @@ import type { ResourceDefinition, StoredObject } from '../registry/resource-defi
 import { validateChange } from '../registry/validate-change.ts'
 import { changeOf } from '../registry/write-request.ts'
 import type { Entry } from '../store/entry.ts'
-import type { Steps } from '../turns.ts'
 
 export class ControllerWrites {
   readonly #core: Core

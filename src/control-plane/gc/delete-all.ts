@@ -1,8 +1,8 @@
+import type { Steps } from '../../base/steps.ts'
 import type { Core } from '../registry/core.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Entry } from '../store/entry.ts'
-import type { Steps } from '../turns.ts'
 
 /**
  * Calls `remove` for the existing objects of a kind that are not terminating yet, one per step.

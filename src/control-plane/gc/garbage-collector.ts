@@ -8,13 +8,13 @@
  * Owners are matched by UID, so a recreated object with the same name is not the owner.
  */
 
+import type { Steps } from '../../base/steps.ts'
 import type { AdmissionChain } from '../admission/chain.ts'
 import type { Core } from '../registry/core.ts'
 import { FOREGROUND, ORPHAN } from '../registry/delete-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { type Entry, keyOf, type StoreEvent } from '../store/entry.ts'
-import type { Steps } from '../turns.ts'
 import { ControllerWrites } from './controller-writes.ts'
 import { type Address, addressOf, OwnerGraph, type OwnerReference, ownersOf, splitAddress } from './owner-graph.ts'
 import { TaskQueue } from './task-queue.ts'

@@ -3,6 +3,7 @@
  * Until then, its conditions report what remains.
  */
 
+import type { Steps } from '../../base/steps.ts'
 import type { AdmissionChain } from '../admission/chain.ts'
 import { ApiError } from '../errors.ts'
 import type { Core } from '../registry/core.ts'
@@ -11,7 +12,6 @@ import { isReadyToGo } from '../registry/delete-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import type { Entry } from '../store/entry.ts'
-import type { Steps } from '../turns.ts'
 import { ControllerWrites } from './controller-writes.ts'
 import { deleteAll } from './delete-all.ts'
 import { remainingConditions } from './namespace-conditions.ts'

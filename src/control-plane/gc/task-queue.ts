@@ -2,9 +2,11 @@
  * Keys to work on, each once, in time slices so that requests are not held up. Long tasks take turns with the others, and a task that
  * waits holds up nobody. A task that admission refuses is tried again later.
  */
+
+import { advance, type Steps } from '../../base/steps.ts'
 import { ApiError } from '../errors.ts'
 import { StaleEntryError } from '../store/store.ts'
-import { advance, type Steps, startTurn } from '../turns.ts'
+import { startTurn } from '../turns.ts'
 
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 10_000

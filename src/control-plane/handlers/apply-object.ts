@@ -1,5 +1,6 @@
 /** Server-side apply: `PATCH` with `application/apply-patch+yaml`. Creates the object if it does not exist. */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { conflictError } from '../apply/conflict-error.ts'
 import { applyForManager } from '../apply/last-applied.ts'
 import { nullErrors } from '../apply/null-fields.ts'
@@ -19,7 +20,6 @@ import type { Written } from '../registry/write-request.ts'
 import { requiredError } from '../schema/field-error.ts'
 import { cloneJson, equalJson, isObject, type JsonObject } from '../schema/json.ts'
 import { type Entry, keyOf } from '../store/entry.ts'
-import { type Steps, step } from '../turns.ts'
 import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-request.ts'
 import { callerOf } from './caller.ts'
 import { checkFieldManager } from './field-manager.ts'

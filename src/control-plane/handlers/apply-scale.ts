@@ -3,6 +3,7 @@
  * the parent object.
  */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { applyServerSide, checkApplied } from '../apply/apply.ts'
 import { type Conflict, conflictError } from '../apply/conflict-error.ts'
 import { fieldElement } from '../apply/path-element.ts'
@@ -12,7 +13,6 @@ import { apiVersionOf } from '../registry/resource-definition.ts'
 import { viewOf } from '../registry/view.ts'
 import { prepareViews } from '../registry/webhook-conversion.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
-import { type Steps, step } from '../turns.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 import { currentEntry } from './api-request.ts'
 import { type ApplyOptions, applyOptionsOf, readApplied } from './apply-object.ts'

@@ -1,5 +1,6 @@
 /** `DELETE` of one object and of a selection. */
 
+import type { Steps } from '../../base/steps.ts'
 import {
   admitDeletion,
   type DeleteOptions,
@@ -12,7 +13,7 @@ import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { prepareViews } from '../registry/webhook-conversion.ts'
 import { Entry, keyOf } from '../store/entry.ts'
 import { StaleEntryError } from '../store/store.ts'
-import { inTurns, type Steps } from '../turns.ts'
+import { inTurns } from '../turns.ts'
 import { type Answer, type ApiRequest, currentEntry, jsonAnswer } from './api-request.ts'
 import { callerOf, warn } from './caller.ts'
 import { readDeleteOptions } from './delete-options.ts'

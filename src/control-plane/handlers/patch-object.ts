@@ -1,5 +1,6 @@
 /** `PATCH` with a JSON patch, merge patch or strategic merge patch. Server-side apply is delegated. */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { ApiError, badRequest, invalidOptions, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -9,7 +10,6 @@ import { prepareViews } from '../registry/webhook-conversion.ts'
 import type { WriteRequest, Written } from '../registry/write-request.ts'
 import { forbiddenError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
-import { type Steps, step } from '../turns.ts'
 import { type Answer, type ApiRequest, currentEntry, findingsOf, isDryRun } from './api-request.ts'
 import { callerOf } from './caller.ts'
 import { ownersOf } from './field-manager.ts'

@@ -2,11 +2,12 @@
 
 import type { IncomingMessage } from 'node:http'
 import { errorMessage } from '../../base/error-message.ts'
+import { type Steps, step } from '../../base/steps.ts'
 import { ApiError, badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import { parseExactJson } from '../schema/exact-integer.ts'
 import { isObject } from '../schema/json.ts'
-import { inTurns, type Steps, step } from '../turns.ts'
+import { inTurns } from '../turns.ts'
 import { convertYaml } from '../yaml/convert-yaml.ts'
 import { scanJson } from './scan-json.ts'
 import { notAnObject, unrecognised } from './unrecognised.ts'

@@ -1,5 +1,6 @@
 /** The `scale` subresource: replicas of any kind as `autoscaling/v1 Scale`. */
 
+import type { Steps } from '../../base/steps.ts'
 import { badRequest, conflict, internalError, invalid, MODIFIED, noSuchPath } from '../errors.ts'
 import { FieldFindings } from '../registry/field-findings.ts'
 import type { FieldOwners } from '../registry/field-owners.ts'
@@ -11,7 +12,6 @@ import { changeOf } from '../registry/write-request.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { asObject, isObject, type JsonObject } from '../schema/json.ts'
 import { Entry } from '../store/entry.ts'
-import type { Steps } from '../turns.ts'
 import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from './api-request.ts'
 import { callerOf } from './caller.ts'
 import { encodeAnswer, tableText, viewFor } from './encode.ts'

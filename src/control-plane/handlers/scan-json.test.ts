@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { atOnce } from '../turns.ts'
+import { atOnce } from '../../base/steps.ts'
 import { scanJson } from './scan-json.ts'
 
 const scan = (text: string) => atOnce(scanJson(text))

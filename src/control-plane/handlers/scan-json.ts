@@ -2,9 +2,10 @@
  * Follows the structure of a JSON text before it is parsed, in steps. `JSON.parse` cannot pause, is slow on deep nesting, and
  * silently keeps the last of two fields with one name. The text need not be valid.
  */
+
+import type { Steps } from '../../base/steps.ts'
 import { badRequest } from '../errors.ts'
 import { MAX_DEPTH } from '../schema/json.ts'
-import type { Steps } from '../turns.ts'
 
 export interface ScannedJson {
   /** By path, as in `spec.containers[0].name`, in the order of the text. Each tells whether another field comes before it. */

@@ -1,5 +1,6 @@
 /** Combines the label and field selectors of a list or watch into one predicate. */
 
+import type { Steps } from '../../base/steps.ts'
 import { badRequest } from '../errors.ts'
 import type { WriteCore } from '../registry/core.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
@@ -10,7 +11,6 @@ import { parseLabelSelector } from '../selectors/label-selector.ts'
 import { SelectorError } from '../selectors/selector-error.ts'
 import type { Collection, Page, PageRequest } from '../store/collection.ts'
 import type { Entry } from '../store/entry.ts'
-import type { Steps } from '../turns.ts'
 
 export type Matches = (object: StoredObject) => boolean
 

@@ -3,12 +3,14 @@
  * changes something that the write has read, it starts again from its body. Later attempts pause only to wait, so a write that calls no
  * webhook always ends.
  */
+
+import type { Steps } from '../../base/steps.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import { CRD_RESOURCE } from '../registry/crd-conditions.ts'
 import { dependsOnSiblings, storageName } from '../registry/kind-traits.ts'
 import { type Entry, keyOf } from '../store/entry.ts'
 import { StaleEntryError } from '../store/store.ts'
-import { inTurns, type Steps, startTurn } from '../turns.ts'
+import { inTurns, startTurn } from '../turns.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 
 const PAUSING_ATTEMPTS = 2

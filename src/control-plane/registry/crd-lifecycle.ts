@@ -5,11 +5,11 @@
  * deleted; when the last one is gone the finalizer goes, and the CRD with it. Every step follows an event of the store.
  */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { deleteAll } from '../gc/delete-all.ts'
 import { TaskQueue } from '../gc/task-queue.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { Entry, StoreEvent } from '../store/entry.ts'
-import { type Steps, step } from '../turns.ts'
 import { type Core, formatTime } from './core.ts'
 import { CRD_CLEANUP, CRD_RESOURCE, type CrdCondition, setCrdCondition } from './crd-conditions.ts'
 import { type CrdModules, loadCrdModules } from './crd-strategy.ts'

@@ -1,5 +1,6 @@
 /** Turns a decoded request body into an object of the served kind, or refuses it with 400. */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { isBuiltinKind } from '../builtin/tables.ts'
 import { ApiError, badRequest, invalid } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
@@ -8,7 +9,6 @@ import { fieldIn, isObject, type JsonObject, setOwn, sortedKeys } from '../schem
 import { pruneInSteps, RESOURCE_FIELDS } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
-import { type Steps, step } from '../turns.ts'
 import { decodeProblem } from './decode-problem.ts'
 import { type FieldFindings, MAX_FINDINGS } from './field-findings.ts'
 import { type DraftMeta, readMeta } from './object-meta.ts'

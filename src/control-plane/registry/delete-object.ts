@@ -4,12 +4,12 @@
  */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Steps } from '../../base/steps.ts'
 import type { Caller } from '../admission/chain.ts'
 import { conflict, forbidden } from '../errors.ts'
 import { asObject, type JsonObject } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
 import { StaleEntryError } from '../store/store.ts'
-import type { Steps } from '../turns.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { CRD_RESOURCE, terminateCrd } from './crd-conditions.ts'
 import { orphansByDefault, storageName } from './kind-traits.ts'

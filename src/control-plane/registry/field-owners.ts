@@ -1,7 +1,7 @@
 /** `metadata.managedFields` of an object that is being written. */
 
+import type { Steps } from '../../base/steps.ts'
 import { equalJson, isObject } from '../schema/json.ts'
-import type { Steps } from '../turns.ts'
 import type { StoredObject } from './resource-definition.ts'
 
 interface OwnedChange {

@@ -1,11 +1,11 @@
 /** Objects that an earlier release stored with redundant zero values. */
 
 import { expect, it } from 'vitest'
+import { atOnce } from '../../base/steps.ts'
 import { builtinResources } from '../builtin/index.ts'
 import type { JsonObject } from '../schema/json.ts'
 import { createMemoryPersistence } from '../store/persistence.ts'
 import { Store } from '../store/store.ts'
-import { atOnce } from '../turns.ts'
 import { createObject } from './create-object.ts'
 import { deleteObject } from './delete-object.ts'
 import { FieldFindings } from './field-findings.ts'

@@ -1,8 +1,9 @@
 /** The size limit of etcd. It is applied to the kinds that kube-apiserver stores as JSON; the others are smaller there than here. */
+
+import type { Steps } from '../../base/steps.ts'
 import { ApiError, tooLarge } from '../errors.ts'
 import type { Entry } from '../store/entry.ts'
 import { prepareText } from '../store/object-text.ts'
-import type { Steps } from '../turns.ts'
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 
 const MAX_BYTES = 1.5 * 1024 * 1024

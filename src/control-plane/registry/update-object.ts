@@ -1,10 +1,10 @@
 /** Replacement of an object or of its status: PUT and the result of a PATCH. */
 
+import { type Steps, step } from '../../base/steps.ts'
 import { ApiError, badRequest, conflict, invalid, MODIFIED } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { asObject, canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
-import { type Steps, step } from '../turns.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import type { Prepared } from './create-object.ts'
 import { cannotBeHandled, type Draft, decodeObject, fillDefaults } from './decode-object.ts'

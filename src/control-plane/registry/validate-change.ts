@@ -1,8 +1,9 @@
 /** Update validation for each endpoint that can update an object. */
+
+import type { Steps } from '../../base/steps.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { equalJson } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
-import type { Steps } from '../turns.ts'
 import { validateObject, withDecodingErrors } from './create-object.ts'
 import type { Draft } from './decode-object.ts'
 import type { ResourceDefinition, SpecPart, StoredObject, Strategy } from './resource-definition.ts'

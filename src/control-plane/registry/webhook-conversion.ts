@@ -2,9 +2,10 @@
  * Conversion between the versions of a custom kind that has a conversion webhook. `viewOf` cannot wait, so whatever reads through such a
  * version calls `prepareViews` first. Each request asks the webhook again, as in kube-apiserver, so a corrected webhook takes effect at once.
  */
+
+import { awaited, type Steps } from '../../base/steps.ts'
 import { ApiError } from '../errors.ts'
 import type { Entry } from '../store/entry.ts'
-import { awaited, type Steps } from '../turns.ts'
 import type { WriteCore } from './core.ts'
 import type { Registry } from './registry.ts'
 import { apiVersionOf, type ResourceDefinition, type StoredObject } from './resource-definition.ts'

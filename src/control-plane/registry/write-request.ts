@@ -1,10 +1,11 @@
 /** The parts shared by create, update and delete requests. */
+
+import type { Steps } from '../../base/steps.ts'
 import type { Caller } from '../admission/chain.ts'
 import type { Change } from '../admission/plugin.ts'
 import { badRequest } from '../errors.ts'
 import type { Entry } from '../store/entry.ts'
 import { StaleEntryError } from '../store/store.ts'
-import type { Steps } from '../turns.ts'
 import type { WriteCore } from './core.ts'
 import type { FieldFindings } from './field-findings.ts'
 import type { FieldOwners } from './field-owners.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { atOnce } from '../turns.ts'
+import { atOnce } from '../../base/steps.ts'
 import { conforms } from './conforms.ts'
 import { type JsonObject, MAX_DEPTH } from './json.ts'
 import { noReferences } from './resolve-schema.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { atOnce } from '../turns.ts'
+import { atOnce } from '../../base/steps.ts'
 import { pruneInSteps, pruneUnknown } from './prune.ts'
 import { noReferences } from './resolve-schema.ts'
 import type { Schema } from './schema.ts'

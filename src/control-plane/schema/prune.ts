@@ -2,7 +2,7 @@
  * Drops fields that the schema does not specify. The root, and every embedded resource, keeps apiVersion, kind and
  * metadata; an embedded one only the fields that metadata has. Below `x-kubernetes-preserve-unknown-fields` unknown fields stay, but specified ones are pruned.
  */
-import { atOnce, type Steps } from '../turns.ts'
+import { atOnce, type Steps } from '../../base/steps.ts'
 import { childPath, indexPath } from './field-error.ts'
 import { fieldIn, isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'

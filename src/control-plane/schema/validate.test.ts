@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { atOnce } from '../turns.ts'
+import { atOnce } from '../../base/steps.ts'
 import { MAX_DEPTH } from './json.ts'
 import { noReferences } from './resolve-schema.ts'
 import type { Schema } from './schema.ts'

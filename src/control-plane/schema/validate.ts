@@ -4,7 +4,7 @@
  * uniqueness of sets and maps. CEL rules are evaluated elsewhere.
  */
 
-import { type Steps, step } from '../turns.ts'
+import { type Steps, step } from '../../base/steps.ts'
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from './correlate.ts'
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import { rounded } from './exact-integer.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { atOnce } from '../turns.ts'
+import { atOnce } from '../../base/steps.ts'
 import { Collection } from './collection.ts'
 import { Entry } from './entry.ts'
 

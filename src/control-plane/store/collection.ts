@@ -1,5 +1,5 @@
 /** All objects of one resource, in key order, with the recent past that watches and paged lists need. */
-import type { Steps } from '../turns.ts'
+import type { Steps } from '../../base/steps.ts'
 import type { Entry, StoreEvent } from './entry.ts'
 import { partitionPoint, SortedEntries } from './sorted-entries.ts'
 

@@ -1,6 +1,7 @@
 /** The JSON text under which an object is stored. */
+
+import { atOnce, type Steps, step } from '../../base/steps.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { atOnce, type Steps, step } from '../turns.ts'
 
 /** The two parts that can be large, each as members to append to an object. */
 interface LargeParts {

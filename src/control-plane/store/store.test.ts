@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { atOnce } from '../../base/steps.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { atOnce } from '../turns.ts'
 import type { StoreEvent } from './entry.ts'
 import { createMemoryPersistence, type Persistence } from './persistence.ts'
 import { StaleEntryError, Store } from './store.ts'

@@ -32,6 +32,7 @@ import { createSharedTrials, type TryEvictions } from '../node-operation/drain/t
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains, previewRestarts } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
+import { createKeyQueue, type KeyQueue } from './key-queue.ts'
 import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from './observe-cluster.ts'
@@ -39,7 +40,6 @@ import { operationsOf } from './operations-of.ts'
 import type { ClusterSession } from './sessions.ts'
 import { ifComplete } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
-import { createTurns, type Turns } from './turns.ts'
 
 /** A session that was just opened needs a moment to sync its caches. */
 const CACHE_SYNC_MS = 5_000
@@ -49,7 +49,7 @@ const PROVIDER_TIMEOUT_MS = 10_000
 export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
   const deadlines: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
-  const { inTurn } = createTurns()
+  const { inTurn } = createKeyQueue()
   return {
     nodes: async (cluster, options) => {
       await waitForCacheSync(deps, deadlines, cluster)
@@ -113,7 +113,7 @@ function currentWithin(ms: number, { sessions, clock, session, key }: SyncWait):
 interface Planner {
   readonly deps: ControllerDeps
   readonly tryAll: TryEvictions
-  readonly inTurn: Turns['inTurn']
+  readonly inTurn: KeyQueue['inTurn']
 }
 
 async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan> {

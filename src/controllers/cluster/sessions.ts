@@ -12,11 +12,11 @@ import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import type { ClientAt } from '../../providers/provider.ts'
 import { followClient } from './followed-client.ts'
+import { createKeyQueue } from './key-queue.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import type { SessionCaches } from './session-caches.ts'
 import { startSessionCaches } from './session-caches.ts'
 import { untrimmedKinds } from './trim.ts'
-import { createTurns } from './turns.ts'
 
 /** How long a closing session waits for its queued Events to be written. */
 const FLUSH_MS = 1_000
@@ -84,7 +84,7 @@ const MAX_UNSYNCED_MS = { firstSync: 300_000, later: 60_000 }
 export function createSessions(options: SessionsOptions): Sessions {
   const held = new Map<string, OpenSession>()
   /** Serializes access per cluster, so that concurrent reconciles share one session. */
-  const { inTurn, busy } = createTurns()
+  const { inTurn, busy } = createKeyQueue()
   const listeners = new Set<(cluster: string) => void>()
   const notify = (cluster: string): void => {
     for (const listener of listeners) listener(cluster)

@@ -7,7 +7,7 @@ import { causesOf, isFailure } from '../../api/pod-causes.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { mapInSteps, runSteps, type Steps } from '../../base/steps.ts'
+import { atOnce, mapInSteps, type Steps } from '../../base/steps.ts'
 import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
 import { UNMANAGED_ADVICE, UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
@@ -85,7 +85,7 @@ export interface NodePreview {
 }
 
 export const previewDrain = (input: PreviewInput, now: number): readonly NodePreview[] =>
-  runSteps(previewDrainInSteps(input, now))
+  atOnce(previewDrainInSteps(input, now))
 
 export function* previewDrainInSteps(input: PreviewInput, now: number): Steps<readonly NodePreview[]> {
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')

@@ -12,6 +12,7 @@ import {
   VERSION,
   violationsOf,
 } from '../../../base/pod-security/standards.ts'
+import type { Steps } from '../../../base/steps.ts'
 import { at } from '../../builtin/fields.ts'
 import { forbidden, invalid } from '../../errors.ts'
 import { storageName } from '../../registry/kind-traits.ts'
@@ -21,7 +22,7 @@ import type { FieldError } from '../../schema/schema.ts'
 import type { Labels } from '../../selectors/label-selector.ts'
 import { keyOf } from '../../store/entry.ts'
 import type { Store } from '../../store/store.ts'
-import { inTurns, type Steps } from '../../turns.ts'
+import { inTurns } from '../../turns.ts'
 import type { AdmissionHost, AdmissionRequest, Plugin } from '../plugin.ts'
 import { TEMPLATES } from './concerns.ts'
 

@@ -1,4 +1,5 @@
 /** Runs MutatingAdmissionPolicies. */
+
 import { objectType, type ValueType, valueTypeOf } from '../../apply/value-type.ts'
 import { REF_PREFIX, resolveBuiltin } from '../../builtin/schemas.ts'
 import { ApiError, forbidden, internalError } from '../../errors.ts'

@@ -1,9 +1,10 @@
 /** Keeps the results of type checking in the status of each ValidatingAdmissionPolicy. The checker is loaded with the first policy. */
+
+import { awaited, type Steps } from '../../../base/steps.ts'
 import { fieldsAt, numberAt } from '../../builtin/fields.ts'
 import { TaskQueue } from '../../gc/task-queue.ts'
 import type { Core } from '../../registry/core.ts'
 import type { Entry } from '../../store/entry.ts'
-import { awaited, type Steps } from '../../turns.ts'
 import { VALIDATING } from './kinds.ts'
 
 export class PolicyStatus {

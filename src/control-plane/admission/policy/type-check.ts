@@ -1,4 +1,6 @@
 /** Checks the validations of a policy against the schemas of the kinds that it matches. The findings are only warnings. */
+
+import type { Steps } from '../../../base/steps.ts'
 import { kindText } from '../../apply/apply.ts'
 import { REF_PREFIX, resolveBuiltin } from '../../builtin/schemas.ts'
 import { type CelType, DYN } from '../../cel/cel-type.ts'
@@ -8,7 +10,6 @@ import { apiVersionOf, type ResourceDefinition } from '../../registry/resource-d
 import { GO_BYTES } from '../../schema/formats.ts'
 import { referenceOf } from '../../schema/resolve-schema.ts'
 import type { Schema } from '../../schema/schema.ts'
-import type { Steps } from '../../turns.ts'
 import { COMPILATION_FAILED, compileProgram, compileVariables } from './compile.ts'
 import { OF_AUTHORIZER, OF_REQUEST } from './declarations.ts'
 import type { PolicySpec } from './kinds.ts'

@@ -1,4 +1,5 @@
 /** Runs ValidatingAdmissionPolicies. */
+
 import type { CelValue } from '../../cel/cel-value.ts'
 import { ApiError, forbidden } from '../../errors.ts'
 import { nextTurn, startTurn } from '../../turns.ts'

@@ -1,5 +1,6 @@
 /** Keeps `status.hard` and `status.used` of ResourceQuotas current, as kube-controller-manager does. */
 import { isDeepStrictEqual } from 'node:util'
+import type { Steps } from '../../../base/steps.ts'
 import { fieldsAt } from '../../builtin/fields.ts'
 import { quantityText } from '../../builtin/quantity.ts'
 import { TaskQueue } from '../../gc/task-queue.ts'
@@ -7,7 +8,6 @@ import type { Core } from '../../registry/core.ts'
 import { CRD_RESOURCE } from '../../registry/crd-conditions.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { StoreEvent } from '../../store/entry.ts'
-import type { Steps } from '../../turns.ts'
 import { isOnlyCounted } from './charge.ts'
 import { QUOTAS, quotaOf, storedCharge, usageOf } from './usage.ts'
 

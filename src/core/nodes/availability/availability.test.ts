@@ -11,7 +11,7 @@ import {
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
-import { runSteps } from '../../../base/steps.ts'
+import { atOnce } from '../../../base/steps.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
 import { planDrain } from '../../drain/plan-drain.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
@@ -194,7 +194,7 @@ test.each([
 test('a plan names a replica that the drain leaves on its node', () => {
   const labels = { 'pod-template-hash': '1', 'kobe.kunobi.ninja/drain': 'skip' }
   const facts = factsOf([pod('a', 'w1', { labels })], {}, {})
-  const [gap] = runSteps(workloadNotes(facts, [{ members: facts.observed.members, placements: [] }]))
+  const [gap] = atOnce(workloadNotes(facts, [{ members: facts.observed.members, placements: [] }]))
   expect(gap?.message).toContain('Deployment default/web (the drain does not move its pods)')
 })
 
@@ -217,14 +217,14 @@ test.each([
 ])('a plan says that the annotation start-first has no effect on %s', (_, objects, input) => {
   const facts = factsOf([pod('a', 'w1', input)], objects, {})
   const placements = [{ pod: 'default/a', controllerUid: input.owner, from: 'w1', verdict: 'Fits' }] as never
-  const notes = runSteps(workloadNotes(facts, [{ members: facts.observed.members, placements }]))
+  const notes = atOnce(workloadNotes(facts, [{ members: facts.observed.members, placements }]))
   expect(notes.find(({ reason }) => reason === 'StartFirst')?.message).toContain('only in the metadata of a Deployment')
 })
 
 test('a plan says that a pod without a controller does not come back', () => {
   const owned = pod('a', 'w1')
   const facts = factsOf([{ ...owned, metadata: { ...owned.metadata, ownerReferences: [] } }], {}, {})
-  const notes = runSteps(workloadNotes(facts, [{ members: facts.observed.members, placements: [] }]))
+  const notes = atOnce(workloadNotes(facts, [{ members: facts.observed.members, placements: [] }]))
   expect(notes.filter(({ reason }) => reason === 'Interruption')).toMatchObject([
     { message: expect.stringMatching(/gone for good.*default\/a$/) },
   ])
@@ -256,7 +256,7 @@ describe('starting the new pod first', () => {
   test('the fix for a gap is not the annotation that is there already', () => {
     const facts = factsOf([pod('a', 'w1', pinned())], single(), {})
     const placements = [{ pod: 'default/a', controllerUid: 'web-1', from: 'w1', verdict: 'Waits' }] as never
-    const { gaps } = runSteps(foresee(facts, [{ members: facts.observed.members.slice(0, 1), placements }]))
+    const { gaps } = atOnce(foresee(facts, [{ members: facts.observed.members.slice(0, 1), placements }]))
     expect(gaps).toMatchObject([{ fix: expect.stringMatching(/^remove what .*: no other node has room/) }])
   })
 

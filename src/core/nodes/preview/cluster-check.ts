@@ -1,7 +1,7 @@
 /** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
 
 import { controllerOf } from '../../../api/resource.ts'
-import { runSteps } from '../../../base/steps.ts'
+import { atOnce } from '../../../base/steps.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { hasEmptyDirOnDisk, ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
@@ -54,7 +54,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
   const { scheduling, members } = observed
   const facts = dryRun(observed, { type: 'Rollout', strategy: 'Restart', restart: {} }, now)
   const work = workOf(facts)
-  const batches = runSteps(predictBatches(facts, work))
+  const batches = atOnce(predictBatches(facts, work))
   const workers = batches.flatMap((batch) => batch.members.map(({ name }) => name))
   const findings = drainFindings(facts, scheduling, workers)
   const stops = [
@@ -63,7 +63,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     ...batches.flatMap(withoutRoom),
     ...work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message: `it is left out: ${message}` })),
   ]
-  const { gaps, jobs, pods, others } = runSteps(foresee(facts, batches))
+  const { gaps, jobs, pods, others } = atOnce(foresee(facts, batches))
   // A pod without a controller blocks its node, so it is not ended.
   const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
   const unjudged = others.map(ownerName).filter((name) => !jobs.includes(name))

@@ -14,7 +14,7 @@ import {
   placementPod,
   schedulingFacts,
 } from '../../../../test/support/fixtures/placement.ts'
-import { runSteps } from '../../../base/steps.ts'
+import { atOnce } from '../../../base/steps.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
@@ -31,7 +31,7 @@ function plan(
   const scheduling = schedulingFacts({ nodes: workers.map(({ name }) => placementNode(name)), ...facts })
   const capabilities = { ...CAN_RESTART, replace: true, scale: true }
   const rest = { cluster: aManagedCluster(), operations: [], capabilities, freezes: [], problems: new Map() }
-  return runSteps(planRollout({ ...observedNodes(members), ...rest, scheduling }, request, T0))
+  return atOnce(planRollout({ ...observedNodes(members), ...rest, scheduling }, request, T0))
 }
 
 const movesOf = ({ batches }: RolloutPlan): string[] =>

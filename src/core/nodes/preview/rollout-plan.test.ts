@@ -16,7 +16,7 @@ import {
 import { seededRandom } from '../../../../test/support/fixtures/seeded-random.ts'
 import type { ManagedClusterInput, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
-import { runSteps } from '../../../base/steps.ts'
+import { atOnce } from '../../../base/steps.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
 import { planRollout, type RolloutObserved, withFindings } from './rollout-plan.ts'
@@ -47,7 +47,7 @@ const plan = (
   request: RolloutRequest = {},
   spec: Partial<ManagedClusterInput['spec']> = {},
   over: Partial<RolloutObserved> = {},
-): RolloutPlan => runSteps(planRollout(observed(members, spec, over), request, T0))
+): RolloutPlan => atOnce(planRollout(observed(members, spec, over), request, T0))
 
 describe('the batches', () => {
   it('begin with stopped machines, then come in the order etcd, control, workers: marked ones first, then by name', () => {
@@ -334,7 +334,7 @@ function generated(seed: number): Generated {
 }
 
 function foreseen({ world, request }: Generated): RolloutPlan {
-  return runSteps(
+  return atOnce(
     planRollout(
       { ...observeCluster(world), operations: [], capabilities: CAN_RESTART, freezes: [], problems: new Map() },
       request,

@@ -14,7 +14,7 @@ import {
 } from '../../../../test/support/fixtures/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import { runSteps } from '../../../base/steps.ts'
+import { atOnce } from '../../../base/steps.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import type { NodeOperationPlan } from '../cluster/plan-node-operation.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
@@ -51,7 +51,7 @@ function preview(
   { spec, over }: HeldOptions = {},
 ): RolloutPlan {
   const observed = observedNodes(members, { cluster: aManagedCluster(spec), capabilities: CAN_REPLACE, ...over })
-  return runSteps(
+  return atOnce(
     planRollout({ ...observed, operations: [], problems: new Map() }, { strategy: 'Replace', ...request }, T0),
   )
 }

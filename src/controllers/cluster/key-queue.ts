@@ -1,11 +1,11 @@
 /** Runs the work for one key in the order of its arrival, one at a time. */
-export interface Turns {
+export interface KeyQueue {
   inTurn<R>(key: string, act: () => Promise<R>): Promise<R>
   /** The keys that have unfinished work. */
   busy(): string[]
 }
 
-export function createTurns(): Turns {
+export function createKeyQueue(): KeyQueue {
   const last = new Map<string, Promise<unknown>>()
   return {
     busy: () => [...last.keys()],
