@@ -10,7 +10,7 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/cluster/plan-node-operation.ts'
-import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
+import { freshnessFor, freshnessOfEnd } from '../../core/nodes/run/freshness.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { isMachineAction, isProviderAction, requestKey, takesNodeDown } from '../../core/nodes/state/action.ts'
 import { renderFreeze } from '../../core/nodes/state/freeze.ts'
@@ -122,10 +122,10 @@ async function guarded(
   return { plan, operation: fresh.operation, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
 }
 
-function rereadFor(actions: readonly NodeAction[], { cluster }: OperationSubject): Reread {
+function rereadFor(actions: readonly NodeAction[], { cluster, operation }: OperationSubject): Reread {
   const needed = actions.map((action) => freshnessFor(action, cluster))
   return {
-    freshness: needed.sort().at(-1) ?? Freshness.Everything,
+    freshness: needed.sort().at(-1) ?? freshnessOfEnd(cluster, operation),
     goingDown: new Set(
       actions
         .filter(isMachineAction)

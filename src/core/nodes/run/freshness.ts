@@ -1,6 +1,7 @@
 /** What must be read again, bypassing the caches, before an action may run. The operation and its ManagedCluster always are. */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { NodeAction } from '../state/action.ts'
 import { takesNodeDown } from '../state/action.ts'
 
@@ -36,13 +37,17 @@ export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluste
   const closesBatch = action.kind === 'SetCluster' && action.status.operation?.batch === undefined
   if (isOfWorkers(batch) && outcome === undefined && !closesBatch) return Freshness.Machines
   const next = action.kind === 'SetCluster' ? action.status.operation : undefined
-  const isBookkeeping =
-    status?.operation !== undefined &&
-    isUnderWay(next) &&
-    [batch, next.batch].every((one) => one === undefined || isOfWorkers(one))
+  const isBookkeeping = isUnderWay(next) && [batch, next.batch].every((one) => one === undefined || isOfWorkers(one))
   return isBookkeeping ? Freshness.ControlPlane : Freshness.Everything
 }
 
 /** Such a claim decides neither the result nor the size of a group, and all nodes are read again before one of its workers goes down. */
 const isUnderWay = (lock: OperationLock | undefined): lock is OperationLock =>
-  (lock?.type === 'Rollout' || lock?.type === 'Upgrade') && (lock.outcome ?? lock.freeze) === undefined
+  (lock?.type === 'Rollout' || (lock?.type === 'Upgrade' && (lock.batch ?? lock.batches) !== undefined)) &&
+  (lock.outcome ?? lock.freeze) === undefined
+
+/** For the final status of an operation. A stored success was decided on fresh nodes, and the release of the cluster reads them again. */
+export const freshnessOfEnd = ({ status }: ManagedCluster, { metadata }: NodeOperation): Freshness =>
+  status?.operation?.uid === metadata.uid && status.operation.outcome?.phase === 'Succeeded'
+    ? Freshness.ControlPlane
+    : Freshness.Everything
