@@ -22,13 +22,21 @@ import { isSpareMember, surges } from '../state/surge.ts'
 import { podsGivenUp } from './local-data.ts'
 import { isWork } from './work.ts'
 
+const hasEarlyCordon = ({ node }: ClusterNode): boolean => node !== undefined && isCordonedInAdvance(node)
+
+/** A plan asks for each of its batches. Its projection only ever returns nodes to service, so the others need no second look. */
+const restrictedNodes = memoize((observed: RunFacts['observed']): string[] =>
+  observed.members.filter((member) => notInService(observed, member) ?? hasEarlyCordon(member)).map(({ name }) => name),
+)
+
 export function placementRequest(facts: RunFacts, going: readonly ClusterNode[]): PlacementRequest {
   const { observed } = facts
+  const restricted = restrictedNodes(observed).flatMap((name) => facts.byName.get(name) ?? [])
   const namesOf = (members: readonly ClusterNode[]): Set<string> => new Set(members.map(({ name }) => name))
   return {
     leaving: going.map(({ name }) => name),
-    notInService: namesOf(observed.members.filter((member) => notInService(observed, member) !== undefined)),
-    uncordoned: namesOf(observed.members.filter(({ node }) => node !== undefined && isCordonedInAdvance(node))),
+    notInService: namesOf(restricted.filter((member) => notInService(observed, member) !== undefined)),
+    uncordoned: namesOf(restricted.filter(hasEarlyCordon)),
     // Storage operators pin their pods to a node, and lift the budget once they see its drain.
     budgetsMayOpen: going.length === 1 && !isReplace(observed) && !isForced(facts),
     ...futureRoom(facts, going),
