@@ -48,7 +48,7 @@ export interface SessionCaches {
   readonly workloads: SchedulingReader['workloads']
   /** The caches have synced and their watches are open. */
   isCurrent(): boolean
-  /** The last list or watch error of a cache that is not in sync. */
+  /** The last list or watch error of a cache that is not in sync, or that a long list is under way. */
   lastError(): string | undefined
 }
 
@@ -119,7 +119,9 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
   return {
     ...watched,
     isCurrent: () => required.every(inSync),
-    lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
+    lastError: () =>
+      required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0] ??
+      (cachesOptions.size.isListing ? 'the objects of the cluster are still being listed' : undefined),
     async scheduling(options) {
       isHeld = options.isHeld
       const pods = podsToPlanWith(watched.pods)
