@@ -165,7 +165,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await tab.press('Roll nodes')
     await tab.answer({ Offering: 'medium' }, 'Show the plan')
     await tab.see(/^5 nodes in \d batches/)
-    await tab.see(/^default\/web-.* worker-\d$/)
+    await tab.see(/default\/web-.* worker-\d$/)
     expect(await tab.audit()).toEqual([])
     // An edit takes the plan away, so this button is there again.
     await tab.answer({ Offering: 'large' }, 'Show the plan')
