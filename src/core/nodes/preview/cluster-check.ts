@@ -54,7 +54,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
   const { scheduling, members } = observed
   const facts = dryRun(observed, { type: 'Rollout', strategy: 'Restart', restart: {} }, now)
   const work = workOf(facts)
-  const batches = atOnce(predictBatches(facts, work))
+  const batches = atOnce(predictBatches(facts, work, Number.POSITIVE_INFINITY))
   const workers = batches.flatMap((batch) => batch.members.map(({ name }) => name))
   const findings = drainFindings(facts, scheduling, workers)
   const stops = [

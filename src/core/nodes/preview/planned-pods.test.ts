@@ -16,8 +16,11 @@ import {
 } from '../../../../test/support/fixtures/placement.ts'
 import { atOnce } from '../../../base/steps.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from '../state/cluster-insight.ts'
+import { dryRun } from './dry-run.ts'
+import { limitNotes, predictBatches } from './predict-batches.ts'
 import { planRollout } from './rollout-plan.ts'
 
 const WORKERS = ['w1', 'w2', 'w3']
@@ -98,4 +101,16 @@ test('what cannot be judged is named', () => {
     expect.stringMatching(/is not protected: old-data$/),
     expect.stringMatching(/^csinodes could not be listed \(timeout\): /),
   ])
+})
+
+test('a prediction that reaches its limit of pods still has every batch, and says what it has not judged', () => {
+  const scheduling = schedulingFacts({
+    nodes: WORKERS.map((name) => placementNode(name)),
+    pods: WORKERS.map((name) => placementPod(name, name)),
+  })
+  const observed = { ...observedNodes(WORKERS.map((name) => aMember(name))), cluster: aManagedCluster(), scheduling }
+  const facts = dryRun(observed, { type: 'Rollout' }, T0)
+  const batches = atOnce(predictBatches(facts, workOf(facts), 1))
+  expect(batches.map(({ placements }) => placements.length)).toEqual([1, 0, 0])
+  expect(limitNotes(batches)).toMatchObject([{ level: 'Warning', message: expect.stringContaining('last 2 nodes') }])
 })

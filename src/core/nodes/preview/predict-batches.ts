@@ -3,8 +3,11 @@
  * obstacle is reported and then assumed fixed. The queue is computed once and only shrinks, which keeps 5,000 nodes fast.
  */
 
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { plural } from '../../../base/plural.ts'
 import type { Steps } from '../../../base/steps.ts'
 import type { PodPlacement } from '../../placement/model.ts'
+import type { Note } from '../../plan.ts'
 import { jobsProblem } from '../availability/long-jobs.ts'
 import { type BatchSelection, pickBatch, type Work } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
@@ -14,6 +17,7 @@ import type { ClusterNode } from '../model.ts'
 import { spent } from '../run/plan-next.ts'
 import type { Problem } from '../state/problem.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
+import { note } from '../state/step.ts'
 import { createProjection, type ProjectedCluster } from './projected-cluster.ts'
 
 export interface PredictedBatch {
@@ -24,9 +28,18 @@ export interface PredictedBatch {
   readonly waitsFor: readonly Problem[]
   /** Where its pods go, including those that an earlier batch moved to its nodes. */
   readonly placements: readonly PodPlacement[]
+  /** Its pods were not placed, because earlier batches have used up the limit. */
+  readonly isBeyondLimit?: boolean
 }
 
-export function* predictBatches(facts: RunFacts, { queue, leftOut }: Work): Steps<PredictedBatch[]> {
+/** A request waits for a plan, and placing this many pods takes 10 to 20 seconds. */
+const MOST_PLACED_PODS = 40_000
+
+export function* predictBatches(
+  facts: RunFacts,
+  { queue, leftOut }: Work,
+  mostPods = MOST_PLACED_PODS,
+): Steps<PredictedBatch[]> {
   const course: Prediction = {
     cluster: createProjection(facts),
     left: queue.map(({ candidates, ...stage }) => ({ ...stage, names: new Set(candidates.map(({ name }) => name)) })),
@@ -34,14 +47,24 @@ export function* predictBatches(facts: RunFacts, { queue, leftOut }: Work): Step
     isClean: false,
   }
   const batches: PredictedBatch[] = []
+  let placed = 0
   for (let batch = nextBatch(course); batch !== undefined; batch = nextBatch(course)) {
-    batches.push(batch)
+    const isBeyondLimit = placed >= mostPods
+    batches.push({ ...batch, isBeyondLimit })
+    placed += batch.placements.length
+    if (!isBeyondLimit && placed >= mostPods) course.cluster.forgetPods()
     yield
   }
   return batches.map((batch) => ({
     ...batch,
     members: batch.members.map((member) => facts.byName.get(member.name) ?? member),
   }))
+}
+
+export function limitNotes(batches: readonly Pick<PredictedBatch, 'members' | 'isBeyondLimit'>[]): Note[] {
+  const { length } = batches.flatMap(({ members, isBeyondLimit }) => (isBeyondLimit ? members : []))
+  const message = `room and gaps were not previewed for the last ${plural(length, 'node')}: \`kobe node check\` covers every worker`
+  return length === 0 ? [] : [note(NodeReason.NoData, message, 'Warning')]
 }
 
 interface Prediction {

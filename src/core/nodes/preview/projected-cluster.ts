@@ -19,6 +19,8 @@ export interface ProjectedCluster {
   readonly facts: RunFacts
   /** Treats these members as restarted: up to date, Ready, without Kobe's cordon or mark. Returns where their pods went. */
   renew(members: readonly ClusterNode[]): readonly PodPlacement[]
+  /** Places no more pods from now on. */
+  forgetPods(): void
   /** Assumes that all other members have recovered and that health checks pass. */
   assumeRecovered(except: ReadonlySet<string>): void
 }
@@ -45,12 +47,13 @@ export function createProjection(start: RunFacts): ProjectedCluster {
       return facts
     },
     renew(renewed) {
-      const placements = pods?.apply(placementRequest(facts, renewed))
+      const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed))
       for (const member of renewed) replace(renewedMember(facts, member))
       const back = renewed.filter(({ type }) => type !== 'worker')
       if (back.length > 0) observe({ etcd: etcdWith(facts, back), serving: servingWith(facts, back) })
       return placements ?? []
     },
+    forgetPods: () => observe({ scheduling: undefined }),
     assumeRecovered(except) {
       const sick = members.filter((member) => !except.has(member.name) && !isServing(member))
       for (const member of sick) replace(recovered(member))

@@ -46,7 +46,7 @@ import type { DrainedTogether } from './foreseen-gaps.ts'
 import { planNotes } from './plan-notes.ts'
 import { placementNotes, withPods } from './planned-pods.ts'
 import { foresee, workloadNotes } from './planned-workloads.ts'
-import { predictBatches } from './predict-batches.ts'
+import { limitNotes, predictBatches } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
 export interface RolloutObserved
@@ -189,7 +189,7 @@ function* effectsOf(
   batches: readonly DrainedTogether[],
 ): Steps<Pick<PlannedBatches, 'notes' | 'gaps'>> {
   const foreseen = yield* foresee(facts, batches)
-  return { notes: yield* workloadNotes(facts, batches, foreseen), gaps: foreseen.gaps }
+  return { notes: [...(yield* workloadNotes(facts, batches, foreseen)), ...limitNotes(batches)], gaps: foreseen.gaps }
 }
 
 function* scaleBatches(facts: RunFacts, pace: Pace): Steps<PlannedBatches> {
