@@ -1,10 +1,8 @@
 /** The one process of a vkobe member with the embedded control plane: the API server, its controllers and the syncer. */
+
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { isIP } from 'node:net'
 import { join } from 'node:path'
-import type { Service } from '../../api/builtin/core.ts'
-import { formatTimestamp } from '../../api/timestamp.ts'
 import { type ControlPlaneOptions, StoreError, startControlPlane } from '../../control-plane/index.ts'
 import {
   FRONT_PROXY_USER,
@@ -20,6 +18,7 @@ import { runSigner } from '../../workload-controllers/signer.ts'
 import { SyncerError } from '../syncer/frame.ts'
 import { isExplained as isExplainedBySyncer, runSyncCommand, type SyncCommand } from '../syncer/main.ts'
 import { readSettings, readSyncerSettings } from '../syncer/read-settings.ts'
+import { reachService, serviceRanges } from './services.ts'
 
 interface ServerCommand extends SyncCommand {
   readonly serverSettingsPath: string
@@ -74,7 +73,7 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
     storageLimitBytes: store.limitBytes,
     tls: pair('apiserver'),
     serviceAccountKey: read('sa.key'),
-    initialObjects: () => [...runtimeClasses(syncer), ...serviceRanges(settings)],
+    initialObjects: () => [...runtimeClasses(syncer), ...serviceRanges(settings.serviceCidrs)],
     // As with upstream's API server, the member's NetworkPolicy decides where calls may lead. The syncer's webhook is on loopback.
     webhooks: { allow: ['0.0.0.0/0', '127.0.0.1/32'], unserved: 'fail', reachService },
     containers: {
@@ -95,23 +94,6 @@ function runtimeClasses({ policy: { runtimeClassName: name } }: SyncerSettings) 
   if (name === undefined) return []
   const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler: 'host' }
   return [{ resource: 'runtimeclasses.node.k8s.io', object }]
-}
-
-/** Network plugins and operators learn the Service range from this object. */
-function serviceRanges({ serviceCidrs: cidrs }: ServerSettings) {
-  if (cidrs === undefined) return []
-  const lastTransitionTime = formatTimestamp(Date.now())
-  const ready = { type: 'Ready', status: 'True', reason: 'FromHost', message: '', lastTransitionTime }
-  const head = { apiVersion: 'networking.k8s.io/v1', kind: 'ServiceCIDR', metadata: { name: 'kubernetes' } }
-  const object = { ...head, spec: { cidrs }, status: { conditions: [ready] } }
-  return [{ resource: 'servicecidrs.networking.k8s.io', object }]
-}
-
-/** A Service has the cluster IP of its twin, which the host routes to its pods. */
-function reachService({ port }: { readonly port: number }, service: object) {
-  const { clusterIP: host = '' } = (service as Service).spec ?? {}
-  if (isIP(host) === 0) throw new Error('cannot route to a Service without a cluster IP')
-  return { host, port }
 }
 
 /** Over a lost store, the API server goes on answering. That is how the operator finds out, and ends the lease. */

@@ -1,0 +1,21 @@
+/** What an embedded API server needs where cluster IPs are really routed. */
+import { isIP } from 'node:net'
+import type { Service } from '../../api/builtin/core.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+
+/** Network plugins and operators learn the Service range from this object. */
+export function serviceRanges(cidrs: readonly string[] | undefined) {
+  if (cidrs === undefined) return []
+  const lastTransitionTime = formatTimestamp(Date.now())
+  const ready = { type: 'Ready', status: 'True', reason: 'FromHost', message: '', lastTransitionTime }
+  const head = { apiVersion: 'networking.k8s.io/v1', kind: 'ServiceCIDR', metadata: { name: 'kubernetes' } }
+  const object = { ...head, spec: { cidrs }, status: { conditions: [ready] } }
+  return [{ resource: 'servicecidrs.networking.k8s.io', object }]
+}
+
+/** The Service of a guest has the cluster IP of its twin, which the host routes to its pods. */
+export function reachService({ port }: { readonly port: number }, service: object) {
+  const { clusterIP: host = '' } = (service as Service).spec ?? {}
+  if (isIP(host) === 0) throw new Error('cannot route to a Service without a cluster IP')
+  return { host, port }
+}
