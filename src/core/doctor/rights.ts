@@ -132,6 +132,18 @@ export function judgeRights(need: Need, denied: readonly Right[]): Verdict[] {
   return orOk(problems, `${who} has the ${plural(rightsOf(need).length, 'right')} of ${sourceOf(need)}`)
 }
 
+/** The ClusterRoles that the operator binds for members. An administrator has every right, even if they were never created. */
+export function boundRoles({ set }: Need): string[] {
+  const grants: readonly Grant[] = GRANTS[set]
+  return grants.flatMap(({ verbs, resourceNames = [] }) => (verbs.includes('bind') ? resourceNames : []))
+}
+
+export const judgeMissingRoles = (need: Need, missing: readonly string[]): Verdict =>
+  error(
+    `the host lacks ${plural(missing.length, 'ClusterRole')} that members need: ${missing.join(', ')}`,
+    `apply ${sourceOf(need)}`,
+  )
+
 function describe(rights: readonly Right[]): string {
   const byTarget = [...Map.groupBy(rights, ({ target }) => target)]
   return someOf(

@@ -1,7 +1,15 @@
 /** Runs single checks of `kobe doctor`. One that fails or hangs becomes a finding, and holds up no other. */
+import { CLUSTER_ROLES } from '../../api/builtin/rbac.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type Check, type Finding, unchecked, type Verdict } from '../../core/doctor/finding.ts'
-import { judgeRights, type Need, type Right, rightsOf } from '../../core/doctor/rights.ts'
+import {
+  boundRoles,
+  judgeMissingRoles,
+  judgeRights,
+  type Need,
+  type Right,
+  rightsOf,
+} from '../../core/doctor/rights.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -42,7 +50,20 @@ interface ReviewOptions {
 }
 
 export async function reviewRights(client: KubeClient, need: Need, options: ReviewOptions): Promise<Verdict[]> {
-  return judgeRights(need, await deniedRights(client, rightsOf(need), options))
+  const denied = await deniedRights(client, rightsOf(need), options)
+  const missing = denied.length === 0 ? await missingRoles(client, need) : []
+  return missing.length > 0 ? [judgeMissingRoles(need, missing)] : judgeRights(need, denied)
+}
+
+async function missingRoles(client: KubeClient, need: Need): Promise<string[]> {
+  const missing: string[] = []
+  for (const name of boundRoles(need))
+    await client.get(CLUSTER_ROLES, { name }).catch((error: unknown) => {
+      if (isKubeError(error, 'NotFound')) missing.push(name)
+      // An operator that may not read roles got its rights from the file that also defines these.
+      else if (!isKubeError(error, 'Forbidden')) throw error
+    })
+  return missing
 }
 
 /** Asks about each right on its own, because a list of rules leaves out what a webhook authorizer grants. */

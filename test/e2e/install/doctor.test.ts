@@ -1,4 +1,5 @@
 /** `kobe doctor` on the chart's objects and a real API server, and beside `kobe up`. */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -8,6 +9,7 @@ import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import type { Finding } from '../../../src/core/doctor/finding.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
+import { reviewRights } from '../../../src/operator/doctor/examination.ts'
 import { startIssuer } from '../../support/fakes/oidc-issuer.ts'
 import { createTestCertificates } from '../../support/fixtures/certificates.ts'
 import { dropStatusField } from '../../support/fixtures/older-crd.ts'
@@ -96,6 +98,15 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe doctor on a Helm release', 
     expect(await doctor(kobe, ...viaHost)).toEqual({ code: 0, problems: [] })
     expect(await kobe.cliOk('doctor', ...viaOperator)).toMatch(/^ok +rights +backend k3s: .*No problems found/ms)
     expect(await versions()).toBe(before)
+  })
+
+  test('an administrator has every right, and still needs the roles of vkobe members', async () => {
+    const review = () =>
+      reviewRights(client, { set: 'vkobe', namespace: NAMESPACE }, { signal: new AbortController().signal })
+    expect(await review()).toMatchObject([{ result: 'error', fix: 'apply deploy/rbac/vkobe.yaml' }])
+    for (const role of ['guest', 'syncer', 'reader'])
+      await ask(`create clusterrole kobe-vkobe-${role} --verb=get --resource=pods`)
+    expect(await review()).toMatchObject([{ result: 'ok' }])
   })
 
   test('it names a missing right, an outdated CRD, a certificate that ends within 30 days and a strict namespace', async () => {
