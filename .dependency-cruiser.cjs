@@ -122,6 +122,13 @@ module.exports = {
       '^src/vkobe/server/',
       ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
     ),
+    only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/container-engine/', [
+      '^src/net/',
+      TOP,
+    ]),
+    only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/container-node/', [
+      '^src/(api|kube|control-plane|simulation|workload-controllers|vkobe|backends/embedded/records)/',
+    ]),
     only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [
       '^src/(standalone|net)/',
       TOP,
@@ -147,7 +154,7 @@ module.exports = {
       '^src/core/',
       '^src/kube/',
       '^src/pki/',
-      '^src/(backend-parts|control-plane|net|simulation|workload-controllers)/',
+      '^src/(backend-parts|container-engine|control-plane|net|simulation|workload-controllers)/',
     ]),
     {
       name: 'only-embedded-sees-control-plane',
@@ -178,7 +185,7 @@ module.exports = {
       'cli',
       'commands know only the HTTP API, through client/; cli/up/ and cli/operator/ start servers.',
       '^src/cli/(?!up/|operator/)',
-      ['^src/(api|cli|client|diagnostics|envtest|operator/(start|tls)|vkobe)/', TOP],
+      ['^src/(api|cli|client|container-engine|diagnostics|envtest|operator/(start|tls)|vkobe)/', TOP],
     ),
     {
       name: 'nothing-imports-cli',

@@ -10,6 +10,10 @@ inputs:
     description: With true, pods on a Kobe that is started on the runner wait where Kubernetes would not start them, and such a pod fails the job. Default is false.
   pool-file:
     description: The file of an embedded ClusterPool for a Kobe that is started on the runner. Default is a pool with one node and no addons.
+  containers:
+    description: Experimental. With true, pods on a Kobe that is started on the runner really run, under its Docker or Podman. Default is false.
+  load:
+    description: With containers, the images to load from Docker or Podman into the cluster, separated by commas or white space.
   pool:
     description: The pool to lease from. Default is the only pool that you may use.
   token:

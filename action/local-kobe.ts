@@ -7,7 +7,9 @@ import { delimiter, dirname, join } from 'node:path'
 import { shellQuoted } from '../src/base/shell-quoted.ts'
 import { KobeError } from '../src/client/errors.ts'
 import type { ClientFile } from '../src/client/target.ts'
+import type { ApiTarget } from '../src/client/transport.ts'
 import { processEnv } from '../src/config.ts'
+import { isOn, type Runner } from './runner.ts'
 
 /** From `action/generated`, where the bundle runs. */
 const ROOT = join(import.meta.dirname, '..', '..')
@@ -15,9 +17,9 @@ const KOBE = join(ROOT, 'bin', 'kobe.js')
 
 const stateOf = (folder: string): string => join(folder, 'state')
 
-async function run(what: string, args: readonly string[], signal?: AbortSignal): Promise<void> {
+async function run(what: string, args: readonly string[], signal?: AbortSignal, variables = {}): Promise<void> {
   // The runner's own Node.js has npm beside it, in case the job has none.
-  const env = { ...processEnv(), PATH: [processEnv()['PATH'], dirname(process.execPath)].join(delimiter) }
+  const env = { ...processEnv(), ...variables, PATH: [processEnv()['PATH'], dirname(process.execPath)].join(delimiter) }
   const [code] = await once(
     spawn(process.execPath, args, { env, signal, stdio: ['ignore', 'ignore', 'inherit'] }),
     'exit',
@@ -45,6 +47,37 @@ export async function startLocalKobe(
     mode: 0o755,
   })
   return { ...JSON.parse(readFileSync(join(stateOf(folder), 'client.json'), 'utf8')), bin }
+}
+
+export async function loadLocalImages(
+  { endpoint, token }: ApiTarget,
+  id: string,
+  images: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const args = [KOBE, 'load', id, ...images.map((image) => `--image=${image}`)]
+  if (images.length > 0) await run('load the images', args, signal, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
+}
+
+export const imagesOf = (runner: Runner): string[] => runner.input('load')?.match(/[^\s,]+/g) ?? []
+
+/** Returns the flags of `kobe up` for the inputs. They are refused if the step uses the Kobe at `endpoint`. */
+export function poolFlagsOf(runner: Runner, endpoint: string | undefined): string[] {
+  const poolFile = runner.input('pool-file')
+  const switches = ['strict', 'containers'].filter((name) => isOn(runner, name)).map((name) => `--${name}`)
+  const flags = [...switches, ...(poolFile ? [`--pool-file=${poolFile}`] : [])]
+  if (imagesOf(runner).length > 0 && !isOn(runner, 'containers'))
+    throw new KobeError('config', 'load needs containers', {
+      fix: 'set containers to true, or run `kobe load` in a later step',
+    })
+  if (endpoint === undefined || flags.length === 0) return flags
+  throw new KobeError(
+    'config',
+    `containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`,
+    {
+      fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`",
+    },
+  )
 }
 
 export async function stopLocalKobe(folder: string): Promise<void> {

@@ -37,3 +37,6 @@ export const explain = ({ message, why, fix }: KobeError): string =>
 
 /** A runner takes `::` at the start of a line, and `##[` anywhere, for a command. Text from a server must be neither. */
 export const logLine = (text: string): string => `kobe: ${printable(text).replaceAll('##[', '## [')}`
+
+export const isOn = (runner: Runner, name: string): boolean =>
+  (runner.input(name)?.toLowerCase() ?? 'false') !== 'false'

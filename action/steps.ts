@@ -27,8 +27,8 @@ import {
   waitForLease,
 } from '../src/client/wait-for-lease.ts'
 import { type Environment, processEnv, readEnvironment } from '../src/config.ts'
-import { startLocalKobe, stopLocalKobe } from './local-kobe.ts'
-import { explain, type Runner } from './runner.ts'
+import { imagesOf, loadLocalImages, poolFlagsOf, startLocalKobe, stopLocalKobe } from './local-kobe.ts'
+import { explain, isOn, type Runner } from './runner.ts'
 
 /** What the later runs need. It is written as soon as the lease has an ID, so that a step that is killed leaves no lease behind. */
 interface Held {
@@ -90,6 +90,7 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const kubeconfig = join(folder, 'kubeconfig')
   writePrivate(kubeconfig, bound.kubeconfig)
   spawn(process.execPath, [import.meta.filename, 'keep', folder], { detached: true, stdio: 'ignore' }).unref()
+  await loadLocalImages(target, id, imagesOf(runner), signal)
   const variables = { ...local.variables, ...leaseVariables(bound, kubeconfig) }
   const served = bound.url === undefined ? {} : { url: bound.url, host: new URL(bound.url).hostname }
   const outputs = { kubeconfig, 'lease-id': id, cluster: bound.cluster_name ?? '', ...served }
@@ -98,8 +99,6 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const warning = outdatedWarning(bound)
   if (warning !== undefined) runner.report('warning', warning)
 }
-
-const isOn = (runner: Runner, name: string): boolean => (runner.input(name)?.toLowerCase() ?? 'false') !== 'false'
 
 function requestSwitches(runner: Runner) {
   const progress = logProgress(runner)
@@ -126,12 +125,7 @@ interface Server {
 async function chooseServer(runner: Runner, folder: string, signal: AbortSignal): Promise<Server> {
   const env = readEnvironment(processEnv())
   const endpoint = runner.input('endpoint') ?? env.endpoint
-  const poolFile = runner.input('pool-file')
-  const poolFlags = [...(isOn(runner, 'strict') ? ['--strict'] : []), ...(poolFile ? [`--pool-file=${poolFile}`] : [])]
-  if (endpoint !== undefined && poolFlags.length > 0)
-    throw new KobeError('config', `strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, {
-      fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`",
-    })
+  const poolFlags = poolFlagsOf(runner, endpoint)
   // The Kobe that an earlier use has started is not the team's server either.
   if (!runner.input('endpoint') && endpoint !== undefined && endpoint === processEnv()['KOBE_ACTION_ENDPOINT']) {
     admitLocal(runner, undefined)
@@ -165,6 +159,7 @@ function admitLocal(runner: Runner, tokenVariable: string | undefined): void {
     throw new KobeError('config', 'no endpoint is given, and require-endpoint is set', {
       fix: 'set the endpoint, and check the name of the variable or secret that holds it',
     })
+  if (isOn(runner, 'containers')) return
   const ignored = [
     (runner.input('token') ?? tokenVariable) && 'the token',
     runner.input('ca') && 'the CA',

@@ -1,4 +1,5 @@
 /** `npm run release`: builds the files of a release, for the version in package.json. It publishes nothing. */
+
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -14,12 +15,14 @@ import {
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../src/base/error-message.ts'
+import { NODE_IMAGE_FILE } from '../src/container-engine/node-image.ts'
 import { archiveName, buildArchive, INSTALL_SCRIPT, PLATFORMS, runtimeComponent } from './archive/build-archive.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { BOM_FILE, type Component, renderBom } from './bundle/libraries.ts'
 import { PACKAGE_VERSION as version, versionFiles } from './generate/version-files.ts'
 import { buildImage } from './image/build-image.ts'
 import { LOCAL_BASE } from './image/local-base.ts'
+import { buildNodeImage } from './node-image/build-node-image.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 const FILES = {
@@ -28,6 +31,7 @@ const FILES = {
   // Helm would name it like the package.
   chart: `helm-chart-${version}.tgz`,
   image: `kobe-image-${version}.tar`,
+  nodeImage: NODE_IMAGE_FILE,
   ...Object.fromEntries(PLATFORMS.map((platform) => [platform, archiveName(version, platform)])),
   script: 'install.sh',
   bom: `kobe-${version}.cdx.json`,
@@ -39,8 +43,8 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-const HELP = `Builds the two tarballs, the chart, the image and the archives with Node.js, with checksums and a bill of materials.
-Needs Linux, root and micromamba.
+const HELP = `Builds the two tarballs, the chart, the two images and the archives with Node.js, with checksums and a bill of materials.
+Needs Debian, root and micromamba.
 
   --base IMAGE     the image's base, such as docker.io/library/node:24-alpine (default: one packed from this machine, for tests)
   --output FOLDER  default: ${OPTIONS.output.default}`
@@ -68,13 +72,21 @@ function build(output: string, base: string | undefined): void {
   copyFileSync(INSTALL_SCRIPT, join(output, FILES.script))
 }
 
+/** It never comes from the cache, so it has Debian's latest fixes. Returns its packages. */
+function packNodeImage(output: string): Component[] {
+  const archive = join(output, FILES.nodeImage.replace(/\.gz$/, ''))
+  const packages = buildNodeImage(archive)
+  run('gzip', '--no-name', archive)
+  return packages
+}
+
 async function sha256(path: string): Promise<string> {
   const hash = createHash('sha256')
   for await (const part of createReadStream(path)) hash.update(part)
   return hash.digest('hex')
 }
 
-async function describeFiles(output: string, base: string | undefined): Promise<void> {
+async function describeFiles(output: string, base: string | undefined, nodePackages: Component[]): Promise<void> {
   const librariesIn = (dist: string): Component[] =>
     JSON.parse(readFileSync(join(ROOT, dist, BOM_FILE), 'utf8')).components
   const contents: Record<string, Component[]> = {
@@ -85,6 +97,7 @@ async function describeFiles(output: string, base: string | undefined): Promise<
     ...Object.fromEntries(
       PLATFORMS.map((one) => [archiveName(version, one), [runtimeComponent(one), ...librariesIn('dist')]]),
     ),
+    [FILES.nodeImage]: nodePackages,
     [FILES.script]: [],
   }
   const files: Component[] = []
@@ -111,7 +124,7 @@ try {
     // A run that fails must not leave the checksums of an earlier one.
     for (const name of Object.values(FILES)) rmSync(join(folder, name), { force: true })
     build(folder, base)
-    await describeFiles(folder, base)
+    await describeFiles(folder, base, packNodeImage(folder))
     console.log([`Kobe ${version} is in ${output}:`, ...Object.values(FILES)].join('\n  '))
     if (base === undefined) console.log('The image has the base for tests. For one that you distribute, pass --base.')
   }

@@ -655,6 +655,7 @@ const explain = ({ message, why, fix }) => [
 	fix && `fix: ${fix}`
 ].filter(Boolean).join("; ");
 const logLine = (text) => `kobe: ${printable(text).replaceAll("##[", "## [")}`;
+const isOn = (runner, name) => (runner.input(name)?.toLowerCase() ?? "false") !== "false";
 // action/github.ts
 init_is_record();
 init_errors();
@@ -2656,9 +2657,10 @@ init_config();
 const ROOT = join(import.meta.dirname, "..", "..");
 const KOBE = join(ROOT, "bin", "kobe.js");
 const stateOf = (folder) => join(folder, "state");
-async function run(what, args, signal) {
+async function run(what, args, signal, variables = {}) {
 	const env = {
 		...processEnv(),
+		...variables,
 		PATH: [processEnv()["PATH"], dirname(process.execPath)].join(delimiter)
 	};
 	const [code] = await once(spawn(process.execPath, args, {
@@ -2695,6 +2697,26 @@ async function startLocalKobe(folder, poolFlags, signal) {
 		...JSON.parse(readFileSync(join(stateOf(folder), "client.json"), "utf8")),
 		bin
 	};
+}
+async function loadLocalImages({ endpoint, token }, id, images, signal) {
+	const args = [
+		KOBE,
+		"load",
+		id,
+		...images.map((image) => `--image=${image}`)
+	];
+	if (images.length > 0) await run("load the images", args, signal, {
+		KOBE_ENDPOINT: endpoint,
+		KOBE_TOKEN: token
+	});
+}
+const imagesOf = (runner) => runner.input("load")?.match(/[^\s,]+/g) ?? [];
+function poolFlagsOf(runner, endpoint) {
+	const poolFile = runner.input("pool-file");
+	const flags = [...["strict", "containers"].filter((name) => isOn(runner, name)).map((name) => `--${name}`), ...poolFile ? [`--pool-file=${poolFile}`] : []];
+	if (imagesOf(runner).length > 0 && !isOn(runner, "containers")) throw new KobeError("config", "load needs containers", { fix: "set containers to true, or run `kobe load` in a later step" });
+	if (endpoint === void 0 || flags.length === 0) return flags;
+	throw new KobeError("config", `containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, { fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`" });
 }
 async function stopLocalKobe(folder) {
 	if (existsSync(stateOf(folder))) await run("stop Kobe", [
@@ -2785,6 +2807,7 @@ async function lease(runner, given, signal) {
 		detached: true,
 		stdio: "ignore"
 	}).unref();
+	await loadLocalImages(target, id, imagesOf(runner), signal);
 	const variables = {
 		...local.variables,
 		...leaseVariables(bound, kubeconfig)
@@ -2808,7 +2831,6 @@ async function lease(runner, given, signal) {
 	const warning = outdatedWarning(bound);
 	if (warning !== void 0) runner.report("warning", warning);
 }
-const isOn = (runner, name) => (runner.input(name)?.toLowerCase() ?? "false") !== "false";
 function requestSwitches(runner) {
 	const progress = logProgress(runner);
 	const onRetry = (error) => progress.show(`waiting - ${error.message}: ${error.why}`);
@@ -2828,9 +2850,7 @@ function durationOf(name, text) {
 async function chooseServer(runner, folder, signal) {
 	const env = readEnvironment(processEnv());
 	const endpoint = runner.input("endpoint") ?? env.endpoint;
-	const poolFile = runner.input("pool-file");
-	const poolFlags = [...isOn(runner, "strict") ? ["--strict"] : [], ...poolFile ? [`--pool-file=${poolFile}`] : []];
-	if (endpoint !== void 0 && poolFlags.length > 0) throw new KobeError("config", `strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, { fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`" });
+	const poolFlags = poolFlagsOf(runner, endpoint);
 	if (!runner.input("endpoint") && endpoint !== void 0 && endpoint === processEnv()["KOBE_ACTION_ENDPOINT"]) {
 		admitLocal(runner, void 0);
 		return { target: omitUndefined({
@@ -2876,6 +2896,7 @@ function teamServer(runner, endpoint, env) {
 }
 function admitLocal(runner, tokenVariable) {
 	if (isOn(runner, "require-endpoint")) throw new KobeError("config", "no endpoint is given, and require-endpoint is set", { fix: "set the endpoint, and check the name of the variable or secret that holds it" });
+	if (isOn(runner, "containers")) return;
 	const ignored = [
 		(runner.input("token") ?? tokenVariable) && "the token",
 		runner.input("ca") && "the CA",

@@ -231,7 +231,7 @@ spec:
                           - rule: "!has(self.claims) || size(self.claims) <= 16"
                             message: give at most 16 claims
                       pools:
-                        description: Patterns of pool names.
+                        description: "Patterns of pool names. A pool with `workloads: containers` must be named without a wildcard."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:

@@ -706,7 +706,7 @@ spec:
                           description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
-                      description: "Embedded: each member is an API server of its own beside the operator, without containers."
+                      description: "Embedded: each member is an API server of its own beside the operator."
                       type: object
                       properties:
                         isolation:
@@ -728,7 +728,8 @@ spec:
                           enum:
                             - none
                             - simulated
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                            - containers
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                         nodes:
                           description: Number of simulated nodes; 1 when left out.
                           format: int32
@@ -2361,7 +2362,7 @@ spec:
                               description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                               type: string
                         embedded:
-                          description: "Embedded: each member is an API server of its own beside the operator, without containers."
+                          description: "Embedded: each member is an API server of its own beside the operator."
                           type: object
                           properties:
                             isolation:
@@ -2383,7 +2384,8 @@ spec:
                               enum:
                                 - none
                                 - simulated
-                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                                - containers
+                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                             nodes:
                               description: Number of simulated nodes; 1 when left out.
                               format: int32

@@ -713,7 +713,7 @@ spec:
                           description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
-                      description: "Embedded: each member is an API server of its own beside the operator, without containers."
+                      description: "Embedded: each member is an API server of its own beside the operator."
                       type: object
                       properties:
                         isolation:
@@ -735,7 +735,8 @@ spec:
                           enum:
                             - none
                             - simulated
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                            - containers
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                         nodes:
                           description: Number of simulated nodes; 1 when left out.
                           format: int32
@@ -1909,6 +1910,10 @@ spec:
             - rule: self.metadata.name.size() <= 50 && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
               message: "the name of a pool is part of the names of its members: at most 50 lower case letters, digits and dashes, beginning and ending with a letter or digit"
               reason: FieldValueInvalid
+            - rule: (has(self.spec) && has(self.spec.backend) && has(self.spec.backend.embedded) && has(self.spec.backend.embedded.workloads) && self.spec.backend.embedded.workloads == 'containers' && self.spec.backend.type == 'embedded') == (has(oldSelf.spec) && has(oldSelf.spec.backend) && has(oldSelf.spec.backend.embedded) && has(oldSelf.spec.backend.embedded.workloads) && oldSelf.spec.backend.embedded.workloads == 'containers' && oldSelf.spec.backend.type == 'embedded')
+              message: "a pool cannot be changed to or from workloads: containers, because that changes who may lease from it; create a pool with another name"
+              reason: FieldValueForbidden
+              fieldPath: .spec.backend
           required:
             - spec
       subresources:

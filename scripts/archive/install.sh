@@ -52,6 +52,16 @@ is_our_link() {
   esac
 }
 
+# Kobe fetches the node image from here at the first use of --containers. A URL with a password is not written down.
+record_release() {
+  cp "$work/SHA256SUMS" "$folder/SHA256SUMS"
+  case "$source" in
+    http://*@* | https://*@*) ;;
+    http://* | https://*) printf '%s\n' "$source" ;;
+    *) (CDPATH='' cd -- "$source" && pwd -P) ;;
+  esac >"$folder/release-source"
+}
+
 install_release() {
   detect_platform
   for name in $COMMANDS; do
@@ -84,6 +94,7 @@ install_release() {
   folder=$versions/$version-$(printf %.8s "$digest")
   [ -e "$folder" ] || mv "$work/kobe" "$folder"
   "$folder/kobe" --version >/dev/null || fail "$folder is damaged. Delete it, and run this command again."
+  record_release
   for name in $COMMANDS; do
     ln -s "$folder/$name" "$work/link"
     mv -f "$work/link" "$prefix/bin/$name"

@@ -3,8 +3,10 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
+import type { EngineName } from '../../src/container-engine/engine.ts'
 import { ensureRuntime } from '../archive/build-archive.ts'
 import { GIVEN_CLUSTER, packsImages, whyNoCluster, whyNoClusterNow, whyNotOnGivenCluster } from '../cluster/clusters.ts'
+import { ensureEngine, hasEngine, whyNoEngine } from '../engine/engines.ts'
 import { ensureImage, imageArchive } from '../image/checkout-image.ts'
 import { whyNoNetworkNamespace } from '../tests/loopback-only.ts'
 import { actionlintPath, ensureActionlint } from './actionlint.ts'
@@ -80,6 +82,12 @@ const fetchCluster = (): unknown =>
 
 const whyNoHostCluster = (): string | undefined => (GIVEN_CLUSTER ? undefined : whyNoClusterNow())
 
+/** An engine of the tests' own, never that of this machine, and the node image. */
+const engine = (name: EngineName): Tool => ({
+  whyMissing: () => whyNoEngine() ?? unless(hasEngine(name), '`npm run e2e -- containers` unpacks it'),
+  fetch: () => whyNoEngine() ?? ensureEngine(name),
+})
+
 export const TOOLS = {
   /** Also helm. */
   kubectl: {
@@ -134,6 +142,8 @@ export const TOOLS = {
       whyNoHostCluster() ?? unless(GIVEN_CLUSTER ?? policyEngineDir(), '`npm run e2e -- vkobe` builds it'),
     fetch: () => whyNoHostCluster() ?? GIVEN_CLUSTER ?? ensurePolicyEngine(),
   },
+  docker: engine('docker'),
+  podman: engine('podman'),
   'previous-kubelet': {
     whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-and-upgrade` fetches it'),
     fetch: installPreviousKubelet,

@@ -11,6 +11,7 @@ const ENTRIES = [
   'backends/embedded/programs/shared-process',
   'backends/embedded/programs/workloads',
   'control-plane/yaml/yaml-worker',
+  'container-node/main',
   'envtest/main',
   'pki/certificates',
 ]

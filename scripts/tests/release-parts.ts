@@ -32,6 +32,11 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'deploy/chart/templates/deployment.yaml',
   ],
   k3s: ['src/backends/k3s/**', 'src/client/load-images.ts', 'deploy/rbac/members.yaml', MEMBERS, MEMBER_PODS],
+  containers: [
+    'src/{container-engine,container-node,backends/embedded/containers}/**',
+    'src/client/load-images.ts',
+    'scripts/{engine,node-image}/**',
+  ],
   capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
   velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
   cloudstack: ['src/{providers,http}/cloudstack/**'],

@@ -16,7 +16,9 @@ const ARCHIVES: Partial<Record<ToolName, () => readonly string[]>> = {
 }
 
 export const sharesCluster = (file: string): boolean =>
-  GIVEN_CLUSTER === undefined && file.startsWith('test/cluster/') && !toolsOf(file).includes('cluster')
+  GIVEN_CLUSTER === undefined &&
+  file.startsWith('test/cluster/') &&
+  !toolsOf(file).some((tool) => tool === 'cluster' || tool === 'docker')
 
 /** `run` gets the words to put before its command. */
 export async function onSharedCluster(

@@ -1,9 +1,11 @@
 /** Which tools a test file needs, and which skips CI accepts. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NEEDS_CGROUP_V1 } from '../assets/k3s-image.ts'
 import { TOOLS, type ToolName } from '../assets/tools.ts'
 import { IS_CGROUP_V2, whyNoCluster, whyNotOnGivenCluster } from '../cluster/clusters.ts'
+import { whyNoEngine } from '../engine/engines.ts'
 import { ROOT } from './tiers.ts'
 
 export type ToolReasons = Partial<Record<ToolName, string | undefined>>
@@ -17,6 +19,7 @@ export const acceptedSkips = (): ToolReasons => ({
   'any-cluster': whyNoCluster(),
   k3s: whyNoCluster() ?? (IS_CGROUP_V2 ? NEEDS_CGROUP_V1 : undefined),
   'control-plane-images': whyNoCluster(),
+  docker: whyNoEngine(),
   image: whyNoCluster(),
   'policy-engine': whyNoCluster(),
   'metrics-server': whyNotOnGivenCluster() ?? whyNoCluster(),

@@ -114,7 +114,9 @@ export interface BackendCapabilities {
   readonly runsBootstrapJobs: boolean
   /** Hint for how many members may be Creating at once. */
   readonly maxConcurrentCreates: number
-  /** Completes "backend x has no snapshots ...", if a setting of the operator would give it some. */
+  /** Members with these settings have neither forks nor snapshots, although the backend does. */
+  readonly cannotBeCopied?: boolean
+  /** Completes "backend x has no snapshots ...", if another setting would give it some. */
   readonly whyNoSnapshots?: string
 }
 
@@ -149,6 +151,9 @@ export interface Backend {
   /** Detaches from members without stopping them; a restarted operator finds them again. */
   close(): Promise<void>
 }
+
+export const canCopy = (backend: Backend | undefined, way: 'fork' | 'snapshots', spec: BackendSpec): boolean =>
+  backend?.[way] !== undefined && !backend.capabilities(spec).cannotBeCopied
 
 type BackendErrorCode = 'NotFound' | 'NotReady' | 'CreateFailed' | 'InsufficientCapacity' | 'Unsupported'
 

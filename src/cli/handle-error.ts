@@ -1,6 +1,8 @@
 /** The only place where the CLI reports an error. */
+
 import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
+import { EngineError } from '../container-engine/engine.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './output.ts'
 import { jsonLine, printable } from './printable.ts'
@@ -31,6 +33,7 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorOut
 export function asUserError(error: unknown): UserError | undefined {
   if (error instanceof UserError) return error
   if (error instanceof KobeError) return userErrorOf(error)
+  if (error instanceof EngineError) return new UserError(error.message, { fix: error.fix, cause: error })
   if (error instanceof ConfigError) return new UserError(error.message, { exitCode: EXIT.usage, cause: error })
   const fix =
     error instanceof Error && 'syscall' in error && 'code' in error ? FILE_SYSTEM_FIXES[String(error.code)] : undefined

@@ -97,8 +97,8 @@ function requireSuccess({ status, body }: ApiResponse, message: string, ifInvali
   if (status === 200) return
   if (status === 404)
     throw new KobeError('refused', message, {
-      why: 'its cluster is not of the backend embedded, or was started by an earlier release of Kobe',
-      fix: 'lease a new cluster from an embedded pool',
+      why: 'its cluster is not of the backend embedded, runs containers, or was started by an earlier release of Kobe',
+      fix: 'lease a new cluster from an embedded pool with simulated pods',
     })
   const fixes: Record<number, string> = {
     400: ifInvalid,

@@ -1,12 +1,13 @@
 /**
- * Imports an image archive on every node of a leased k3s member. It needs only the lease's own token: a short-lived pod on each
- * node runs the node's `ctr`, and the archive is streamed to all of them at once.
+ * Imports an image archive on every node of a leased member. It needs only the lease's own token. A short-lived pod on each k3s
+ * node runs the node's `ctr`, and Kobe's own node offers it through its proxy. The archive is streamed to all nodes at once.
  */
+import { IMAGE_PORT } from '../api/exec-protocol.ts'
 import { isRecord } from '../base/is-record.ts'
 import type { KobeApi } from './api.ts'
 import { collectNames, fullName } from './archive-names.ts'
 import { ignoreError, KobeError } from './errors.ts'
-import { execInPod } from './pod-exec.ts'
+import { execInPod, type PodCommand } from './pod-exec.ts'
 import { poll } from './poll.ts'
 import { type ApiRequest, type ApiTarget, exchange } from './transport.ts'
 
@@ -31,6 +32,7 @@ interface LoaderPod {
 export interface Load {
   readonly api: KobeApi
   readonly cluster: ApiTarget
+  readonly member: string
   readonly nodes: readonly GuestNode[]
   readonly archive: AsyncIterable<Uint8Array>
   readonly signal: AbortSignal
@@ -58,8 +60,8 @@ async function ask<T>(cluster: ApiTarget, request: ApiRequest): Promise<T> {
   throw new KobeError('refused', `the cluster refused ${request.method} ${request.path}`, { why, status })
 }
 
-/** The nodes of a k3s member are named after its pods. Those of other backends never are, even if their host runs k3s. */
-export async function k3sNodesOf(cluster: ApiTarget, member: string, signal: AbortSignal): Promise<GuestNode[]> {
+/** The nodes of a k3s member are named after its pods, and Kobe's own node after its member. Other nodes never are. */
+export async function loadableNodesOf(cluster: ApiTarget, member: string, signal: AbortSignal): Promise<GuestNode[]> {
   const { items } = await ask<{ items: GuestNode[] }>(cluster, { method: 'GET', path: '/api/v1/nodes', signal })
   return items.filter(({ metadata }) => metadata.name.replace(/-(server|agent)-\d+$/, '') === member)
 }
@@ -72,11 +74,15 @@ export async function loadImages(load: Load): Promise<string[]> {
   const pods = new Map<string, string>()
   try {
     for (const node of nodes) {
+      if (node.metadata.name === load.member) {
+        pods.set(load.member, `/api/v1/nodes/${load.member}:${IMAGE_PORT}/proxy`)
+        continue
+      }
       // Without the signal, so that a pod which was created is also known.
       const pod = await ask<LoaderPod>(cluster, { method: 'POST', path: PODS, body: loaderOn(node) })
       pods.set(node.metadata.name, `${PODS}/${pod.metadata.name}`)
     }
-    await onEach(pods, (pod) => untilRunning(running, pod))
+    await onEach(pods, async (pod) => isPod(pod) && (await untilRunning(running, pod)))
     const before = await onEach(pods, (pod) => imagesIn(running, pod))
     const names = await importArchive(running, pods)
     const after = await onEach(pods, (pod) => completeNames(running, pod, names), remedyFor(nodes))
@@ -86,9 +92,14 @@ export async function loadImages(load: Load): Promise<string[]> {
     failed.abort()
     // The outcome of the import matters more, and a pod that stays ends by itself.
     const remove = (path: string) => ask(cluster, { method: 'DELETE', path, timeoutMs: 10_000 }).catch(ignoreError())
-    await Promise.all([...pods.values()].map(remove))
+    await Promise.all([...pods.values()].filter(isPod).map(remove))
   }
 }
+
+const isPod = (path: string): boolean => path.startsWith(PODS)
+
+const startCtr = ({ cluster, signal }: Load, path: string, args: readonly string[]): Promise<PodCommand> =>
+  execInPod(cluster, path, isPod(path) ? [...IMAGES, ...args] : args, signal)
 
 /** All programs come from the node, so any image will do. The sandbox image is the one that a node cannot be without. */
 function loaderOn({ metadata, status }: GuestNode): object {
@@ -154,8 +165,8 @@ async function imagesIn(load: Load, pod: string): Promise<Map<string, string>> {
   return new Map(rows.map(([, name = '', digest = '']) => [name, digest]))
 }
 
-async function ctrImages({ cluster, signal }: Load, pod: string, ...args: string[]): Promise<string> {
-  const command = await execInPod(cluster, pod, [...IMAGES, ...args], signal)
+async function ctrImages(load: Load, pod: string, ...args: string[]): Promise<string> {
+  const command = await startCtr(load, pod, args)
   await command.endInput()
   return await command.done
 }
@@ -172,6 +183,9 @@ async function completeNames(load: Load, pod: string, names: readonly string[]):
       images.set(full, digest)
     }
     if (!images.has(full)) throw new KobeError('refused', `${full} was not imported`)
+    // Podman stores a build of app:dev as localhost/app:dev, and manifests say app:dev.
+    if (!isPod(pod) && full.startsWith('localhost/'))
+      await ctrImages(load, pod, 'tag', '--force', '--', full, fullName(full.slice('localhost/'.length)))
   }
   return images
 }
@@ -182,12 +196,10 @@ function remedyFor([node]: readonly GuestNode[]): string {
 }
 
 /** Returns the names in the archive. The slowest node sets the pace, so only one chunk is held at a time. */
-async function importArchive(
-  { cluster, nodes, archive, signal }: Load,
-  pods: ReadonlyMap<string, string>,
-): Promise<string[]> {
+async function importArchive(load: Load, pods: ReadonlyMap<string, string>): Promise<string[]> {
+  const { nodes, archive, signal } = load
   const names = new Set<string>()
-  const imports = await onEach(pods, (pod) => execInPod(cluster, pod, [...IMAGES, 'import', '-'], signal))
+  const imports = await onEach(pods, (pod) => startCtr(load, pod, ['import', '-']))
   const byNode = new Map([...pods.keys()].map((node, at) => [node, imports[at]]))
   const feed = async (): Promise<void> => {
     for await (const chunk of collectNames(archive, names)) {

@@ -1,8 +1,10 @@
 /** Runs a command in a pod of a leased cluster, over the WebSocket protocol of `kubectl exec`. */
+
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { text } from 'node:stream/consumers'
+import { CHANNEL, EXEC_PROTOCOL } from '../api/exec-protocol.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { KobeError } from './errors.ts'
 import { tlsOptions } from './open-request.ts'
@@ -18,10 +20,6 @@ interface Library {
   readonly WebSocket: new (url: URL, protocol: string, options: object) => Socket
 }
 
-/** The first version in which a client can end the input. */
-const PROTOCOL = 'v5.channel.k8s.io'
-/** The first byte of each message. */
-const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const
 /** A command may be silent for longer than an ingress keeps an idle connection. */
 const PING_INTERVAL_MS = 15_000
 
@@ -43,7 +41,7 @@ export async function execInPod(
   const url = new URL(`${cluster.endpoint}${pod}/exec?stdin=true&stdout=true&stderr=true`)
   for (const word of command) url.searchParams.append('command', word)
   const { WebSocket } = createRequire(import.meta.url)('ws') as Library
-  const socket = new WebSocket(url, PROTOCOL, {
+  const socket = new WebSocket(url, EXEC_PROTOCOL, {
     ...(await tlsOptions(url, cluster.ca, signal)),
     headers: { authorization: `Bearer ${cluster.token}` },
     handshakeTimeout: ANSWER_TIMEOUT_MS,

@@ -97,6 +97,8 @@ interface ClientCredentials {
 export interface ContainerOptions {
   /** The one kubelet that answers for all nodes. `ca` has signed its certificate. */
   readonly kubelet: ClientCredentials & { readonly host: string; readonly port: number }
+  /** The kubelet runs only this cluster's pods, so `nodes/NAME/proxy` may lead to its machine. Default false. */
+  readonly hasOwnNode?: boolean
   /** With this certificate, whose CN is `user`, the server tells aggregated APIs who is calling. `ca` has signed it. */
   readonly frontProxy: ClientCredentials & { readonly user: string }
   /** Aggregated APIs that run beside the server, by the `namespace/name` of their Service. No object can lead to such an address. */

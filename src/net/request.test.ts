@@ -2,10 +2,11 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { pipeline } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { startScriptedServer } from '../../test/support/fakes/scripted-server.ts'
 import { createTestCertificates } from '../../test/support/fixtures/certificates.ts'
-import { request } from './request.ts'
+import { download, request } from './request.ts'
 
 test('a request through a proxy authenticates there, and still verifies the server', async () => {
   const { ca, server: tls } = await createTestCertificates()
@@ -37,4 +38,17 @@ test('the body of a response is limited, or not read at all', async () => {
   const forwarded = request(server.url, { ...options, proxy: new URL(server.url), maxResponseBytes: 100 })
   await expect(forwarded).rejects.toMatchObject({ tooLarge: true })
   expect(server.requests.map(({ method }) => method)).toEqual(['GET', 'GET', 'GET'])
+})
+
+test('a download follows redirects, but not for ever', async () => {
+  await using server = createServer(({ url }, response) =>
+    url === '/file'
+      ? response.end('content')
+      : response.writeHead(302, { location: url === '/moved' ? '/file' : '/loop' }).end(),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const get = (path: string) =>
+    text(download(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, new AbortController().signal))
+  expect(await get('/moved')).toBe('content')
+  await expect(get('/loop')).rejects.toThrow('HTTP 302')
 })

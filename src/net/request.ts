@@ -67,6 +67,33 @@ export async function request(url: string, options: RequestOptions): Promise<Out
   }
 }
 
+const MAX_REDIRECTS = 5
+const STALL_TIMEOUT_MS = 60_000
+
+/** Streams a large file. It sends no credentials, so it follows redirects, but never from HTTPS to HTTP. @throws RequestError */
+export async function* download(url: string, signal: AbortSignal, redirects = MAX_REDIRECTS): AsyncIterable<Buffer> {
+  const dispatcher = dispatcherFor({ signal, maxResponseBytes: 0, proxy: environmentProxy(new URL(url)) })
+  try {
+    const limits = { headersTimeout: STALL_TIMEOUT_MS, bodyTimeout: STALL_TIMEOUT_MS }
+    const { statusCode, headers, body } = await send(url, {
+      headers: { 'user-agent': 'kobe' },
+      signal,
+      dispatcher,
+      ...limits,
+    })
+    if (statusCode === 200) return yield* body
+    await body.dump()
+    const next = headers['location'] && new URL(String(headers['location']), url)
+    if (!next || redirects === 0 || !['https:', new URL(url).protocol].includes(next.protocol))
+      throw new RequestError(`HTTP ${statusCode}`)
+    yield* download(next.href, signal, redirects - 1)
+  } catch (cause) {
+    throw cause instanceof RequestError ? cause : new RequestError(codeOf(cause), { cause })
+  } finally {
+    await dispatcher.destroy()
+  }
+}
+
 /** Prefers what people know: undici has its own code for a closed connection, and that of a DOMException is a number. */
 function codeOf(error: unknown): string {
   if (!isRecord(error)) return String(error)

@@ -2,6 +2,7 @@
  * Every backend and machine provider, and whether this version implements it. The operator's wiring, the default backend,
  * admission rules, refusals, CLI choices and docs/reference/backends.md derive from here; run `npm run generate` after a change.
  */
+
 import type { BackendType } from '../api/v1alpha1/backend.ts'
 import type { ProviderType } from '../api/v1alpha1/managed-cluster.ts'
 import type { OwnPod } from '../backend-parts/pods/host-backend.ts'
@@ -10,6 +11,7 @@ import { withVelero } from '../backend-parts/velero/with-velero.ts'
 import type { Backend } from '../backends/backend.ts'
 import { createCapiBackend } from '../backends/capi/capi-backend.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
+import type { NodeRuntime } from '../backends/embedded/records/member-record.ts'
 import { createK3sBackend } from '../backends/k3s/k3s-backend.ts'
 import { createVkobeBackend } from '../backends/vkobe/vkobe-backend.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -44,6 +46,8 @@ export interface BackendContext extends ProviderContext {
   readonly simulateWorkloads: boolean
   /** The addresses and CIDR ranges at which embedded members may call webhooks. */
   readonly webhookAllow?: readonly string[]
+  /** Set by `--containers`. */
+  readonly containers?: NodeRuntime | undefined
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string | undefined
   /** `KOBE_SYNC_ARCH`. */
@@ -75,7 +79,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   },
   embedded: {
     summary:
-      'An API server beside the operator. It runs no containers, but can [simulate workloads](embedded-clusters.md).',
+      'An API server beside the operator. It can [simulate workloads](embedded-clusters.md), or [run them in a container](containers.md).',
     needsRealHost: false,
     create: createEmbeddedBackend,
   },

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
+import { canCopy } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { sweepAdmissionRecords } from '../controllers/admission-records.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
@@ -255,7 +256,7 @@ async function serve(
       endpoint: (host) => clientEndpoint(tls, tls.publicUrl ?? publicUrl ?? '', host),
       guestKubeconfig: async (instance) =>
         secretText(caches.secrets.get(namespace, kubeconfigSecretName(instance)), KUBECONFIG_KEY),
-      supportsFork: ({ spec }) => backends.get(spec.backend.type)?.fork !== undefined,
+      supportsFork: ({ spec }) => canCopy(backends.get(spec.backend.type), 'fork', spec.backend),
       supportsVerifiedDestroy: ({ spec }) =>
         backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
       crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await deps.nodeCrdGuard.recheck()),

@@ -26,6 +26,8 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'move-from-kured.md': 'test/release/nodes/workers.test.ts',
   'single-sign-on.md': 'test/release/systems/keycloak.test.ts',
   'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
+  'run-your-image.md': 'test/cluster/containers/guide.test.ts',
+  'warm-containers.md': 'test/release/containers/pools.test.ts',
   'k3s-pools.md': 'test/cluster/backends/k3s/lease.test.ts',
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',
   'cluster-api-machines.md': 'test/release/capi/machines.test.ts',

@@ -156,7 +156,10 @@ const MatchSchema = withRules(
 
 const RuleSchema = object('Permissions for the matching requesters.', {
   match: optional(MatchSchema),
-  pools: list('Patterns of pool names.', name('`*`, `prefix*` or a name.')),
+  pools: list(
+    'Patterns of pool names. A pool with `workloads: containers` must be named without a wildcard.',
+    name('`*`, `prefix*` or a name.'),
+  ),
   maxTtl: duration('Maximum lease duration, including extensions.'),
   maxConcurrentLeases: count('Maximum active leases per requester.'),
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),

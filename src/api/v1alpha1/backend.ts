@@ -43,67 +43,64 @@ const VclusterSchema = object('vcluster: a virtual cluster installed by its Helm
 const EMBEDDED_ISOLATIONS = ['process', 'shared'] as const
 const EMBEDDED_STORAGES = ['sqlite', 'memory'] as const
 
-const EmbeddedSchema = object(
-  'Embedded: each member is an API server of its own beside the operator, without containers.',
-  {
-    isolation: defaulted(
-      choice(
-        EMBEDDED_ISOLATIONS,
-        '`process`: one process per member. `shared`: members share a process, each with its own store and CA.',
-      ),
-      'process',
+const EmbeddedSchema = object('Embedded: each member is an API server of its own beside the operator.', {
+  isolation: defaulted(
+    choice(
+      EMBEDDED_ISOLATIONS,
+      '`process`: one process per member. `shared`: members share a process, each with its own store and CA.',
     ),
-    storage: defaulted(
-      choice(
-        EMBEDDED_STORAGES,
-        '`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process.',
-      ),
-      'sqlite',
+    'process',
+  ),
+  storage: defaulted(
+    choice(
+      EMBEDDED_STORAGES,
+      '`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process.',
     ),
-    workloads: optional(
-      choice(
-        ['none', 'simulated'],
-        '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
-      ),
+    'sqlite',
+  ),
+  workloads: optional(
+    choice(
+      ['none', 'simulated', 'containers'],
+      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
     ),
-    nodes: optional(count('Number of simulated nodes; 1 when left out.', { minimum: 1, maximum: 100 })),
-    ownerPermissions: optional(
-      choice(
-        ['ignore', 'enforce'],
-        '`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`.',
-      ),
+  ),
+  nodes: optional(count('Number of simulated nodes; 1 when left out.', { minimum: 1, maximum: 100 })),
+  ownerPermissions: optional(
+    choice(
+      ['ignore', 'enforce'],
+      '`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`.',
     ),
-    nodeResources: optional(
-      quantityMap(
-        'The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods.',
-      ),
+  ),
+  nodeResources: optional(
+    quantityMap(
+      'The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods.',
     ),
-    strict: optional(
-      flag(
-        'If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.',
-      ),
+  ),
+  strict: optional(
+    flag(
+      'If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.',
     ),
-    assumePresent: optional(
-      list(
-        'Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.',
-        text(
-          '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text.',
-          {
-            pattern: '^(secret|configmap|sysctl)/[-_a-z0-9.*]+$',
-            maxLength: 263,
-          },
-        ),
-        { maxItems: 100 },
+  ),
+  assumePresent: optional(
+    list(
+      'Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.',
+      text(
+        '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text.',
+        {
+          pattern: '^(secret|configmap|sysctl)/[-_a-z0-9.*]+$',
+          maxLength: 263,
+        },
       ),
+      { maxItems: 100 },
     ),
-    unservedWebhooks: optional(
-      choice(
-        ['skip', 'fail'],
-        'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`.',
-      ),
+  ),
+  unservedWebhooks: optional(
+    choice(
+      ['skip', 'fail'],
+      'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`.',
     ),
-  },
-)
+  ),
+})
 
 export const BackendSchema = withRules(
   object("The backend that creates the pool's clusters, and its settings.", {

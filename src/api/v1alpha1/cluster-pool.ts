@@ -65,6 +65,12 @@ const PoolSpecSchema = object('Desired state of the pool.', {
 /** `pool-<name>-<n>` has to stay a DNS label of at most 63 characters, with n up to seven digits. */
 const POOL_NAME_MAX_LENGTH = 50
 
+function hasContainers(pool: string): string {
+  const backend = `${pool}.spec.backend`
+  const isSet = `has(${pool}.spec) && has(${backend}) && has(${backend}.embedded) && has(${backend}.embedded.workloads)`
+  return `(${isSet} && ${backend}.embedded.workloads == 'containers' && ${backend}.type == 'embedded')`
+}
+
 export const ClusterPoolSchema = withRules(
   kindSchema('Identical warm clusters, ready to be leased.', PoolSpecSchema, PoolStatusSchema),
   [
@@ -72,6 +78,14 @@ export const ClusterPoolSchema = withRules(
       rule: `self.metadata.name.size() <= ${POOL_NAME_MAX_LENGTH} && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')`,
       message: `the name of a pool is part of the names of its members: at most ${POOL_NAME_MAX_LENGTH} lower case letters, digits and dashes, beginning and ending with a letter or digit`,
       reason: 'FieldValueInvalid',
+    },
+    // Access to such a pool is decided from its spec, so none of its members may be of another kind.
+    {
+      rule: `${hasContainers('self')} == ${hasContainers('oldSelf')}`,
+      message:
+        'a pool cannot be changed to or from workloads: containers, because that changes who may lease from it; create a pool with another name',
+      reason: 'FieldValueForbidden',
+      fieldPath: '.spec.backend',
     },
   ],
 )

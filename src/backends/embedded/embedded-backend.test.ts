@@ -21,3 +21,25 @@ test('only strict webhooks change the fingerprint of a pool', async ({ onTestFin
   expect(fingerprint({ unservedWebhooks: 'skip' })).toEqual(plain)
   expect(fingerprint({ unservedWebhooks: 'fail' })).not.toEqual(plain)
 })
+
+test('containers must be allowed, and their image counts only for their pools', async ({ onTestFinished }) => {
+  const open = (image?: string) => {
+    const containers = image === undefined ? undefined : ({ engine: { name: 'docker' }, image } as const)
+    const backend = createEmbeddedBackend({ stateDir: 'never-written', containers, clock: systemClock, log: silentLog })
+    onTestFinished(() => backend.close())
+    return backend
+  }
+  const [without, first, second] = [open(), open('a'), open('b')]
+  const { backend, cluster } = aPool({
+    backend: {
+      type: 'embedded',
+      embedded: { isolation: 'process', storage: 'memory', workloads: 'containers', nodes: 2 },
+    },
+  }).spec
+  expect(first.fingerprint(backend, cluster)).not.toEqual(second.fingerprint(backend, cluster))
+  expect(first.fingerprint({ type: 'embedded' }, cluster)).toEqual(without.fingerprint({ type: 'embedded' }, cluster))
+  const target = { namespace: 'a', name: 'a', uid: 'a', backend, cluster }
+  expect(first.unsupported?.(target)).toMatchObject([{ path: 'spec.backend.embedded.nodes' }])
+  expect(without.unsupported?.(target)[0]?.what).toContain('--containers')
+  expect(await without.ensure(target)).toMatchObject({ state: 'Failed', reason: 'Unsupported' })
+})

@@ -1,14 +1,16 @@
 /**
- * Backend `embedded`: each member is an API server of our own beside the operator, without containers: in a process of its
- * own, or many in one (`isolation`). Members outlive the operator and are found again.
+ * Backend `embedded`: each member is an API server of our own beside the operator: in a process of its own, many in one
+ * (`isolation`), or in a container with a real node. Members outlive the operator and are found again.
  */
 
+import { realpathSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
@@ -21,7 +23,7 @@ import {
 } from '../backend.ts'
 import { createCopies, listSnapshots, removeSnapshot, snapshotPath } from './copies.ts'
 import { gitVersion } from './git-version.ts'
-import { ignoredSettings, unsupportedSettings } from './ignored-settings.ts'
+import { ignoredSettings, NOT_ALLOWED, unsupportedSettings, unsupportedWithContainers } from './ignored-settings.ts'
 import { inspect } from './inspect.ts'
 import {
   createLauncher,
@@ -34,7 +36,7 @@ import {
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
 import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
-import type { Isolation, SimulationSettings, Storage } from './records/member-record.ts'
+import type { Isolation, NodeRuntime, SimulationSettings, Storage } from './records/member-record.ts'
 
 interface EmbeddedBackendOptions {
   /** Members are stored in `<stateDir>/members/<instance>/`, and the shared process in `<stateDir>/shared/`. */
@@ -57,6 +59,8 @@ interface EmbeddedBackendOptions {
   readonly inProcess?: boolean
   /** Members keep running while Kobe is upgraded, so they need their own copy of its code. Default false. */
   readonly outlivesUpgrades?: boolean
+  /** Allows members with `workloads: containers`. */
+  readonly containers?: NodeRuntime | undefined
   readonly clock: Clock
   readonly log: Log
 }
@@ -94,11 +98,15 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     capabilities: (spec) => capabilities(spec, options),
     fingerprint: (spec, cluster, annotations) =>
       fingerprint(spec, cluster, options, annotations?.[Annotation.workloadsMigration] === 'done'),
-    unsupported: unsupportedSettings,
+    unsupported: (template) => [
+      ...unsupportedSettings(template),
+      ...unsupportedWithContainers(template.backend, options.containers !== undefined),
+    ],
     ignoredSettings,
     defaultGates: () => [],
     ensure: (target) => ensure(launcher, target, options),
-    probe: (target) => check(launcher, probe, target),
+    probe: async (target) =>
+      isForbidden(target, options) ? { healthy: false, message: NOT_ALLOWED } : await check(launcher, probe, target),
     kubeconfig: (target) => kubeconfig(launcher, target),
     destroy: ({ name, uid }) => launcher.destroy(name, uid),
     inspect: (target) => inspect(membersDir, target),
@@ -121,16 +129,30 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
 
 const membersDirOf = ({ stateDir }: EmbeddedBackendOptions): string => resolve(stateDir, 'members')
 
+/** A start without `--containers` hands out no more of them, but takes no cluster from its holder. */
+const isForbidden = ({ backend, leased }: MemberTarget, { containers }: EmbeddedBackendOptions): boolean =>
+  runsContainers(backend) && containers === undefined && !leased
+
 function settings(spec: BackendSpec): { readonly isolation: Isolation; readonly storage: Storage } {
-  return { isolation: spec.embedded?.isolation ?? 'process', storage: spec.embedded?.storage ?? 'sqlite' }
+  const isolation = runsContainers(spec) ? 'container' : (spec.embedded?.isolation ?? 'process')
+  return { isolation, storage: spec.embedded?.storage ?? 'sqlite' }
 }
 
 function simulatedNodesOf({ embedded }: BackendSpec, { simulateWorkloads }: EmbeddedBackendOptions): number {
-  if (embedded?.workloads === 'none') return 0
+  if (embedded?.workloads === 'none' || embedded?.workloads === 'containers') return 0
   return embedded?.nodes ?? (embedded?.workloads === 'simulated' || simulateWorkloads ? 1 : 0)
 }
 
 function capabilities(spec: BackendSpec, options: EmbeddedBackendOptions): BackendCapabilities {
+  if (runsContainers(spec))
+    return {
+      supportsVerifiedDestroy: false,
+      gates: gatesFor('containers'),
+      runsBootstrapJobs: false,
+      maxConcurrentCreates: availableParallelism(),
+      cannotBeCopied: true,
+      whyNoSnapshots: 'with workloads: containers',
+    }
   const shared = settings(spec).isolation === 'shared'
   return {
     supportsVerifiedDestroy: true,
@@ -157,6 +179,7 @@ function fingerprint(
     ...settings(spec),
     version,
     buildVersion: options.buildVersion,
+    nodeImage: runsContainers(spec) ? options.containers?.image : undefined,
     simulatedNodes,
     simulation: simulationOf(spec),
     strictWebhooks: strictWebhooks(spec),
@@ -186,6 +209,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     const message = `cluster.version ${JSON.stringify(target.cluster.version)} is not a Kubernetes version such as v1.36.0`
     return { state: 'Failed', message }
   }
+  if (isForbidden(target, options)) return { state: 'Failed', reason: Reason.Unsupported, message: NOT_ALLOWED }
   const { name, uid, restoreFrom } = target
   const simulatedNodes = simulatedNodesOf(target.backend, options)
   const spec: LaunchSpec = omitUndefined({
@@ -193,7 +217,9 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     uid,
     version,
     ...settings(target.backend),
-    host: options.host,
+    ...(runsContainers(target.backend)
+      ? { node: options.containers && { ...options.containers, stateDir: realpathSync(options.stateDir) } }
+      : { host: options.host }),
     mustExist: target.provisioned !== undefined,
     simulatedNodes,
     simulation: simulationOf(target.backend),

@@ -1,5 +1,7 @@
 /** Settings that the schema accepts and the embedded backend refuses or ignores. */
+
 import { quantityOf } from '../../api/quantity.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION, gitVersion, versionNotice } from './git-version.ts'
 
@@ -16,6 +18,26 @@ export function unsupportedSettings({
   if (gitVersion(version) !== undefined) return amounts
   const what = `version ${JSON.stringify(version)}, which is not a Kubernetes version such as ${EMBEDDED_VERSION}`
   return [{ path: 'spec.cluster.version', what }, ...amounts]
+}
+
+export const NOT_ALLOWED = 'this Kobe was not started with `kobe up --containers`'
+
+export function unsupportedWithContainers(backend: MemberTarget['backend'], isAllowed: boolean): UnsupportedSetting[] {
+  if (!runsContainers(backend)) return []
+  const { isolation, nodes = 1, nodeResources, strict, assumePresent, unservedWebhooks } = backend.embedded ?? {}
+  const simulated = 'a setting of the simulation together with containers'
+  const refused = {
+    workloads: !isAllowed && 'containers unless Kobe is started with --containers',
+    isolation: isolation === 'shared' && 'containers in a shared process',
+    nodes: nodes > 1 && 'containers on more than one node',
+    nodeResources: nodeResources && simulated,
+    strict: strict && simulated,
+    assumePresent: assumePresent && simulated,
+    unservedWebhooks: unservedWebhooks === 'skip' && simulated,
+  }
+  return Object.entries(refused).flatMap(([name, what]) =>
+    what ? { path: `spec.backend.embedded.${name}`, what } : [],
+  )
 }
 
 export function ignoredSettings({ cluster, resources }: Pick<MemberTarget, 'cluster' | 'resources'>): string[] {

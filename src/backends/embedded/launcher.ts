@@ -14,6 +14,7 @@ import { renderKubeconfig } from '../../control-plane/index.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import type { Log } from '../../kube/log.ts'
+import { createContainerRunner } from './containers/container-runner.ts'
 import type { LaunchSpec } from './lifecycle/launch-spec.ts'
 import { type LaunchState, memberUrl, type RemovalState } from './lifecycle/launch-state.ts'
 import {
@@ -44,7 +45,7 @@ export interface LauncherOptions extends DetachedProcessOptions {
   readonly sharedDir?: string
   /** A shared process that does not respond within this time counts as hung. Defaults to 10 s. */
   readonly sharedRequestTimeoutMs?: number
-  /** Members with isolation `process` run inside this process instead, and `close` ends them. Default false. */
+  /** Members with isolation `process` run inside this process instead. They, and containers, end with it or at `close`. Default false. */
   readonly inProcess?: boolean
   /** Written into the record of each member that is looked after. If unset, records keep what they have. */
   readonly webhookAllow?: readonly string[]
@@ -127,7 +128,7 @@ export function createLauncher(given: LauncherOptions): Launcher {
       }),
     stop: (name, uid) => onMember(name, () => removals.stop(name, uid)),
     destroy: (name, uid) => onMember(name, () => removals.destroy(name, uid)),
-    list: () => listMembers(options.stateDir, options.log),
+    list: async () => (await listRecords(options.stateDir, options.log)).map(({ name, uid }) => ({ name, uid })),
     subscribe(listener) {
       listeners.add(listener)
       return () => listeners.delete(listener)
@@ -149,11 +150,12 @@ function assemble(options: LauncherOptions, onChange: (name: string) => void) {
       ? createInProcessRunner(options.log, onChange)
       : createProcessRunner(processes, onChange),
     shared: createSharedRunner({ ...options, sharedDir, processes, onChange }),
+    container: createContainerRunner({ processes, isAttached: options.inProcess === true, onChange }),
   }
   const control = createMemberControl({ ...options, runners, wakeups })
   const release = async () => {
     wakeups.close()
-    await Promise.all([runners.process.close(), runners.shared.close()])
+    await Promise.all(Object.values(runners).map((runner) => runner.close()))
     processes.close()
   }
   return { control, removals: createRemovals(control), release }
@@ -174,10 +176,10 @@ async function readCredentials(path: string, uid: string): Promise<Credentials |
   return { url: memberUrl(record), pki: await folder.readPki() }
 }
 
-async function listMembers(stateDir: string, log: Log): Promise<{ name: string; uid: string }[]> {
+export async function listRecords(stateDir: string, log: Log): Promise<MemberRecord[]> {
   const names = await folderNames(stateDir)
   const records = await Promise.all(names.map((name) => readRecordOrWarn(join(stateDir, name), log)))
-  return records.filter((record) => record !== undefined).map(({ name, uid }) => ({ name, uid }))
+  return records.filter((record) => record !== undefined)
 }
 
 async function readRecordOrWarn(path: string, log: Log): Promise<MemberRecord | undefined> {

@@ -14,6 +14,7 @@ export const downCommand = defineCommand({
     'state unless you pass --purge, which never applies to a parent folder. When the state is deleted, also that of',
     '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs. Nothing is deleted on the host',
     'of `kobe up --host-kubeconfig`: delete the leases and pools there first, while Kobe runs.',
+    'The containers of `kobe up --containers` keep running until the state is deleted.',
     '',
     'It first names the leases whose clusters it would destroy: those in memory, and with --purge all. It also names unfinished node',
     'operations with their nodes and, if the state is deleted, the registered clusters. On a terminal it then asks.',

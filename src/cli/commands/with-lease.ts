@@ -5,6 +5,8 @@ import type { KobeApi } from '../../client/api.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
 import { countDown } from '../../client/retry.ts'
+import { engineArchives } from '../../container-engine/save-image.ts'
+import { findSuitableEngine } from '../../container-engine/suitable-engine.ts'
 import { choosePool } from '../choose-pool.ts'
 import {
   type CommandContext,
@@ -13,6 +15,7 @@ import {
   durationOption,
   durationText,
   flagOf,
+  listOption,
   stringOption,
 } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
@@ -32,46 +35,17 @@ import { requireServerRuntime } from '../listener-options.ts'
 import { POOL_CHOICE_OPTIONS, poolChoice } from '../pool-choice.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
-import type { PoolChoice } from '../up/up-options.ts'
+import type { LocalChoice, PoolChoice } from '../up/up-options.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
+import { WITH_LEASE_DETAILS } from '../with-lease-help.ts'
 
 export const withLeaseCommand = defineCommand({
-  details: [
-    'The command gets KUBECONFIG, KOBE_LEASE_ID, KOBE_POOL, KOBE_CLUSTER and KOBE_EXPIRES_AT in its environment. While it runs, the',
-    "lease is kept alive and extended as far as your policy allows. Everything after the command's name is passed to the command.",
-    'If the lease has a URL, the command also gets KOBE_LEASE_URL and KOBE_LEASE_HOST.',
-    '',
-    'With --local, kobe starts a Kobe of its own inside this process, in memory and on free ports, and discards it afterwards. It',
-    'ignores any other Kobe. The command also gets KOBE_ENDPOINT and KOBE_TOKEN, so that `kobe` commands in it reach this one.',
-    'The command starts as soon as its cluster answers. The first `kobe` command in it may wait a second for the rest of Kobe, and so',
-    'do --ttl, --idle-timeout, --name, --metadata, --fresh, --from-file and --pool-file.',
-    '--strict and --pool-file need --local. In a strict cluster, kobe prints within seconds why a pod waits. If the command succeeds',
-    'although a pod could not start, kobe exits with 1. If not every pod could be checked, it exits with 125, or after signal n',
-    'with 128 + n. After any embedded cluster, it lists the pods that Kubernetes would not have started, and counts the Jobs and tests',
-    'that were only simulated.',
-    '',
-    'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
-    'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
-    '',
-    'When the command exits, the cluster is released and the kubeconfig removed. If kobe itself is killed, the lease expires after',
-    '--idle-timeout. After SIGKILL the command keeps running, and a private folder $TMPDIR/kobe-* keeps the kubeconfig. With --local,',
-    "a second one keeps the dead cluster's keys, and the next run removes both. The files of leases that the command took stay.",
-    '',
-    'If the command fails, kobe prints what is not ready in the cluster, and the last warnings. After SIGTERM, and with --report-dir',
-    'after any of these signals, it does so at once and within the grace period, so a job that times out keeps its report.',
-    '',
-    'If the lease ends or its cluster is lost, kobe says why, stops the command as for SIGTERM, and exits with 125. It also exits',
-    'with 125 if the cluster is down when the command ends and is not back within 15 seconds. If Kobe itself cannot be',
-    "reached then, kobe warns and keeps the command's exit code, unless the cluster is strict.",
-    'If a stopping replica of Kobe cuts a session, kobe says so. It exits with 125 if the client of that session could not be told.',
-    '',
-    "Otherwise exits with the command's exit code, or 128 + n if signal n killed it; 125: kobe failed, 126: the command is not",
-    'executable, 127: it was not found.',
-  ].join('\n'),
+  details: WITH_LEASE_DETAILS,
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
     ['kobe with-lease --local -- kubectl get nodes', 'without a running Kobe'],
     ['kobe with-lease --local --strict -- helm install shop ./shop --wait', 'test a chart'],
+    ['kobe with-lease --local --containers --load shop:dev -- make e2e', 'run an image that you have built'],
     [
       "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
       'several commands, with a 30 minute TTL',
@@ -85,6 +59,11 @@ export const withLeaseCommand = defineCommand({
   options: [
     { flags: '--local', description: 'start a temporary Kobe for this command, and leave nothing behind' },
     ...POOL_CHOICE_OPTIONS,
+    {
+      flags: '--load <image>',
+      description: 'first load this image from Docker or Podman; may be repeated',
+      repeatable: true,
+    },
     ...REQUEST_OPTIONS,
     {
       flags: '--idle-timeout <duration>',
@@ -111,9 +90,18 @@ export const withLeaseCommand = defineCommand({
     const choice = poolChoice(context, input)
     if (isLocal) checkLocalFlags(input)
     else refusePoolChoice(choice)
+    const images = listOption(input, 'load')
+    if (isLocal && images.length > 0 && !choice.containers)
+      throw usageError('--load needs --containers, because simulated pods run no image', 'add --containers')
     try {
       const openFile = await fileOption(context, input)
-      return await (isLocal ? runLocally : runOnEndpoint)(context, { ...flags, openFile }, choice)
+      const engine = choice.containers && (await findSuitableEngine())
+      const archives = await engineArchives(images, context.signal, engine)
+      return await (isLocal ? runLocally : runOnEndpoint)(
+        context,
+        { ...flags, openFile, archives },
+        { ...choice, engine },
+      )
     } catch (error) {
       const known = asUserError(error)
       if (known === undefined) throw error
@@ -145,7 +133,10 @@ function parseFlags(input: CommandInput) {
   }
 }
 
-type Flags = ReturnType<typeof parseFlags> & { readonly openFile: OpenFile | undefined }
+type Flags = ReturnType<typeof parseFlags> & {
+  readonly openFile: OpenFile | undefined
+  readonly archives: readonly AsyncIterable<Buffer>[]
+}
 
 function checkLocalFlags({ options }: CommandInput): void {
   const refuse = (names: readonly string[], why: string) => {
@@ -160,11 +151,12 @@ function checkLocalFlags({ options }: CommandInput): void {
 function refusePoolChoice(choice: PoolChoice): void {
   const [name] = Object.keys(choice)
   if (name === undefined) return
-  const fix = "add --local; on a server, the pool's own spec decides, such as `backend.embedded.strict: true`"
+  const setting = name === 'containers' ? 'workloads: containers' : 'strict: true'
+  const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
   throw usageError(`${flagOf(name)} needs --local`, fix)
 }
 
-async function runLocally(context: CommandContext, flags: Flags, choice: PoolChoice): Promise<number> {
+async function runLocally(context: CommandContext, flags: Flags, choice: LocalChoice): Promise<number> {
   requireServerRuntime('with-lease --local')
   const { withLocalKobe } = await import('../up/local.ts')
   return await withLocalKobe(context, choice, async ({ endpoint, token, pool, api, onLeased }) => {
@@ -208,6 +200,7 @@ async function runWithLease(
     onFailure,
     onLeased,
     openFile,
+    archives,
     ...options
   }: Flags & { onLeased?: (cluster: LeasedCluster) => void },
   extraVariables: Readonly<Record<string, string>> = {},
@@ -230,6 +223,7 @@ async function runWithLease(
   const report = watchJob(context, cluster, { ...onFailure, gracePeriodMs })
   try {
     await takeCluster(context, api, cluster, openFile)
+    await loadArchives(context, api, cluster, archives)
     exitCode = signal.aborted
       ? interruptCode(signal)
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
@@ -244,6 +238,18 @@ async function runWithLease(
   else if (options.verified) output.hint(`\`kobe receipt ${cluster.id} --wait\` shows the proof of its cleanup`)
   if (loss !== undefined) throw loss
   return exitCode
+}
+
+async function loadArchives(
+  context: CommandContext,
+  api: KobeApi,
+  { id, kubeconfig, clusterName }: LeasedCluster,
+  archives: Flags['archives'],
+): Promise<void> {
+  if (archives.length === 0) return
+  const { openLoader } = await import('../load-into-lease.ts')
+  const loader = await openLoader(context, api, { id, kubeconfig, member: clusterName })
+  for (const image of await loader.load(archives)) context.output.hint(`${image} loaded`)
 }
 
 async function saveReceipt(

@@ -33,6 +33,8 @@ export async function runDetached(
   flags: readonly string[],
   context: CommandContext,
 ): Promise<number> {
+  // Here the user sees the progress of a download, and it does not count against the time for the start.
+  if (options.containers) await (await import('./containers.ts')).prepareContainers(context)
   const dir = openStateDir(options.stateDir)
   context.output.progress('starting Kobe')
   try {

@@ -1,6 +1,7 @@
 /** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
 
 import { existsSync } from 'node:fs'
+import { describeRunningContainers, removeContainersOf } from '../../backends/embedded/containers/state-containers.ts'
 import { isAlive, type ProcessIdentity, signalProcess } from '../../backends/embedded/processes/process-identity.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { plural } from '../../base/plural.ts'
@@ -54,10 +55,15 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
     await stop(running, dir)
   }
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
-  if (purge) removeStateDir(dir)
+  if (purge) await removeContainersOf(dir.path).then(() => removeStateDir(dir))
   output.progressDone()
   await say(running !== undefined, describe(running !== undefined, left, dir, atStake.lost.length))
-  if (hasNoHost && !isKobeState(dir.path)) output.note(LEFT_ON_HOST)
+  for (const note of await whatStays(dir, hasNoHost)) output.note(note)
+}
+
+async function whatStays({ path }: StateDir, hasNoHost: boolean): Promise<string[]> {
+  const onHost = hasNoHost && !isKobeState(path) ? LEFT_ON_HOST : undefined
+  return [onHost, await describeRunningContainers(path)].filter((note) => note !== undefined)
 }
 
 interface AtStake {

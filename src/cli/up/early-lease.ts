@@ -2,7 +2,9 @@
  * The lease of a `--local` run whose operator has not started. Its member runs at once, and its name, token and expiry are fixed
  * beforehand. When the operator starts, the request goes through ordinary admission, and the pool gets that member as its first.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import { SECRETS } from '../../api/builtin/core.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -52,7 +54,11 @@ export function cannotBeRefused({ body }: Request): boolean {
   return idle_timeout === DEFAULT_IDLE_TIMEOUT && Object.keys(others).length === 0
 }
 
-export async function startEarlyLease(request: Request, options: EarlyOptions): Promise<EarlyLease> {
+export async function startEarlyLease(
+  request: Request,
+  options: EarlyOptions,
+  signal: AbortSignal,
+): Promise<EarlyLease> {
   const { backend, pool, namespace } = options
   const profile = request.body.profile ?? ''
   const id = leaseNameOf(keyHash({ type: ADMIN, identity: ADMIN }, request.body.idempotencyKey ?? ''))
@@ -64,7 +70,7 @@ export async function startEarlyLease(request: Request, options: EarlyOptions): 
     backend: pool.spec.backend,
     cluster: pool.spec.cluster,
   }
-  await startMember(backend, member)
+  await startMember(backend, member, signal)
   const now = Date.now()
   const times = { boundAt: formatTimestamp(now), expiresAt: formatTimestamp(now + (parseDuration(pool.spec.ttl) ?? 0)) }
   const kubeconfig = renderLeaseKubeconfig({ ...options, caPem: options.tls.ca, leaseName: id, clusterName, token })
@@ -111,12 +117,14 @@ export async function startEarlyLease(request: Request, options: EarlyOptions): 
   }
 }
 
-async function startMember(backend: EmbeddedBackend, target: MemberTarget): Promise<void> {
+async function startMember(backend: EmbeddedBackend, target: MemberTarget, signal: AbortSignal): Promise<void> {
+  const aborted = once(signal, 'abort')
   for (;;) {
+    signal.throwIfAborted()
     const changed = Promise.withResolvers<unknown>()
     const unsubscribe = backend.subscribe(changed.resolve)
     const { state, message } = await backend.ensure(target)
-    if (state === 'Provisioning') await changed.promise
+    if (state === 'Provisioning') await Promise.race([changed.promise, aborted])
     unsubscribe()
     if (state === 'Running') return
     if (state !== 'Provisioning') throw new UserError('the cluster did not start', { why: message })

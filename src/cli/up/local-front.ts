@@ -1,11 +1,13 @@
 /** The ports of a `--local` run. They are open before its operator has started, and hand every request to it afterwards. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { IMAGE_PORT } from '../../api/exec-protocol.ts'
 import { toError } from '../../base/error-message.ts'
 import { destinationIn, type Guest } from '../../http/connect/guest.ts'
 import { routeOf } from '../../http/connect/route.ts'
 import { type RunningHttp, type ServedApp, startHttp } from '../../http/listen.ts'
 import type { ServingTls } from '../../http/serving-tls.ts'
-import { forward } from '../../net/relay.ts'
+import { forward, type Relay, tunnel } from '../../net/relay.ts'
 import { ORIGIN_HEADERS } from '../../net/relay-headers.ts'
 
 export const LOOPBACK = '127.0.0.1'
@@ -19,16 +21,28 @@ export interface FrontOptions {
   early(): { readonly id: string; readonly token: string; readonly guest: Guest } | undefined
 }
 
+const relayOf = (guest: Guest, target: string, incoming: IncomingMessage, signal: AbortSignal): Relay => ({
+  incoming,
+  destination: destinationIn(guest, target),
+  withheld: ORIGIN_HEADERS,
+  signal,
+  errorOf: (cause) => cause,
+})
+
 export function startFront({ tls, started, start, early }: FrontOptions): Promise<RunningHttp> {
   const closing = new AbortController()
   const leaseOfToken = (token: string): string | undefined => (token === early()?.token ? early()?.id : undefined)
+
+  function earlyGuest({ leaseName, token }: NonNullable<ReturnType<typeof routeOf>>): Guest | undefined {
+    const lease = started() === undefined ? early() : undefined
+    return lease !== undefined && leaseName === lease.id && token === lease.token ? lease.guest : undefined
+  }
 
   async function relay(guest: Guest, target: string, incoming: IncomingMessage, outgoing: ServerResponse) {
     const gone = new AbortController()
     outgoing.once('close', () => outgoing.writableFinished || gone.abort())
     const signal = AbortSignal.any([gone.signal, closing.signal])
-    const destination = destinationIn(guest, target)
-    await forward({ incoming, destination, withheld: ORIGIN_HEADERS, signal, errorOf: (cause) => cause }, outgoing)
+    await forward(relayOf(guest, target, incoming, signal), outgoing)
   }
 
   const app: ServedApp = {
@@ -43,14 +57,16 @@ export function startFront({ tls, started, start, early }: FrontOptions): Promis
     connectProxy: {
       route: (incoming) => started()?.connectProxy.route(incoming) ?? routeOf(incoming, leaseOfToken),
       async handle(route, incoming, outgoing) {
-        const lease = started() === undefined ? early() : undefined
-        if (lease !== undefined && route.leaseName === lease.id && route.token === lease.token)
-          await relay(lease.guest, route.target, incoming, outgoing)
+        const guest = earlyGuest(route)
+        if (guest !== undefined) await relay(guest, route.target, incoming, outgoing)
         else await (await start()).connectProxy.handle(route, incoming, outgoing)
       },
       async handleUpgrade(route, incoming, client, head) {
         client.on('error', () => client.destroy())
-        await (await start()).connectProxy.handleUpgrade(route, incoming, client, head)
+        // `--load` need not wait for the operator. Other sessions do, because it ends them with their lease.
+        const guest = route.target.includes(`:${IMAGE_PORT}/proxy/`) ? earlyGuest(route) : undefined
+        if (guest === undefined) await (await start()).connectProxy.handleUpgrade(route, incoming, client, head)
+        else await tunnel(relayOf(guest, route.target, incoming, closing.signal), client, head)
       },
       finishRequests: () => Promise.resolve(),
     },

@@ -6,6 +6,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
+import { removeContainersOf } from '../../backends/embedded/containers/state-containers.ts'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
@@ -26,9 +27,9 @@ import { cannotBeRefused, type EarlyLease, startEarlyLease } from './early-lease
 import { makeLocalFolder, noteKubeconfig } from './local-folder.ts'
 import { LOOPBACK, startFront } from './local-front.ts'
 import type { LocalParts } from './local-operator.ts'
-import { FIRST_POOL, firstPool } from './seed.ts'
+import { firstPool, firstPoolName } from './seed.ts'
 import { printingSetupWarnings } from './setup-warnings.ts'
-import { EMBEDDED_VERSION, type PoolChoice } from './up-options.ts'
+import { EMBEDDED_VERSION, type LocalChoice } from './up-options.ts'
 import { type OnStop, withStops } from './with-stops.ts'
 
 interface LocalKobe {
@@ -49,15 +50,17 @@ const OPERATOR_DELAY_MS = 3_000
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
 export function withLocalKobe<T>(
   context: CommandContext,
-  choice: PoolChoice,
+  choice: LocalChoice,
   use: (kobe: LocalKobe) => Promise<T>,
 ): Promise<T> {
   return withStops(async (onStop) => await use(await startLocalKobe(context, choice, onStop)))
 }
 
-async function startLocalKobe(context: CommandContext, choice: PoolChoice, onStop: OnStop): Promise<LocalKobe> {
+async function startLocalKobe(context: CommandContext, choice: LocalChoice, onStop: OnStop): Promise<LocalKobe> {
   const { output } = context
-  const stateDir = makeLocalFolder((error) =>
+  const containers =
+    choice.engine && (await (await import('./containers.ts')).prepareContainers(context, choice.engine))
+  const stateDir = await makeLocalFolder((error) =>
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
   )
   const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
@@ -75,29 +78,43 @@ async function startLocalKobe(context: CommandContext, choice: PoolChoice, onSto
     inProcess: true,
     simulateWorkloads: true,
     webhookAllow,
+    containers,
     clock,
     log,
   })
-  onStop(() => backend.close())
-  const placement = { namespace, storage: 'memory', sizing: ON_DEMAND, strict: choice.strict } as const
+  onStop(
+    () => backend.close(),
+    () => containers && removeContainersOf(stateDir),
+  )
+  const placement = {
+    namespace,
+    storage: 'memory',
+    sizing: ON_DEMAND,
+    strict: choice.strict,
+    containers: choice.containers,
+  } as const
   const pool = firstPool({ ...placement, version: EMBEDDED_VERSION })
   const chosen =
     choice.poolFile === undefined
       ? undefined
       : await (await import('./pool-file.ts')).readPoolFile(choice.poolFile, placement)
   const token = randomBytes(32).toString('hex')
-  const api = await serveOnDemand({ namespace, pool, chosen, backend, tls, token, log }, onStop)
+  const api = await serveOnDemand({ namespace, pool, chosen, backend, tls, token, log }, context.signal, onStop)
   return {
     endpoint: api.target.endpoint,
     token,
-    pool: chosen?.name ?? FIRST_POOL,
+    pool: chosen?.name ?? firstPoolName(choice),
     api,
     onLeased: (cluster) => noteKubeconfig(stateDir, cluster),
   }
 }
 
 /** Opens the ports. Returns a client that answers for the early lease itself, until the operator starts. */
-async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnStop): Promise<KobeApi> {
+async function serveOnDemand(
+  given: Omit<LocalParts, 'publicUrl'>,
+  signal: AbortSignal,
+  onStop: OnStop,
+): Promise<KobeApi> {
   let early: EarlyLease | undefined
   let starting: Promise<ServedApp> | undefined
   let operator: RunningOperator | undefined
@@ -145,7 +162,7 @@ async function serveOnDemand(given: Omit<LocalParts, 'publicUrl'>, onStop: OnSto
       given.chosen === undefined &&
       cannotBeRefused(request)
     ) {
-      early = await startEarlyLease(request, parts)
+      early = await startEarlyLease(request, parts, signal)
       const report = (error: KobeError) => given.log.error({ err: error.why }, error.message)
       onStop(clock.setTimer(OPERATOR_DELAY_MS, () => start().catch(report)))
       return early.view

@@ -13,7 +13,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { UserError } from '../user-error.ts'
 import { fieldPathOf, readManifests, validateManifest } from './manifest-file.ts'
-import { FIRST_POOL } from './seed.ts'
+import { firstPoolName } from './seed.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -21,6 +21,7 @@ interface Placement {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly strict: boolean | undefined
+  readonly containers?: boolean | undefined
   /** Replaces the file's size and scaling. */
   readonly sizing?: Fields
 }
@@ -38,7 +39,7 @@ export interface PoolFile {
 export async function readPoolFile(path: string, placement: Placement): Promise<PoolFile> {
   const documents = await readManifests(readUserFile(path, { flag: '--pool-file' }))
   const source = onlyPool(documents)
-  const head = objectOf(source, placement, FIRST_POOL)
+  const head = objectOf(source, placement, firstPoolName(placement))
   const annotations = { [Annotation.selfContained]: 'true', ...mappingAt(source, ['metadata', 'annotations']) }
   const pool = { ...head, metadata: { ...head.metadata, annotations }, spec: specOf(source, placement) }
   const bootstraps = documents.filter((one) => one !== source).map((one) => [objectOf(one, placement), one] as const)
@@ -87,7 +88,7 @@ function objectOf(source: ParsedFile, { namespace }: Placement, name?: string): 
   return { ...object, apiVersion: API_VERSION, metadata: { ...(name && { name }), ...metadata, namespace } }
 }
 
-function specOf(source: ParsedFile, { storage, strict, sizing }: Placement): Fields {
+function specOf(source: ParsedFile, { storage, strict, containers, sizing }: Placement): Fields {
   const { scaling, ...spec } = mappingAt(source, ['spec'])
   const { type = 'embedded', ...backend } = mappingAt(source, ['spec', 'backend'])
   if (type !== 'embedded')
@@ -96,7 +97,12 @@ function specOf(source: ParsedFile, { storage, strict, sizing }: Placement): Fie
       'must be embedded',
       'other backends need a Kobe that runs in a cluster',
     )
-  const embedded = { storage, ...mappingAt(source, ['spec', 'backend', 'embedded']), ...(strict && { strict }) }
+  const embedded = {
+    storage,
+    ...mappingAt(source, ['spec', 'backend', 'embedded']),
+    ...(strict && { strict }),
+    ...(containers && { workloads: 'containers' }),
+  }
   return {
     ...spec,
     ...(sizing ?? { scaling }),

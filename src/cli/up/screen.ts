@@ -69,7 +69,7 @@ export function printSummary(output: Output, facts: ScreenFacts, loginPath: stri
 }
 
 /** For a Kobe that runs in the foreground. */
-export function printNextSteps(output: Output, facts: ScreenFacts): void {
+export function printNextSteps(output: Output, facts: ScreenFacts, hasContainers = false): void {
   const kubeconfig = nearTo(facts.cwd, facts.hostKubeconfig)
   output.line('Next, in another terminal:')
   for (const command of facts.shell) output.line(`  ${command}`)
@@ -82,7 +82,11 @@ export function printNextSteps(output: Output, facts: ScreenFacts): void {
     output.line(`  kubectl --kubeconfig ${kubeconfig} -n ${facts.namespace} get managedcluster,nodes`)
   }
   output.line()
-  output.line('Ctrl-C stops everything.')
+  output.line(
+    hasContainers && !facts.memory
+      ? 'Ctrl-C stops Kobe, and leaves its containers running.'
+      : 'Ctrl-C stops everything.',
+  )
 }
 
 const pageLine = (endpoint: string, loginPath: string | undefined): string =>

@@ -9,16 +9,21 @@ import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ControllerCaches } from '../../controllers/deps.ts'
+import { LOCAL_ADMIN } from '../../core/access/rule.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { createIfMissing } from '../../kube/get-if-present.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 
-export const ADMIN = 'local-admin'
+export const ADMIN = LOCAL_ADMIN
 const ADMIN_SECRET = 'kobe-local-admin'
 /** The default pool. */
 export const FIRST_POOL = 'ci-small'
+
+/** A pool that runs containers has a name of its own, so that a policy which names the default pool does not grant it. */
+export const firstPoolName = ({ containers }: Pick<FirstPoolOptions, 'containers'>): string =>
+  containers ? 'containers' : FIRST_POOL
 
 export async function ensureNamespace(client: KubeClient, name: string): Promise<void> {
   try {
@@ -97,6 +102,7 @@ interface FirstPoolOptions {
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
   readonly strict?: boolean | undefined
+  readonly containers?: boolean | undefined
   /** Default: a fixed size of two. */
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
@@ -105,12 +111,27 @@ export async function ensureFirstPool(client: KubeClient, options: FirstPoolOpti
   await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
 }
 
-export function firstPool({ namespace, storage, version, sizing, strict }: FirstPoolOptions): Draft<ClusterPool> {
+export function firstPool({
+  namespace,
+  storage,
+  version,
+  sizing,
+  strict,
+  containers,
+}: FirstPoolOptions): Draft<ClusterPool> {
   return withClusterPoolDefaults({
-    metadata: { name: FIRST_POOL, namespace },
+    metadata: { name: firstPoolName({ containers }), namespace },
     spec: {
       ...(sizing ?? { size: 2 }),
-      backend: { type: 'embedded', embedded: { isolation: 'process', storage, ...(strict && { strict }) } },
+      backend: {
+        type: 'embedded',
+        embedded: {
+          isolation: 'process',
+          storage,
+          ...(strict && { strict }),
+          ...(containers && { workloads: 'containers' }),
+        },
+      },
       cluster: { version },
     },
   })

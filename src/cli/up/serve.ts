@@ -15,10 +15,10 @@ import { refreshTls } from '../../operator/tls/tls-refresh.ts'
 import type { Storage } from './host.ts'
 import type { PoolFile } from './pool-file.ts'
 import { printNextSteps, printSummary, type ScreenFacts, shellSetup } from './screen.ts'
-import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL } from './seed.ts'
+import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL, firstPoolName } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
 import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
-import { comparableOptions, EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
+import { comparableOptions, EMBEDDED_VERSION, type PoolChoice, servingFlags, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
 export interface RunningServices {
@@ -68,7 +68,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
 
 /** Returns whether there is at least one pool to wait for. */
 async function seedPool(
-  { options: { namespace, strict, firstPool } }: UpContext,
+  { options: { namespace, strict, containers, firstPool } }: UpContext,
   served: RunningServices,
 ): Promise<boolean> {
   const { client, storage, poolFile } = served
@@ -77,8 +77,10 @@ async function seedPool(
     pools.record(await poolFile.apply(client))
     return true
   }
-  if (!strict && !(firstPool && isNewHost(served))) return false
-  await ensureFirstPool(client, { namespace, storage, strict, version: EMBEDDED_VERSION })
+  if (!strict && !(firstPool && (containers || isNewHost(served)))) return false
+  await ensureFirstPool(client, { namespace, storage, strict, containers, version: EMBEDDED_VERSION })
+  // The start waits only for the pools that the cache has.
+  if (containers) pools.record(await client.get(CLUSTER_POOLS, { name: firstPoolName({ containers }), namespace }))
   // The user may have edited the pool, so nothing else of it changes.
   const body = { spec: { backend: { embedded: { strict } } } }
   if (strict) pools.record(await client.patch(CLUSTER_POOLS, { name: FIRST_POOL, namespace }, { type: 'merge', body }))
@@ -115,11 +117,11 @@ async function announceAndWait(
       demo: options.demo,
     }
     printSummary(context.output, facts, context.terminal && served.loginLinks.issue(token))
-    printNextSteps(context.output, facts)
+    printNextSteps(context.output, facts, options.containers)
     up.lock.markStarted({
       facts,
       notes: up.notes,
-      problem: defaultPoolProblem(pools, options.strict),
+      problem: defaultPoolProblem(pools, options),
       options: comparableOptions(options),
     })
   }
@@ -171,7 +173,8 @@ async function warmUp(served: RunningServices, { context, diskFull, options }: U
     const { hasDemoStarted } = await import('./demo-nodes.ts')
     await waitWhile("starting the demo's workloads", async () => !(await hasDemoStarted(client)), DEMO_POLL_MS)
   }
-  const requested = served.poolFile ?? (options.strict ? { name: FIRST_POOL } : undefined)
+  const requested =
+    served.poolFile ?? (options.strict || options.containers ? { name: firstPoolName(options) } : undefined)
   await waitWarm(caches, signal, { atLeast: seedsPool ? 1 : 0, requested }, (latest) => {
     pools = latest
     if (pools.length === 0) return
@@ -182,10 +185,10 @@ async function warmUp(served: RunningServices, { context, diskFull, options }: U
   return { pools, isWarm: !timeout.aborted && pools.every(({ name, blocked }) => !blocked || name !== requested?.name) }
 }
 
-function defaultPoolProblem(pools: readonly PoolSummary[], strict = false): string | undefined {
+function defaultPoolProblem(pools: readonly PoolSummary[], { strict, containers }: PoolChoice): string | undefined {
   const unmet = pools.find(({ mistake, isOutdated }) => mistake !== undefined || (strict && isOutdated))
   if (unmet !== undefined) return unmet.mistake ?? `pool ${unmet.name} still has members that may not be strict`
-  const pool = pools.find(({ name }) => name === FIRST_POOL)
+  const pool = pools.find(({ name }) => name === firstPoolName({ containers }))
   const isEmpty = pool !== undefined && pool.target > 0 && pool.ready + pool.leased === 0
   return isEmpty ? `pool ${pool.name}: ${pool.details}` : undefined
 }

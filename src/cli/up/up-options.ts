@@ -2,7 +2,9 @@
 
 import { hash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
+import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
 import type { LogLevel } from '../../config.ts'
+import type { Engine } from '../../container-engine/engine.ts'
 import type { Log } from '../../kube/log.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
 import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'
@@ -16,6 +18,12 @@ export interface PoolChoice {
   /** The path of a ClusterPool's manifest. */
   readonly poolFile?: string | undefined
   readonly strict?: boolean | undefined
+  readonly containers?: true | undefined
+}
+
+export interface LocalChoice extends PoolChoice {
+  /** The engine for `containers`. */
+  readonly engine: Engine | undefined
 }
 
 export interface UpOptions extends ListenerOptions, PoolChoice {
@@ -50,6 +58,7 @@ export function servingFlags({
   metricsAuth,
   simulateNodes,
   demo,
+  containers,
 }: UpOptions): string[] {
   const given = {
     listen: listen === '127.0.0.1' ? undefined : listen,
@@ -60,6 +69,7 @@ export function servingFlags({
     metricsAuth,
     simulateNodes,
     demo,
+    containers,
   }
   return Object.entries(given).flatMap(([name, value]) => {
     if (value === undefined) return []
@@ -93,6 +103,7 @@ export interface UpContext {
   readonly dir: StateDir
   /** The lines of the warnings that have been printed. */
   readonly notes: readonly string[]
+  readonly containers: NodeRuntime | undefined
   readonly lock: RunLock
   readonly tls: TlsSource
   readonly tlsContext: TlsContext

@@ -2,8 +2,10 @@
  * `kobe up`: runs the host API, the operator and a first pool on one machine until Ctrl-C. The host and the members are
  * separate processes, which the next start adopts after a crash.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { describeRunningContainers, removeContainersOf } from '../../backends/embedded/containers/state-containers.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { writePrivate } from '../../client/save-file.ts'
 import { processEnv, readChartSettings } from '../../config.ts'
@@ -21,6 +23,7 @@ import { createTlsContext } from '../../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import type { CommandContext } from '../define-command.ts'
 import { listenError } from '../operator/listen-error.ts'
+import { prepareContainers } from './containers.ts'
 import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
@@ -44,6 +47,7 @@ export async function runUp(options: UpOptions, given: CommandContext): Promise<
     given.output.note(text)
   }
   const context = { ...given, output: { ...given.output, note } }
+  const containers = options.containers && (await prepareContainers(context))
   const dir = openStateDir(options.stateDir)
   const tooFull = diskFullError(dir.path, BYTES_TO_START)
   if (tooFull !== undefined) throw tooFull
@@ -58,14 +62,16 @@ export async function runUp(options: UpOptions, given: CommandContext): Promise<
     }
   }
   await withStops((onStop) =>
-    blamingDisk(() => startParts({ options, context, dir, notes }, (...stops) => onStop(...stops.map(blamingDisk))))(),
+    blamingDisk(() =>
+      startParts({ options, context, dir, notes, containers }, (...stops) => onStop(...stops.map(blamingDisk))),
+    )(),
   )
-  context.output.hint('Everything is stopped.')
+  context.output.hint((await describeRunningContainers(dir.path)) ?? 'Everything is stopped.')
 }
 
 /** Starts the components in order and serves until Ctrl-C. Later `onStop` calls are run before earlier ones. */
 async function startParts(
-  given: Pick<UpContext, 'options' | 'context' | 'dir' | 'notes'>,
+  given: Pick<UpContext, 'options' | 'context' | 'dir' | 'notes' | 'containers'>,
   onStop: OnStop,
 ): Promise<void> {
   const { options, context, dir } = given
@@ -99,16 +105,14 @@ async function startParts(
   const tls = await openFileTls(options, dir.tls, tlsContext)
 
   const storage = storageOf(options, settings, dir)
-  const poolFile =
-    options.poolFile === undefined
-      ? undefined
-      : await readPoolFile(options.poolFile, { namespace, storage, strict: options.strict })
+  const placement = { namespace, storage, strict: options.strict, containers: options.containers }
+  const poolFile = options.poolFile === undefined ? undefined : await readPoolFile(options.poolFile, placement)
   output.progress('starting the host API')
   const host = await startHostFor(given, settings, storage)
   onStop(async () => {
     output.progress('stopping')
     await host.stop()
-    if (options.memory) removeStateDir(dir)
+    if (options.memory) await removeContainersOf(dir.path).then(() => removeStateDir(dir))
     flush()
   })
   if (host.damaged.length > 0) output.note(damageNote(host.damaged, dir.hostKubeconfig))
@@ -121,6 +125,7 @@ async function startParts(
     stateDir: dir.path,
     log,
     simulateWorkloads: true,
+    containers: given.containers,
     webhookAllow: webhookAllowFor(options),
     syncImage: options.syncImage,
   })

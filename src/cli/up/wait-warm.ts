@@ -4,6 +4,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import type { RunningOperator } from '../../operator/operator.ts'
 import type { PoolFile } from './pool-file.ts'
 
@@ -65,7 +66,7 @@ export function summarize(pool: ClusterPool): PoolSummary {
 
 function detailsOf({ spec, status }: ClusterPool): string {
   const backend = spec.backend?.type ?? 'k3s'
-  const isolation = spec.backend?.embedded?.isolation
+  const isolation = runsContainers(spec.backend) ? 'containers' : spec.backend?.embedded?.isolation
   return `${backend}${isolation === undefined ? '' : ` (${isolation})`}, Kubernetes ${spec.cluster.version}, phase ${status?.phase ?? 'Unknown'}`
 }
 

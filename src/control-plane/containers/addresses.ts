@@ -35,7 +35,7 @@ function allowed(host: string, port: number): Address {
 }
 
 /** @throws ApiError 404 */
-function find(store: Store, plural: string, { namespace, name }: Named): StoredObject {
+export function find(store: Store, plural: string, { namespace, name }: Named): StoredObject {
   const entry = store.get(plural, keyOf(namespace, name))
   if (entry === undefined) throw notFound({ group: '', plural }, name)
   return entry.object

@@ -11,7 +11,7 @@ import type { ResourcePath } from '../server/request-path.ts'
 import { sendAnswer } from '../server/respond.ts'
 import { keyOf } from '../store/entry.ts'
 import { Aggregator } from './aggregator.ts'
-import { handleProxy, isProxy, refuseNodeProxy } from './proxy.ts'
+import { handleNodeProxy, handleProxy, isProxy, refuseNodeProxy } from './proxy.ts'
 import { type Exchange, relay } from './relay.ts'
 
 interface Call extends Exchange {
@@ -51,7 +51,8 @@ export function startForwarder(core: Core, options: ContainerOptions, clientCa: 
     },
     proxyFor: (address) => {
       if (!isProxy(address)) return undefined
-      return address.plural === 'nodes' ? refuseNodeProxy : admitConnect(handleProxy)
+      if (address.plural !== 'nodes') return admitConnect(handleProxy)
+      return options.hasOwnNode ? admitConnect((request) => handleNodeProxy(request, options.kubelet)) : refuseNodeProxy
     },
     stop: () => aggregator.stop(),
   }

@@ -1,9 +1,11 @@
-/** `pods/NAME/proxy` and `services/NAME/proxy`. NAME is `name`, `name:port` or `scheme:name:port`. */
+/** The subresource `proxy` of pods, Services and nodes. NAME is `name`, `name:port` or `scheme:name:port`. */
+
 import { authorityOf } from '../../net/relay.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import type { ApiRequest } from '../handlers/api-request.ts'
+import type { ContainerOptions } from '../options.ts'
 import type { ResourcePath } from '../server/request-path.ts'
-import { endpointAddress, podAddress } from './addresses.ts'
+import { endpointAddress, find, podAddress } from './addresses.ts'
 import { underProxy } from './links.ts'
 import { relay } from './relay.ts'
 
@@ -36,5 +38,23 @@ export async function handleProxy(request: ApiRequest): Promise<undefined> {
   const proxied = { prefix, authority: authorityOf(address) }
   const destination = { ...address, path: `/${rest}`, tls, headers }
   await relay(request, destination, { rewrite: (answer) => underProxy(answer, proxied) })
+  return undefined
+}
+
+/** As in kube-apiserver, only the kubelet's port needs no number. Every port must speak TLS. @throws ApiError 400, 404, 503 */
+export async function handleNodeProxy(
+  request: ApiRequest,
+  { host, port: own, ...tls }: ContainerOptions['kubelet'],
+): Promise<undefined> {
+  const { core, http, name: id = '' } = request
+  const [, rest] = /^(?:\/[^/?]+){4}\/proxy(?![^/?])\/?(.*)$/.exec(http.url ?? '') ?? []
+  const [, name, given] = /^(?:https:(?=.*:))?([^:]+)(?::(\d*))?$/.exec(id) ?? []
+  const port = Number(given || own)
+  if (rest === undefined || name === undefined || port < 1 || port > 65_535)
+    throw badRequest(`invalid proxy request "${id}"`)
+  find(core.store, 'nodes', { namespace: '', name })
+  // The API server shares the machine, and would take these credentials for its administrator's.
+  if (port === http.socket.localPort) throw badRequest('address not allowed')
+  await relay(request, { host, port, tls, path: `/${rest}` })
   return undefined
 }

@@ -12,6 +12,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { once } from '../../base/once.ts'
 import { leaseGrant } from '../../core/access/lease-grant.ts'
 import { ownerOf } from '../../core/access/owner.ts'
+import { rootPoolsIn } from '../../core/access/rule.ts'
 import { takenBy } from '../../core/instance/holder.ts'
 import { accepts, type Candidate, chosenBy, isFree, isReservedFor, toCandidate } from '../../core/lease/candidates.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
@@ -227,6 +228,7 @@ export class Binder {
   }
 
   #grantOf(lease: ClusterLease) {
-    return leaseGrant(lease, (name) => this.#deps.caches.policies.get(lease.metadata.namespace, name))
+    const [{ policies, pools }, { namespace }] = [this.#deps.caches, lease.metadata]
+    return leaseGrant(lease, (name) => policies.get(namespace, name), rootPoolsIn(pools, namespace))
   }
 }

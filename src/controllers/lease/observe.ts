@@ -2,10 +2,12 @@
  * Collects the input of `planLease`, mostly from the caches. It reads from the API server if the bound instance looks wrong or the
  * lease looks idle, because either would end the lease.
  */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { canCopy } from '../../backends/backend.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
 import { wantsProof } from '../../core/cleanup/eligibility.ts'
@@ -58,7 +60,7 @@ export async function observeLease(
     probes: deps.probes,
     supportsVerifiedDestroy: supportsVerifiedDestroy(deps, pool?.spec.backend),
     source: lease.spec.from && caches.leases.get(namespace, lease.spec.from.name),
-    supportsFork: pool !== undefined && deps.backends.get(pool.spec.backend.type)?.fork !== undefined,
+    supportsFork: pool !== undefined && canCopy(deps.backends.get(pool.spec.backend.type), 'fork', pool.spec.backend),
     connectTokenExists: token !== undefined && isTokenOf(token, lease),
     bindingId: deps.random.uuid(),
     queue,

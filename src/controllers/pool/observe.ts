@@ -1,6 +1,7 @@
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceName } from '../../api/v1alpha1/labels.ts'
+import { canCopy } from '../../backends/backend.ts'
 import type { PoolCapabilities, PoolObserved } from '../../core/pool/observed.ts'
 import type { Expectations } from '../../kube/cache/expectations.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -42,7 +43,10 @@ export function observePool(
     capabilities:
       backend === undefined
         ? { ...NO_CAPABILITIES, availableBackends: [...deps.backends.keys()] }
-        : { ...backend.capabilities(pool.spec.backend), hasSnapshots: backend.snapshots !== undefined },
+        : {
+            ...backend.capabilities(pool.spec.backend),
+            hasSnapshots: canCopy(backend, 'snapshots', pool.spec.backend),
+          },
     crdProblem: deps.crdGuard.problem(),
     backends: deps.backends,
     ignoredSettings: backend?.ignoredSettings?.(pool.spec),

@@ -126,3 +126,17 @@ describe('a lease', () => {
     fc.assert(judge, { numRuns: 300, seed: 7 })
   })
 })
+
+test.each([
+  ['web-*', 'refused'],
+  ['web-1', 'granted'],
+])('with %s, a pool that gives root is %s', (pattern, kind) => {
+  const policy = policyOf([{ pools: [pattern], maxTtl: '1h', maxConcurrentLeases: 1 }])
+  expect(
+    leaseGrant(
+      leaseOf({ type: 'ci', identity: 'ann' }),
+      () => policy,
+      () => true,
+    ).kind,
+  ).toBe(kind)
+})

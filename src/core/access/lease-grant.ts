@@ -10,7 +10,7 @@ import type { AccessPolicy, AccessRule } from '../../api/v1alpha1/access-policy.
 import type { ClusterLease, Requester, RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { splitType } from './owner.ts'
-import { firstRule, maxTtlMs, mayUsePool } from './rule.ts'
+import { applyRule, firstRule, type GivesRoot, maxTtlMs, mayUsePool } from './rule.ts'
 
 /** How long a lease may live. */
 export interface LeasePolicy {
@@ -28,7 +28,7 @@ export type LeaseGrant =
 
 export type PolicyFinder = (name: string) => AccessPolicy | undefined
 
-export function leaseGrant(lease: ClusterLease, findPolicy: PolicyFinder): LeaseGrant {
+export function leaseGrant(lease: ClusterLease, findPolicy: PolicyFinder, givesRoot?: GivesRoot): LeaseGrant {
   const { requester, poolRef } = lease.spec
   const { policyName } = splitType(requester.type)
   const policy = findPolicy(policyName)
@@ -37,7 +37,7 @@ export function leaseGrant(lease: ClusterLease, findPolicy: PolicyFinder): Lease
   }
   const rule = firstRule(policy, matcherOf(requester))
   if (rule === undefined) return refuse(`AccessPolicy ${policyName} has no rule for the requester`)
-  if (mayUsePool(rule, poolRef)) return grantOf(rule)
+  if (mayUsePool(applyRule(rule, policyName, givesRoot), poolRef)) return grantOf(rule)
   return refuse(`AccessPolicy ${policyName} does not grant pool ${poolRef} to the requester`)
 }
 

@@ -1,9 +1,9 @@
 /** The principal that an AccessPolicy derives from a verified credential, and how it is recorded on leases. */
 
-import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
+import type { AccessPolicy, AccessPolicySpec } from '../../api/v1alpha1/access-policy.ts'
 import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { isIdentityWhole, isSingle, lackedByIdentity, renderIdentity, valueAt } from './identity.ts'
-import { conditionsOf, firstRule } from './rule.ts'
+import { type AppliedRule, applyRule, conditionsOf, firstRule, type GivesRoot } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
 
@@ -17,14 +17,14 @@ export interface Proof {
 
 export interface Principal extends Readonly<Requester> {
   readonly policyName: string
-  readonly rule: AccessRule
+  readonly rule: AppliedRule
 }
 
 /** With these methods many people share one policy, and only the claims in the identity template distinguish them. */
 export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
 /** Returns undefined if the policy grants the credential nothing. */
-export function principalOf({ policy, method, claims }: Proof): Principal | undefined {
+export function principalOf({ policy, method, claims }: Proof, givesRoot?: GivesRoot): Principal | undefined {
   const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
   const rule = firstRule(policy, holds)
   const template = policy.spec.identity
@@ -33,7 +33,13 @@ export function principalOf({ policy, method, claims }: Proof): Principal | unde
   const type = rule.match?.value === undefined ? policyName : `${policyName}:${rule.match.value}`
   const decisive = conditionsOf(rule).flatMap((accepted) => accepted.find(holds) ?? [])
   const asked = [...decisive, ...policy.spec.rules.flatMap(conditionsOf).flat()]
-  return { policyName, rule, type, identity: renderIdentity(template, claims), claims: claimsToKeep(asked, claims) }
+  return {
+    policyName,
+    rule: applyRule(rule, policyName, givesRoot),
+    type,
+    identity: renderIdentity(template, claims),
+    claims: claimsToKeep(asked, claims),
+  }
 }
 
 const LONGEST_VALUES = 80

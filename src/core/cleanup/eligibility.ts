@@ -1,6 +1,8 @@
 /** Which leases can get a verified cleanup. The HTTP API and the lease planner both ask before binding. */
+
 import type { Backend } from '../../api/v1alpha1/backend.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 
 export const wantsProof = ({ spec }: ClusterLease): boolean => spec.cleanupMode === 'VerifiedDestroy'
 
@@ -14,6 +16,7 @@ export interface ProofRequest {
 
 /** Returns undefined if the lease is eligible. */
 export function whyIneligible({ backend, supportsVerifiedDestroy, diagnostics }: ProofRequest): string | undefined {
+  if (runsContainers(backend)) return 'with workloads: containers, pods can write anywhere on the machine'
   if (!supportsVerifiedDestroy) return `backend ${backend.type} cannot prove that a cluster is gone`
   if (backend.datastore !== undefined)
     return 'an external datastore (spec.backend.datastore) may keep the data in its logs and backups'

@@ -1,6 +1,8 @@
 /** Who may fork what. The HTTP API, the lease and the member that is loaded each check it, because the source can end at any time. */
+import type { Backend } from '../../api/v1alpha1/backend.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { ownerKey, ownerOf } from '../access/owner.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { isOver, phaseOf } from './lease-state.ts'
@@ -23,5 +25,7 @@ export function whyNoFork(request: ForkRequest, source: ClusterLease | undefined
     : undefined
 }
 
-export const whyBackendCannotFork = (type: string): string =>
-  `backend ${type} cannot copy a running cluster; only backend embedded can`
+export const whyBackendCannotFork = (backend: Backend): string =>
+  runsContainers(backend)
+    ? 'a cluster with workloads: containers cannot be copied, because its pods and volumes are real'
+    : `backend ${backend.type} cannot copy a running cluster; only backend embedded can`

@@ -19,7 +19,7 @@ function refuse(observed: LeaseObserved, why: string, now: number): LeaseStep {
 export function refuseFork(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, pool, source, supportsFork } = observed
   if (lease.spec.from === undefined) return undefined
-  const unsupported = pool !== undefined && !supportsFork ? whyBackendCannotFork(pool.spec.backend.type) : undefined
+  const unsupported = pool !== undefined && !supportsFork ? whyBackendCannotFork(pool.spec.backend) : undefined
   const why = whyNoFork(lease.spec, source) ?? unsupported ?? whyStale(observed)
   return why === undefined ? undefined : refuse(observed, why, now)
 }

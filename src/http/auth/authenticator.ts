@@ -3,6 +3,7 @@
  * is a 401. Tries verifiers in the given order, policies by name and rules as written; the first policy that accepts the
  * credential and has a matching rule wins.
  */
+
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import {
   type AuthMethod,
@@ -12,6 +13,7 @@ import {
   principalOf,
   whyNoPrincipal,
 } from '../../core/access/principal.ts'
+import type { GivesRoot } from '../../core/access/rule.ts'
 import { ApiError } from '../errors.ts'
 import type { Credential, CredentialVerifier, PolicyNote } from './credential-verifier.ts'
 import { refuse } from './refusal.ts'
@@ -34,16 +36,23 @@ interface AuthenticatorDeps {
   readonly verifiers: readonly CredentialVerifier[]
   /** Sorted by name. */
   policies(): readonly AccessPolicy[]
+  readonly givesRoot?: GivesRoot
   onSuccess(provider: string, method: AuthMethod): void
   onFailure(refusal: string): void
 }
 
-export function createAuthenticator({ verifiers, policies, onSuccess, onFailure }: AuthenticatorDeps): Authenticator {
+export function createAuthenticator({
+  verifiers,
+  policies,
+  givesRoot,
+  onSuccess,
+  onFailure,
+}: AuthenticatorDeps): Authenticator {
   const verifiersOf = ({ spec }: AccessPolicy) => verifiers.filter(({ method }) => spec.auth[method] !== undefined)
   return {
     async authenticate(credential) {
       try {
-        const session = await firstWithRule(proofs(verifiers, credential, policies()), credential)
+        const session = await firstWithRule(proofs(verifiers, credential, policies()), credential, givesRoot)
         onSuccess(session.principal.policyName, session.method)
         return session
       } catch (error) {
@@ -67,11 +76,11 @@ export function createAuthenticator({ verifiers, policies, onSuccess, onFailure 
   }
 }
 
-async function firstWithRule(accepted: AsyncIterable<Proof>, credential: Credential) {
+async function firstWithRule(accepted: AsyncIterable<Proof>, credential: Credential, givesRoot: GivesRoot | undefined) {
   let withoutRule: Proof | undefined
   try {
     for await (const proof of accepted) {
-      const principal = principalOf(proof)
+      const principal = principalOf(proof, givesRoot)
       if (principal !== undefined) return { principal, method: proof.method }
       withoutRule ??= proof
     }

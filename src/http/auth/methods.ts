@@ -1,4 +1,5 @@
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
+import { rootPoolsIn } from '../../core/access/rule.ts'
 import type { HttpDeps } from '../deps.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
 import { isSameNamespace } from '../server/read-object.ts'
@@ -31,6 +32,7 @@ export function authenticatorFor(deps: HttpDeps, metrics: HttpMetrics): Authenti
       createSshVerifier(deps, policies),
     ],
     policies,
+    givesRoot: rootPoolsIn(caches.pools, namespace),
     onSuccess: (provider, method) => metrics.authSuccess.inc({ provider, method }),
     onFailure: (reason) => metrics.authFailure.inc({ provider: 'all', reason }),
   })

@@ -1,6 +1,8 @@
 /** Decides an extension from the requester's current policy, and maps refusals to API errors. */
+
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { leaseGrant, type PolicyFinder } from '../../core/access/lease-grant.ts'
+import type { GivesRoot } from '../../core/access/rule.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import { type ExtensionRefusal, planExtension, planKeep } from '../../core/lease/plan-extension.ts'
 import { ApiError, type ApiErrorReason } from '../errors.ts'
@@ -8,6 +10,7 @@ import { ApiError, type ApiErrorReason } from '../errors.ts'
 interface ExtensionRequest {
   readonly lease: ClusterLease
   readonly extensionMs: number
+  readonly givesRoot?: GivesRoot | undefined
   readonly findPolicy: PolicyFinder
   /** Epoch milliseconds. */
   readonly now: number
@@ -23,8 +26,14 @@ const REASONS: Readonly<Record<ExtensionRefusal, ApiErrorReason>> = {
 }
 
 /** Returns the status to write. A lease that its policy no longer covers cannot be extended. */
-export function decideExtension({ lease, extensionMs, findPolicy, now }: ExtensionRequest): LeaseStatus | ApiError {
-  const grant = leaseGrant(lease, findPolicy)
+export function decideExtension({
+  lease,
+  extensionMs,
+  findPolicy,
+  givesRoot,
+  now,
+}: ExtensionRequest): LeaseStatus | ApiError {
+  const grant = leaseGrant(lease, findPolicy, givesRoot)
   if (grant.kind === 'unlimited') return refused(`No AccessPolicy covers requester type ${lease.spec.requester.type}`)
   if (grant.kind === 'refused') return refused(`${grant.message}; the cluster stays yours until the lease expires`)
   const plan = planExtension(lease, grant.policy, extensionMs, now)
@@ -33,11 +42,17 @@ export function decideExtension({ lease, extensionMs, findPolicy, now }: Extensi
 }
 
 /** Undefined if the lease is kept already, so that a repeated request changes nothing. */
-export function decideKeep({ lease, extensionMs, findPolicy, now }: ExtensionRequest): LeaseStatus | undefined {
+export function decideKeep({
+  lease,
+  extensionMs,
+  findPolicy,
+  givesRoot,
+  now,
+}: ExtensionRequest): LeaseStatus | undefined {
   if (usableUntil(lease, now) === undefined)
     throw new ApiError('lease_not_bound', { error: 'Only a Bound lease can be kept' })
   if (lease.status?.keptAt !== undefined) return undefined
-  const grant = leaseGrant(lease, findPolicy)
+  const grant = leaseGrant(lease, findPolicy, givesRoot)
   return planKeep(lease, grant.kind === 'granted' ? grant.policy : { maxExtensions: 0 }, extensionMs, now)
 }
 

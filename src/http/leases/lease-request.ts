@@ -25,9 +25,13 @@ export function parseLeaseRequest(
   const pool = poolOf(body, source)
   if (!mayUsePool(principal.rule, pool)) {
     const error = `Profile '${pool}' not allowed for your identity type`
+    const isCovered = mayUsePool({ ...principal.rule, mustName: () => false }, pool)
+    const exception = isCovered
+      ? ". This pool runs containers on Kobe's machine, so a rule must name it without a wildcard"
+      : ''
     throw new ApiError('pool_forbidden', {
       error,
-      detail: `Your policy allows: ${principal.rule.pools.join(', ')}`,
+      detail: `Your policy allows: ${principal.rule.pools.join(', ')}${exception}`,
       field: 'profile',
     })
   }

@@ -1,3 +1,4 @@
+import { rootPoolsIn } from '../../core/access/rule.ts'
 import { usablePools } from '../server/read-object.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 import { type Admission, createAdmission } from './admission/admission.ts'
@@ -45,6 +46,7 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
       namespace,
       onStatusPruned: deps.onStatusPruned,
       findPolicy,
+      givesRoot: rootPoolsIn(caches.pools, namespace),
     }),
     outlooks: createOutlooks(clock, (pool) => ({
       instances: waitTimes.members(pool),

@@ -10,6 +10,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PolicyFinder } from '../../core/access/lease-grant.ts'
+import type { GivesRoot } from '../../core/access/rule.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
 import { endedStatus, type LeaseCause, releasedStatus } from '../../core/lease/lease-status.ts'
@@ -45,6 +46,7 @@ interface LeaseWritesDeps {
   readonly clock: Clock
   readonly store: LeaseStore
   readonly namespace: string
+  readonly givesRoot?: GivesRoot | undefined
   readonly findPolicy: PolicyFinder
   readonly onStatusPruned?: ((error: StatusPrunedError) => void) | undefined
 }
@@ -53,7 +55,7 @@ interface LeaseWritesDeps {
 type Change = (lease: ClusterLease) => Partial<LeaseStatus> | undefined
 
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
-  const { clock, findPolicy } = deps
+  const { clock, findPolicy, givesRoot } = deps
   return {
     async release(lease, revocation) {
       await change(deps, lease, (now) => {
@@ -65,13 +67,13 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
     },
     extend: async (lease, extensionMs) =>
       change(deps, await deps.store.recheck(lease), (now) => {
-        const decision = decideExtension({ lease: now, extensionMs, findPolicy, now: clock.now() })
+        const decision = decideExtension({ lease: now, extensionMs, findPolicy, givesRoot, now: clock.now() })
         if (decision instanceof ApiError) throw decision
         return decision
       }),
     keep: async (lease, extensionMs) =>
       change(deps, await deps.store.recheck(lease), (now) =>
-        decideKeep({ lease: now, extensionMs, findPolicy, now: clock.now() }),
+        decideKeep({ lease: now, extensionMs, findPolicy, givesRoot, now: clock.now() }),
       ),
     heartbeat: (lease) =>
       change(deps, lease, (now) => {

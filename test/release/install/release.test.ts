@@ -1,9 +1,12 @@
 /** `npm run release`, and the main job from each of its files. Needs the npm registry. */
+
 import { copyFileSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Component } from '../../../scripts/bundle/libraries.ts'
+import { NODE_IMAGE_FILE } from '../../../src/container-engine/node-image.ts'
 import { KOBE_VERSION as VERSION } from '../../../src/version.ts'
+import { startEngineWorld } from '../../support/harness/engine-world.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
@@ -21,7 +24,7 @@ const ARCHIVES = [
 ].map((end) => `kobe-${VERSION}-${end}`)
 const MAIN_JOB = `kobe with-lease --local -- sh -c 'kubectl create deployment web --image web && kubectl rollout status deployment web'`
 
-describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, () => {
+describe.runIf(needs('kubectl', 'root', 'docker'))('a release', { timeout: TIMEOUT_MS }, () => {
   let project: TestKobe
   let folder: string
   const read = (path: string) => JSON.parse(readFileSync(join(project.dir, path), 'utf8'))
@@ -35,7 +38,7 @@ describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, (
 
   test('has a checksum for every file', async () => {
     const checked = (await shellOk(project, 'cd release; sha256sum --check SHA256SUMS')).match(/^\S+(?=: OK$)/gm)
-    expect(checked).toEqual([PACKAGE, CLIENT, CHART, IMAGE, ...ARCHIVES, 'install.sh', BOM])
+    expect(checked).toEqual([PACKAGE, CLIENT, CHART, IMAGE, ...ARCHIVES, NODE_IMAGE_FILE, 'install.sh', BOM])
     expect(readdirSync(folder).sort()).toEqual([...checked!, 'SHA256SUMS'].sort())
   })
 
@@ -53,6 +56,9 @@ describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, (
     expect(holding('ssh2')).toEqual([PACKAGE, CLIENT, IMAGE, ...ARCHIVES])
     expect(files.filter(({ components }) => components[0]?.name === 'node').map(({ name }) => name)).toEqual(ARCHIVES)
     expect(holding('vitest')).toEqual([])
+    const ofNode = files.find(({ name }) => name === NODE_IMAGE_FILE)?.components ?? []
+    expect(ofNode.map(({ name }) => name)).toEqual(expect.arrayContaining(['containerd', 'kubernetes-node', 'node']))
+    expect(ofNode.filter(({ licenses }) => !licenses?.length)).toEqual([])
   })
 
   test('the chart names the image of its version', async () => {
@@ -87,6 +93,14 @@ describe.runIf(needs('kubectl', 'root'))('a release', { timeout: TIMEOUT_MS }, (
   test('the install script installs an archive that runs the main job', async () => {
     await shellOk(project, 'sh release/install.sh --prefix installed release')
     expect(await shellOk(project, `installed/bin/${MAIN_JOB}`)).toContain('successfully rolled out')
+  })
+
+  test('an installed Kobe loads the node image from its release', async () => {
+    await using world = await startEngineWorld('docker', [folder])
+    await world.sh(`sh ${folder}/install.sh --prefix installed ${folder}`)
+    expect(await world.sh('installed/bin/kobe with-lease --local --containers -- kubectl get nodes')).toContain(
+      ' Ready',
+    )
   })
 
   test('the image runs the main job, as its user', async () => {

@@ -710,7 +710,7 @@ spec:
                           description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                           type: string
                     embedded:
-                      description: "Embedded: each member is an API server of its own beside the operator, without containers."
+                      description: "Embedded: each member is an API server of its own beside the operator."
                       type: object
                       properties:
                         isolation:
@@ -732,7 +732,8 @@ spec:
                           enum:
                             - none
                             - simulated
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                            - containers
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                         nodes:
                           description: Number of simulated nodes; 1 when left out.
                           format: int32
@@ -2365,7 +2366,7 @@ spec:
                               description: Not implemented. Helm values as YAML text, merged over the values of the operator.
                               type: string
                         embedded:
-                          description: "Embedded: each member is an API server of its own beside the operator, without containers."
+                          description: "Embedded: each member is an API server of its own beside the operator."
                           type: object
                           properties:
                             isolation:
@@ -2387,7 +2388,8 @@ spec:
                               enum:
                                 - none
                                 - simulated
-                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                                - containers
+                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                             nodes:
                               description: Number of simulated nodes; 1 when left out.
                               format: int32

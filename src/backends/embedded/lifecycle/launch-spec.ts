@@ -1,6 +1,6 @@
 /** The specification of a member for a launcher to start. */
 import type { TokenRecord } from '../../../control-plane/index.ts'
-import type { Isolation, SimulationSettings, Storage } from '../records/member-record.ts'
+import type { Isolation, NodeSettings, SimulationSettings, Storage } from '../records/member-record.ts'
 
 export interface LaunchSpec {
   /** Name of its folder; letters, digits, `-` and `.`. */
@@ -22,6 +22,8 @@ export interface LaunchSpec {
   /** See `MemberRecord`. */
   readonly simulatedNodes?: number
   readonly simulation?: SimulationSettings
+  /** Required to create a member with the isolation `container`. */
+  readonly node?: NodeSettings
   /** See `MemberRecord`. */
   readonly strictWebhooks?: true
   /** See `MemberRecord`. */

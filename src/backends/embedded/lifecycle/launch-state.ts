@@ -2,6 +2,7 @@
 
 import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
+import { isEngineName } from '../../../container-engine/engine.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {
@@ -58,12 +59,16 @@ export function describeLaunchError(error: unknown, path: string, nodePath: stri
     const state = fullHost.has(code) ? 'Unschedulable' : 'Failed'
     return { state, code, message: adviceOf[code]?.(path) ?? text }
   }
-  if (isSpawnError(error))
-    return { state: 'Failed', code, message: `${nodePath} cannot be run: install Node.js, or correct the path` }
+  if (isSpawnError(error)) {
+    const message = isEngineName(String(error.path))
+      ? `${error.path} is no longer on the PATH: install it again`
+      : `${nodePath} cannot be run: install Node.js, or correct the path`
+    return { state: 'Failed', code, message }
+  }
   // The folder was just removed. The next call recreates it.
   return { state: 'Provisioning', code, message: text }
 }
 
-function isSpawnError(error: unknown): boolean {
+function isSpawnError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && 'syscall' in error && String(error.syscall).startsWith('spawn')
 }

@@ -162,6 +162,7 @@ async function createMember(
     port: spec.port ?? 0,
     tokens: spec.tokens ?? [],
     simulation: spec.simulation,
+    node: spec.node,
     strictWebhooks: spec.strictWebhooks,
     strictOwners: spec.strictOwners,
     awaitsAddons: spec.awaitsAddons,

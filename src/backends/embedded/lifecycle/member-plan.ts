@@ -15,6 +15,7 @@
 import { backoffMs } from '../../../base/backoff.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
+import { NODE_CONTAINER } from '../records/member-record.ts'
 
 /** `Absent` means that no process of the current launch is left. */
 export type Liveness = 'Absent' | 'Starting' | 'Ready'
@@ -44,7 +45,7 @@ export const startTimeoutMs = 30_000
 /** A launch that runs this long resets the crash count. */
 export const lastedAfterMs = 60_000
 /** A restart would fail the same way, and must not touch the file. */
-const lastingCodes: ReadonlySet<FailureCode> = new Set(['StorageCorrupt', 'StorageTooNew'])
+const lastingCodes: ReadonlySet<FailureCode> = new Set(['StorageCorrupt', 'StorageTooNew', 'ContainerEnded'])
 /** The cause is external and may go away. */
 const passingCodes: ReadonlySet<FailureCode> = new Set(['PortTaken', 'NoSpace', 'StorageLocked'])
 const maxCrashesBeforeReady = 5
@@ -80,10 +81,11 @@ function running(record: MemberRecord, launch: Launch, ready: ReadyRecord): Memb
 }
 
 function starting(record: MemberRecord, startedAt: number, now: number): MemberStep {
-  const deadline = startedAt + startTimeoutMs
+  const timeoutMs = record.isolation === 'container' ? NODE_CONTAINER.startTimeoutMs : startTimeoutMs
+  const deadline = startedAt + timeoutMs
   if (now < deadline)
     return { state: 'Provisioning', message: startingMessage(record), action: 'None', record, lookAgainAt: deadline }
-  const seconds = startTimeoutMs / 1000
+  const seconds = timeoutMs / 1000
   const message = `its process did not answer within ${seconds} s of its start and is stopped`
   const lastCrash = { code: 'StartFailed', message } as const
   return { state: 'Provisioning', message, action: 'Kill', record: { ...record, lastCrash } }
@@ -95,18 +97,19 @@ function startingMessage({ crashes, lastCrash }: MemberRecord): string {
 }
 
 function ended(record: MemberRecord, observed: MemberObservation, now: number): MemberStep {
-  if (losesData(record)) return dataLost(record)
   const { failure } = observed
+  if (losesData(record)) return dataLost(record, failure?.message)
   if (failure !== undefined && lastingCodes.has(failure.code)) return failed(record, failure.code, failure.message)
   return planStart(withCrash(record, crashOf(record, observed), now), now)
 }
 
-/** A restart would silently lose the data that was in memory. */
-function losesData({ everReady, storage }: MemberRecord): boolean {
-  return everReady && storage === 'memory'
+/** A restart would silently lose the data that was in memory, or in a container. */
+function losesData({ everReady, storage, isolation }: MemberRecord): boolean {
+  return everReady && (storage === 'memory' || isolation === 'container')
 }
 
-function dataLost(record: MemberRecord): MemberStep {
+function dataLost(record: MemberRecord, containerEnd = 'its container is gone'): MemberStep {
+  if (record.isolation === 'container') return failed(record, 'DataLost', containerEnd)
   return failed(record, 'DataLost', 'its process ended, and with it the objects that it kept in memory only')
 }
 

@@ -54,6 +54,7 @@ async function stop(
   const folder = folderOf(control, name)
   const record = await folder.readRecord()
   if (record === undefined || record.uid !== uid) return removed
+  if (outlivesStops(record)) return removed
   const stopping = record.desired === 'Running' ? { ...record, desired: 'Stopped' as const } : record
   const save = (next: MemberRecord) =>
     folder.writeRecord(next).catch((error: unknown) => {
@@ -68,6 +69,10 @@ async function stop(
   control.wakeups.cancel(name)
   return removed
 }
+
+/** A container cannot be started again, so one whose cluster is to survive a restart of Kobe keeps running. */
+const outlivesStops = ({ isolation, storage, desired }: MemberRecord): boolean =>
+  isolation === 'container' && storage === 'sqlite' && desired === 'Running'
 
 function withoutLaunch({ launch, ...rest }: MemberRecord): MemberRecord {
   return rest

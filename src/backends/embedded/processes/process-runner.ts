@@ -46,7 +46,7 @@ export function createProcessRunner(processes: DetachedProcesses, onChange: OnCh
 type StartingProcesses = Map<string, ProcessIdentity>
 
 /** Also finds a process whose PID was never written down, because its launcher was killed before it answered. */
-async function livingProcess(
+export async function livingProcess(
   starting: StartingProcesses,
   folder: MemberFolder,
   { launch }: LaunchedRecord,

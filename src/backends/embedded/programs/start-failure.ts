@@ -70,6 +70,7 @@ function messageOf(code: FailureCode, record: MemberRecord, folder: string): str
       return `${folder}/${memberFile.data} was written by a later version of this program: start that version`
     case 'StorageLocked':
       return `${folder}/${memberFile.data} is open in another process: it is tried again`
+    case 'ContainerEnded':
     case 'StartFailed':
       return undefined
   }

@@ -9,14 +9,16 @@
  * | `failure.json` | the member | why the launch that it names could not start |
  * | `data.sqlite*` | the member | its objects, storage `sqlite` |
  * | `copy.txt` | launcher | the objects that it starts with, until it has answered |
+ * | `announcement.txt` | a member in a container | not empty once it is ready; the launcher then writes `ready.json` |
  * | `log.txt`, `log.1.txt` | the member | what it printed; bounded |
  *
  * This file is loaded by the members too: it imports nothing heavy.
  */
+import type { Engine } from '../../../container-engine/engine.ts'
 import type { TokenRecord } from '../../../control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 
-export type Isolation = 'process' | 'shared'
+export type Isolation = 'process' | 'shared' | 'container'
 export type Storage = 'sqlite' | 'memory'
 
 export interface Launch {
@@ -35,6 +37,21 @@ export interface SimulationSettings {
   readonly nodeResources?: Readonly<Record<string, string>>
 }
 
+/** Where a member with the isolation `container` runs. */
+export interface NodeRuntime {
+  readonly engine: Engine
+  /** The ID of the node image. */
+  readonly image: string
+}
+
+export interface NodeSettings extends NodeRuntime {
+  /** The real path of the state directory, which labels the container. */
+  readonly stateDir: string
+}
+
+/** What the launcher and the program in such a container agree on. */
+export const NODE_CONTAINER = { folder: '/member', apiPort: 6443, startTimeoutMs: 300_000 } as const
+
 export interface MemberRecord {
   readonly schema: 1
   readonly name: string
@@ -50,6 +67,7 @@ export interface MemberRecord {
   /** Nodes that simulate its workloads. 0: a workload only gets an Event. Absent: workloads are left alone, as on the host. */
   readonly simulatedNodes?: number
   readonly simulation?: SimulationSettings
+  readonly node?: NodeSettings
   /** A webhook behind a Service fails instead of being passed over. */
   readonly strictWebhooks?: true
   /** The admission plugin OwnerReferencesPermissionEnforcement is on. */
@@ -89,6 +107,7 @@ export type FailureCode =
   | 'StorageTooNew'
   | 'StorageLocked'
   | 'StartFailed'
+  | 'ContainerEnded'
 
 export interface FailureRecord {
   readonly launch: string
@@ -102,13 +121,14 @@ export const memberFile = {
   failure: 'failure.json',
   data: 'data.sqlite',
   copy: 'copy.txt',
+  announcement: 'announcement.txt',
   log: 'log.txt',
   previousLog: 'log.1.txt',
   pki: 'pki',
 } as const
 
 /** Objects are held in memory with either storage, and a shared process that runs out of it loses all its members. */
-export const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20 } as const
+export const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20, container: 1024 << 20 } as const
 
 export const pkiFile = {
   caCert: 'ca.crt.pem',

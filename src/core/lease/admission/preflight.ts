@@ -51,7 +51,7 @@ function cannotFork({ request, supportsFork }: Preflight, pool: ClusterPool): Le
   if (source === undefined) return undefined
   const why =
     whyNoFork({ requester: requesterOf(principal), poolRef: request.pool, cleanupMode }, source) ??
-    (supportsFork?.(pool) ? undefined : whyBackendCannotFork(pool.spec.backend.type))
+    (supportsFork?.(pool) ? undefined : whyBackendCannotFork(pool.spec.backend))
   if (why === undefined) return undefined
   return { reason: 'fork_refused', detail: `Lease ${source.metadata.name} cannot be forked: ${why}`, field: 'from' }
 }

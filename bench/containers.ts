@@ -1,0 +1,139 @@
+/**
+ * From nothing to a local image that answers by its DNS name: with `kobe with-lease --local --containers` under Docker, and with
+ * `npm run cluster -- up 1`. The two run in turn.
+ *
+ *   npm run bench -- containers [runs]
+ */
+import { globSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { clusterDir, endCluster, kubeconfigOf } from '../scripts/cluster/clusters.ts'
+import { ensureEngine } from '../scripts/engine/engines.ts'
+import { NODE_IMAGE_FILE } from '../src/container-engine/node-image.ts'
+import { startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
+import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'
+import { summarize } from './support/statistics.ts'
+
+const LARGEST_RATIOS = { cpuSeconds: 0.45, wallSeconds: 0.6, idleMiB: 0.5 }
+type Figures = typeof LARGEST_RATIOS
+
+const IDLE_MS = 10_000
+const ANSWER = 'the-shop-answers'
+const JOB = `set -e
+kubectl create --validate=false -f - <<END
+---
+{apiVersion: v1, kind: List, items: [
+  {apiVersion: apps/v1, kind: Deployment, metadata: {name: shop}, spec: {selector: {matchLabels: {app: shop}},
+    template: {metadata: {labels: {app: shop}}, spec: {containers: [{name: shop, image: "shop:dev"}]}}}},
+  {apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {selector: {app: shop}, ports: [{port: 8080}]}},
+  {apiVersion: batch/v1, kind: Job, metadata: {name: visit}, spec: {template: {spec: {restartPolicy: Never, containers: [
+    {name: visit, image: "shop:dev", command: [sh, -c, "until timeout 1 wget -qO- http://shop:8080; do sleep 0.1; done"]}]}}}}]}
+END
+kubectl wait --for condition=Complete job/visit --timeout 2m
+kubectl logs job/visit`
+
+type Cost = Omit<Figures, 'idleMiB'>
+
+/** The processor time of a machine, from its control groups of either version. */
+function secondsOf(groups: readonly string[]): number {
+  const [usage] = globSync(groups.map((group) => `${group}/cpuacct.usage`))
+  if (usage !== undefined) return Number(readFileSync(usage, 'utf8')) / 1e9
+  return Number(/usage_usec (\d+)/.exec(readFileSync(`${groups[0]}/cpu.stat`, 'utf8'))?.[1]) / 1e6
+}
+
+/** The processor time of the programs that this process has waited for. */
+function secondsOfChildren(): number {
+  const fields = readFileSync('/proc/self/stat', 'utf8').replace(/.*\) /, '').split(' ')
+  return (Number(fields[13]) + Number(fields[14])) / 100
+}
+
+/** By default it counts the engine's machine, which has the engine, Kobe and kubectl. */
+function stopwatch(busySeconds = () => secondsOf(world.groups)): () => Cost {
+  const [cpu, wall] = [busySeconds(), performance.now()]
+  return () => ({
+    cpuSeconds: Math.round((busySeconds() - cpu) * 10) / 10,
+    wallSeconds: Math.round((performance.now() - wall) / 100) / 10,
+  })
+}
+
+/** The anonymous memory of the processes in these control groups and below them. */
+async function idleMiB(groups: readonly string[]): Promise<number> {
+  await pause(IDLE_MS)
+  const pids = globSync(groups.map((group) => `${group}/**/cgroup.procs`)).flatMap(
+    (file) => readFileSync(file, 'utf8').match(/\d+/g) ?? [],
+  )
+  if (pids.length === 0) throw new Error(`${groups.join(', ')} has no processes`)
+  // A process that has just ended has no status, and no memory.
+  const { stdout } = await run('grep', ['-h', '^RssAnon', ...new Set(pids.map((pid) => `/proc/${pid}/status`))])
+  return Math.round((stdout.match(/\d+/g) ?? []).reduce((sum, kib) => sum + Number(kib), 0) / 1024)
+}
+
+async function withKobe(flags: string): Promise<Figures> {
+  const read = stopwatch()
+  const script = `kobe with-lease ${flags} --load shop:dev -- sh -ec 'sh job.sh; cat measured'`
+  const job = start('bash', world.enter('sh', '-c', script))
+  const answered = new Promise((resolve) =>
+    job.child.stdout?.on('data', () => job.output().includes(ANSWER) && resolve(true)),
+  )
+  if ((await Promise.race([answered, job.exited])) !== true) throw new Error(job.output())
+  const figures = { ...read(), idleMiB: await idleMiB(world.groups.map((group) => `${group}/docker`)) }
+  await world.sh('echo > measured')
+  if ((await job.exited) !== 0) throw new Error(job.output())
+  return figures
+}
+
+async function withRealCluster(): Promise<Figures> {
+  const name = `bench-${process.pid}`
+  const machines = () =>
+    globSync(`${clusterDir(name)}/*/cgroups`).map((file) => readFileSync(file, 'utf8').trim().split('\n'))
+  const read = stopwatch(() => machines().reduce((sum, groups) => sum + secondsOf(groups), secondsOfChildren()))
+  try {
+    const up = ['up', '1', '--name', name, '--image', join(world.work, 'shop.tar')]
+    await ok(NODE, [join(ROOT, 'scripts', 'cluster', 'index.ts'), ...up], { timeoutMs: 300_000 })
+    const env = { KUBECONFIG: kubeconfigOf(name), PATH: `${dirname(KUBECTL)}:${process.env['PATH']}` }
+    if (!(await ok('sh', ['-c', JOB], { env })).includes(ANSWER)) throw new Error('the real cluster gave no answer')
+    return { ...read(), idleMiB: await idleMiB(machines().flat()) }
+  } finally {
+    await endCluster(name)
+  }
+}
+
+/** Checks and loads the compressed file, as a release has it. This includes one start of Kobe without a pool. */
+async function firstLoad(): Promise<Cost> {
+  const compress = `gzip < ${NODE_IMAGE_FILE} > packed; mv packed ${NODE_IMAGE_FILE}; sha256sum ${NODE_IMAGE_FILE} > SHA256SUMS`
+  await ok('sh', ['-ec', compress], { cwd: join(world.work, 'release') })
+  const read = stopwatch()
+  await world.sh(`${UP} --containers --no-pool`)
+  const figures = read()
+  await world.sh('kobe down --purge')
+  return figures
+}
+
+const each = (figureOf: (name: keyof Figures) => number): Figures => ({
+  cpuSeconds: figureOf('cpuSeconds'),
+  wallSeconds: figureOf('wallSeconds'),
+  idleMiB: figureOf('idleMiB'),
+})
+
+ensureEngine('docker')
+await using world = await startEngineWorld('docker')
+await world.build('shop:dev', ANSWER)
+world.write('job.sh', JOB)
+world.write('pool.yaml', 'kind: ClusterPool\nspec: {size: 1, maxClusters: 1}')
+await world.sh('docker save --output shop.tar shop:dev; mkfifo measured')
+const firstLoadOfNodeImage = await firstLoad()
+const runs: Record<'kobe' | 'real', Figures>[] = []
+for (let turn = 0; turn <= Number(process.argv[2] ?? 3); turn += 1) {
+  runs.push({ kobe: await withKobe('--local --containers'), real: await withRealCluster() })
+  console.error(JSON.stringify(runs.at(-1)))
+}
+await world.sh(`${UP} --containers --pool-file pool.yaml`)
+const warmLease = await withKobe('containers')
+// The first turn fills the caches of both sides.
+const median = (side: 'kobe' | 'real'): Figures =>
+  each((name) => summarize(runs.slice(1).map((one) => one[side][name])).p50)
+const [kobe, realCluster] = [median('kobe'), median('real')]
+const ratios = each((name) => Number((kobe[name] / realCluster[name]).toFixed(3)))
+const figures = { kobe, realCluster, ratios, largestRatios: LARGEST_RATIOS, firstLoadOfNodeImage, warmLease }
+console.log(JSON.stringify({ bench: 'containers', ...figures }, null, 2))
+process.exitCode = Object.values(each((name) => LARGEST_RATIOS[name] - ratios[name])).every((room) => room >= 0) ? 0 : 1

@@ -1,0 +1,151 @@
+/**
+ * `workloads: containers`: each member is one container. The engine's client runs for as long as the container does, and counts as the
+ * member's process, so observing a running member needs no call of the engine.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { callEngine, causeIn, commandOf, EngineError } from '../../../container-engine/engine.ts'
+import type { MemberObservation } from '../lifecycle/member-plan.ts'
+import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
+import type { DetachedProcesses } from '../processes/detached-process.ts'
+import { identify, type ProcessIdentity, signalProcess } from '../processes/process-identity.ts'
+import { livingProcess } from '../processes/process-runner.ts'
+import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
+import type { MemberFolder } from '../records/member-folder.ts'
+import { memberFile, NODE_CONTAINER, type ReadyRecord } from '../records/member-record.ts'
+import { containerName, labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
+
+interface RunnerOptions {
+  readonly processes: DetachedProcesses
+  /** The containers end with this process, however it ends. */
+  readonly isAttached: boolean
+  readonly onChange: OnChange
+}
+
+const READY_POLL_MS = 50
+const ENGINE_RETRY_MS = 1_000
+const EXIT_TIMEOUT_MS = 10_000
+
+export function createContainerRunner({ processes, isAttached, onChange }: RunnerOptions): MemberRunner {
+  const started = new Map<string, ProcessIdentity>()
+  const attached = new Set<ChildProcess>()
+  const polls = new Map<string, NodeJS.Timeout>()
+
+  function stopPolling(id: string): void {
+    clearInterval(polls.get(id))
+    polls.delete(id)
+  }
+
+  /** The node reports into a file, so that an operator which has restarted meanwhile sees it too. */
+  function pollUntilReady(folder: MemberFolder, { name, launch }: LaunchedRecord): void {
+    const wake = (): void => {
+      stopPolling(launch.id)
+      onChange(name)
+    }
+    // The observation that follows reports an error.
+    const check = () => hasAnnounced(folder).then((isReady) => isReady && wake(), wake)
+    polls.set(launch.id, setInterval(check, READY_POLL_MS))
+  }
+
+  return {
+    async start(folder, record) {
+      const client = startClient(folder, record, isAttached)
+      await once(client, 'spawn')
+      client.unref()
+      if (isAttached) attached.add(client)
+      client.once('exit', () => {
+        attached.delete(client)
+        started.delete(record.launch.id)
+        onChange(record.name)
+      })
+      const { pid = 0 } = client
+      const identity = (await identify(pid)) ?? { pid, startTime: 'ended' }
+      started.set(record.launch.id, identity)
+      pollUntilReady(folder, record)
+      return identity
+    },
+    async observe(folder, record) {
+      stopPolling(record.launch.id)
+      const client = await livingProcess(started, folder, record)
+      if (client === undefined) return await describeEnd(folder, record)
+      processes.watch(client, () => onChange(record.name))
+      const ready = (await folder.readReady(record.launch.id)) ?? (await recordReady(folder, record, client))
+      if (ready !== undefined) return { liveness: 'Ready', ready }
+      pollUntilReady(folder, record)
+      return { liveness: 'Starting' }
+    },
+    async stop(folder, record, force) {
+      stopPolling(record.launch.id)
+      // A client that still runs may create its container after the removal, so it is looked up first.
+      const client = await livingProcess(started, folder, record)
+      const problem = await removeContainers(nodeOf(record).engine, labelsOf(record)).catch(pauseAfter)
+      if (client !== undefined && force) await signalProcess(client, 'SIGKILL')
+      if (problem instanceof EngineError) return [`container ${containerName(record)} (${problem.message})`]
+      if (client === undefined) return []
+      processes.watch(client, () => onChange(record.name))
+      return [`container ${containerName(record)}`]
+    },
+    async close() {
+      for (const id of polls.keys()) stopPolling(id)
+      await Promise.all([...attached].map(endAttached))
+    },
+  }
+}
+
+function startClient(folder: MemberFolder, record: LaunchedRecord, isAttached: boolean): ChildProcess {
+  const command = commandOf(nodeOf(record).engine, runArguments(folder.path, record, isAttached))
+  const files = [memberFile.announcement, memberFile.log].map((name) => openSync(join(folder.path, name), 'w', 0o600))
+  try {
+    // In a process group of its own, the client outlives a kill of Kobe's group, and sees the container removed.
+    return spawn(...command, { detached: true, cwd: '/', stdio: [isAttached ? 'pipe' : 'ignore', ...files] })
+  } finally {
+    for (const file of files) closeSync(file)
+  }
+}
+
+async function endAttached(client: ChildProcess): Promise<void> {
+  const timer = setTimeout(() => client.kill('SIGKILL'), EXIT_TIMEOUT_MS)
+  client.ref()
+  client.stdin?.destroy()
+  await once(client, 'exit')
+  clearTimeout(timer)
+}
+
+const hasAnnounced = async (folder: MemberFolder): Promise<boolean> =>
+  Boolean(await readTextIfThere(join(folder.path, memberFile.announcement)))
+
+/** The caller tries again at once, which an engine that is down must not turn into a busy loop. */
+async function pauseAfter(error: unknown): Promise<EngineError> {
+  if (!(error instanceof EngineError)) throw error
+  await pause(ENGINE_RETRY_MS)
+  return error
+}
+
+async function recordReady(
+  folder: MemberFolder,
+  record: LaunchedRecord,
+  client: ProcessIdentity,
+): Promise<ReadyRecord | undefined> {
+  if (!(await hasAnnounced(folder))) return undefined
+  const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
+  const address = await callEngine(nodeOf(record).engine, args).catch(pauseAfter)
+  // If the container or the engine has just ended, the client follows, and its log has the cause.
+  if (address instanceof EngineError) return undefined
+  const ready = { launch: record.launch.id, process: client, port: Number(address.split(':').at(-1)) }
+  await writeFileAtomically(join(folder.path, memberFile.ready), JSON.stringify(ready))
+  return ready
+}
+
+async function describeEnd(folder: MemberFolder, { launch, lastCrash }: LaunchedRecord): Promise<MemberObservation> {
+  const log = (await readTextIfThere(join(folder.path, memberFile.log))) ?? ''
+  const last = causeIn(log)
+  const advice = last?.includes('bind source path does not exist')
+    ? " The engine does not see Kobe's files. Run Kobe on the engine's machine, and not in a container that only has its socket."
+    : ''
+  const cause = last ?? lastCrash?.message
+  const message = cause === undefined ? 'its container was stopped' : `its container ended: ${cause}${advice}`
+  return { liveness: 'Absent', failure: { launch: launch.id, code: 'ContainerEnded', message } }
+}

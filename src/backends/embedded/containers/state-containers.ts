@@ -1,0 +1,31 @@
+/** All containers of one state directory. A state that has none never calls an engine. */
+import { realpathSync } from 'node:fs'
+import { join } from 'node:path'
+import { plural } from '../../../base/plural.ts'
+import { silentLog } from '../../../kube/log.ts'
+import { listRecords } from '../launcher.ts'
+import { findByArgument } from '../processes/process-identity.ts'
+import type { MemberRecord } from '../records/member-record.ts'
+import { nodeOf, removeContainers, stateLabel } from './node-container.ts'
+
+async function recordsIn(stateDir: string): Promise<MemberRecord[]> {
+  const records = await listRecords(join(stateDir, 'members'), silentLog)
+  return records.filter(({ node, launch }) => node !== undefined && launch !== undefined)
+}
+
+/** Call it before the state is deleted. The copy of a state has another path, so it leaves the original's containers alone. */
+export async function removeContainersOf(stateDir: string): Promise<void> {
+  const engines = (await recordsIn(stateDir)).map((record) => nodeOf(record).engine)
+  for (const engine of new Map(engines.map((one) => [JSON.stringify(one), one])).values())
+    await removeContainers(engine, [stateLabel(realpathSync(stateDir))])
+}
+
+/** Returns a sentence about the containers that a stop has left running, if there are any. */
+export async function describeRunningContainers(stateDir: string): Promise<string | undefined> {
+  const clients = await Promise.all(
+    (await recordsIn(stateDir)).map(({ launch }) => launch && findByArgument(launch.id)),
+  )
+  const count = clients.filter(Boolean).length
+  if (count === 0) return undefined
+  return `Kobe leaves ${plural(count, 'container')} running, because a stopped node loses its cluster. To remove everything, run \`kobe down --purge\`.`
+}
