@@ -1,6 +1,6 @@
 /** Connects to the cluster that kubectl would use. */
 import { existsSync } from 'node:fs'
-import { someOf } from '../../core/some-of.ts'
+import { someOf } from '../../base/some-of.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
 import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'

@@ -3,7 +3,7 @@ import type { CustomResourceDefinition } from '../../api/builtin/extensions.ts'
 import type { Draft } from '../../api/resource.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { plural } from '../../base/plural.ts'
-import { someOf } from '../some-of.ts'
+import { someOf } from '../../base/some-of.ts'
 import { error, orOk, type Verdict } from './finding.ts'
 
 const FIX =

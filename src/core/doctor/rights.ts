@@ -4,7 +4,7 @@ import { clusterPlaceOf } from '../../api/v1alpha1/cluster-api-settings.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { plural } from '../../base/plural.ts'
-import { someOf } from '../some-of.ts'
+import { someOf } from '../../base/some-of.ts'
 import { error, orOk, type Verdict } from './finding.ts'
 import { GRANTS } from './generated/grants.ts'
 

@@ -3,7 +3,7 @@
  * responses into findings.
  */
 
-import { someOf } from '../some-of.ts'
+import { someOf } from '../../base/some-of.ts'
 import type { Answer, EvictionAnswer, PodRef } from './model.ts'
 import { podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'

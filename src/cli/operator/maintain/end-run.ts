@@ -1,9 +1,9 @@
 /** Cleans up after a run, says what is left, and chooses the exit code. */
 import { plural } from '../../../base/plural.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { OperationView } from '../../../client/follow-operation.ts'
 import { describeOutcome, hasSucceeded, mayStillRun, withFinishedNodes } from '../../../core/maintain/command-stage.ts'
 import { isFinished, type RunRecord, unfinishedCommands } from '../../../core/maintain/record.ts'
-import { someOf } from '../../../core/some-of.ts'
 import { leaderClient } from '../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { cleanUpNodes, listNodes, staysCordoned } from '../../../operator/maintain/node-marks.ts'

@@ -4,9 +4,9 @@
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
-import { someOf } from '../../some-of.ts'
 import { overridesOf } from '../state/overrides.ts'
 import type { Problem, TimedProblem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'

@@ -1,6 +1,6 @@
 /** The nodes that an operation skips, and why. It rolls all others, and reports these in `lastError` at the end. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../some-of.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { isAlive, surgeRoom } from '../state/ledger.ts'
 import { isRestart, restartUndecided } from '../state/restart.ts'

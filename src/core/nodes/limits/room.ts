@@ -5,12 +5,12 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
+import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
 import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placement/model.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
-import { someOf } from '../../some-of.ts'
 import type { ClusterNode } from '../model.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'

@@ -1,13 +1,13 @@
 /** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
 
 import { controllerOf } from '../../../api/resource.ts'
+import { someOf } from '../../../base/some-of.ts'
 import { atOnce } from '../../../base/steps.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { hasEmptyDirOnDisk, ownerName } from '../../drain/pod.ts'
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import { servicesOf } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { someOf } from '../../some-of.ts'
 import { startsFirst } from '../availability/start-first.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { nameWithKind, nodeNameOf } from '../availability/workloads.ts'

@@ -1,9 +1,9 @@
 /** What a plan says about pods and volumes: where pods go, which have no place, and what could not be judged. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
-import { someOf } from '../../some-of.ts'
 import { describePreemption } from '../limits/room.ts'
 import type { PlannedNode } from '../state/cluster-insight.ts'
 import type { Problem } from '../state/problem.ts'

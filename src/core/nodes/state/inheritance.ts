@@ -7,7 +7,7 @@ import type { Taint } from '../../../api/builtin/node.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { someOf } from '../../some-of.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { type NodeAction, nodeFence } from './action.ts'
 

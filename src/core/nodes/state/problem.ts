@@ -1,7 +1,7 @@
 /** Why a rule holds an operation back. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../some-of.ts'
+import { someOf } from '../../../base/some-of.ts'
 import type { ClusterFacts } from '../model.ts'
 
 export interface Problem {

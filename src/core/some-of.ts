@@ -1,1 +1,0 @@
-export { someOf } from '../base/some-of.ts'
