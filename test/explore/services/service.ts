@@ -125,8 +125,12 @@ type Move = readonly [label: string, next: Service]
 
 const become = (service: Service, pod: Pod, change: Partial<Pod>): Move => [
   `web-${pod.id} is ${change.state}${change.node ? ` on ${change.node}` : ''}`,
-  changePods(service, (one) => one === pod, change),
+  afterRecovery(changePods(service, (one) => one === pod, change)),
 ]
+
+/** Once a revised workload is whole again, the pods that its own rollout deletes are ordinary turnover (N25). */
+const afterRecovery = (service: Service): Service =>
+  service.isRevised && !isShort(service) ? { ...service, isRevised: false, before: undefined } : service
 
 const firstState = ({ trouble }: Service): Pod['state'] => (trouble === 'slow' ? 'Warming' : 'Starting')
 
