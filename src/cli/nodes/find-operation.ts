@@ -15,7 +15,7 @@ const ifUnknown = ignoreError(({ status, reason }) => status === 404 && reason !
  * `orLast`, a cluster that no operation holds yields its last one.
  */
 export async function findOperation(
-  { call }: CommandContext,
+  { call, output }: CommandContext,
   name: string,
   { orLast }: { readonly orLast: boolean },
 ): Promise<OperationAnswer> {
@@ -24,11 +24,22 @@ export async function findOperation(
   if (holder.operation !== undefined) return await call('getOperation', { params: { name: holder.operation.name } })
   const { operations } = await call('listOperations', { query: { cluster: name, limit: '1' } })
   const [last] = operations
+  if (orLast) noteIfEarlier(output, holder, last)
   if (last !== undefined && (orLast || !last.ended)) return last
   throw new UserError(
     orLast ? `no operation has run on ${name}` : `no operation holds ${name}: it is ${holder.state}`,
     { fix: `\`kobe node plan ${name}\` shows what a rollout would do`, exitCode: EXIT.notFound },
   )
+}
+
+/** The last operation may have been deleted. */
+function noteIfEarlier(
+  output: CommandContext['output'],
+  { lastOperation }: Answer<'getCluster'>,
+  shown: OperationAnswer | undefined,
+): void {
+  if (shown?.endedAt && lastOperation && shown.name !== lastOperation.name && shown.endedAt < lastOperation.endedAt)
+    output.note(`kobe: this is ${shown.name}; the last operation that ran was ${lastOperation.name}`)
 }
 
 function unknown(name: string): never {

@@ -16,6 +16,10 @@ type RecorderDeps = ControllerRuntime & { readonly client: KubeClient }
 /** Each write holds the whole timeline, so a long one is written less often. */
 const INTERVAL_MS = { least: 15_000, perTurn: 25 }
 
+/** A crash must not drop a finished node from the report. Only a timeline that is costly to write takes that risk. */
+const hasEndedTurn = (before: Timeline, { ended: { length } }: Timeline): boolean =>
+  length > before.ended.length && length * INTERVAL_MS.perTurn <= INTERVAL_MS.least
+
 class TimelineRecorder {
   readonly #deps: RecorderDeps
   #timeline: Timeline | undefined
@@ -45,7 +49,7 @@ class TimelineRecorder {
       this.#timeline = recordMoment(before, { status, batch, done, isResumed, changesOf, now: clock.now() })
       // Somebody may ask for the report as soon as the operation has stopped.
       const hasStopped = status.phase !== 'Running' && (status.phase !== operation.status?.phase || batch.size === 0)
-      return await this.#store(operation, this.#timeline, hasStopped)
+      return await this.#store(operation, this.#timeline, hasStopped || hasEndedTurn(before, this.#timeline))
     } catch (err) {
       this.#report(operation, err)
       return INTERVAL_MS.least

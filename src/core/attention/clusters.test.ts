@@ -20,6 +20,13 @@ test.for<[string, object, object, number, string[]]>([
     ['warning hold'],
   ],
   ['a failure, which also blocks automatic work', blocked, failed, 60, ['warning outcome']],
+  [
+    'failed nodes after an operation on others',
+    { lastOperation: { phase: 'Cancelled' }, lastError: 'why', failedNodes: ['a'] },
+    {},
+    1,
+    ['warning earlier-failure'],
+  ],
   ['the same a day later', blocked, failed, 1441, ['warning policy']],
   [
     'a node that was left out',

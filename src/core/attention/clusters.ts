@@ -36,7 +36,7 @@ export function clusterAttention(
 ): Attention[] {
   const { name } = cluster.metadata
   const subject = { cluster, name, operation, now }
-  const causes = [health, freezes, longHold, outcome, leftovers].flatMap((rule) => rule(subject))
+  const causes = [health, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) => rule(subject))
   // Each of the causes above also blocks automatic work.
   return (causes.some(({ severity }) => severity !== 'note') ? causes : [...causes, ...blockedPolicy(subject)]).map(
     (found) =>
@@ -175,6 +175,24 @@ function outcome({ name, operation, now }: Subject): Found[] {
     cause: someOf([...new Set(nodes.map((node) => node.message))], 1),
     objects: objectsOf('Node', nodes),
   }))
+}
+
+/** An operation on other nodes does not end a failure. */
+function earlierFailure({ cluster: { status }, name }: Subject): Found[] {
+  const { operation: lock, lastOperation, lastError: cause, failedNodes } = status ?? {}
+  if (lock || lastOperation?.phase === 'Failed' || cause === undefined || failedNodes === undefined) return []
+  return [
+    {
+      name: 'earlier-failure',
+      severity: 'warning',
+      title: `Nodes of cluster ${name} are down or outdated after an earlier failure`,
+      reason: NodeReason.EarlierFailureRemains,
+      cause,
+      objects: failedNodes.map((node) => ({ kind: 'Node', name: node })),
+      since: lastOperation?.finishedAt,
+      command: `kobe node plan ${name}`,
+    },
+  ]
 }
 
 function leftovers({ cluster: { status }, name }: Subject): Found[] {

@@ -154,7 +154,8 @@ function omissionsOf(
     gaps === undefined && 'Gaps were not recorded.',
     gaps?.omitted && `${plural(gaps.omitted, 'shorter gap is', 'shorter gaps are')} not listed.`,
     ...(gaps?.unwatched ?? []).map(
-      ({ since, until }) => `Kobe may have missed steps and gaps from ${since} to ${until}.`,
+      ({ since, until }) =>
+        `Kobe may have missed steps and gaps from ${since} to ${until}. The times of the nodes that were in progress then are not exact.`,
     ),
   ].filter((line) => typeof line === 'string')
 }

@@ -41,7 +41,9 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
 /** Describes unrepaired nodes. They stay in `lastError`, and keep an alert open, even if this operation did not fail. */
 export function remainingFailure(facts: RunFacts): string[] {
   const nodes = unrepairedNodes(facts)
-  return nodes.length === 0 ? [] : [`not repaired since an earlier operation failed: ${named(nodes)}`]
+  return nodes.length === 0
+    ? []
+    : [`not repaired since an earlier operation failed: ${named(nodes)} (still down, outdated or due for a restart)`]
 }
 
 export function finalMessage(facts: RunFacts, outcome: Outcome): string {
