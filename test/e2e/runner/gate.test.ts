@@ -27,6 +27,8 @@ const COPIED = [
   'vitest.config.ts',
   'scripts',
   'src/base',
+  'src/config.ts',
+  'src/container-engine',
   'src/version.ts',
   'test/support/run.ts',
 ]
