@@ -9,7 +9,7 @@ replicaCount: 3
 shutdownTimeoutSeconds: 120
 logLevel: debug
 publicUrl: https://kobe.example.com
-gateway: {name: public, namespace: edge, sectionName: websecure}
+gateway: {name: public, namespace: edge, sectionName: websecure, timeouts: false}
 ingress:
   enabled: true
   className: nginx

@@ -22,7 +22,11 @@ describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
   beforeAll(async () => {
     demo = await startFastDemo(cleanup)
     await bindLocalVolume(demo, 'ledger', 'worker-2')
-    await runApp(demo, 'ledger', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }] })
+    // The simulated scheduler puts the pod on any node while its cache lacks the volume.
+    await runApp(demo, 'ledger', {
+      nodeSelector: { 'kubernetes.io/hostname': 'worker-2' },
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }],
+    })
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())
 
