@@ -5,6 +5,7 @@ const CAUSE = 'somebody uncordoned a node in progress: worker-1'
 
 test.each([
   [`frozen: ${CAUSE}`, CAUSE, true],
+  [`${CAUSE}. To continue, fix it`, CAUSE, true],
   [CAUSE, `${CAUSE}; more`, true],
   [`${CAUSE} after 9 s`, `${CAUSE} after 3 s`, true],
   [`${CAUSE} (with a pod)`, CAUSE, false],

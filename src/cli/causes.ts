@@ -16,9 +16,10 @@ export const covers = (text: string, message: string): boolean =>
   (message.length >= SHORTEST_CAUSE &&
     remainders(text, message).some((rest) => message.endsWith('...') || !/^[\w-]/.test(rest)))
 
-/** Words before a known cause only frame it, but words after it are news. */
+/** Words before a known cause, and a sentence of advice after it, only frame it. Words that continue it are news. */
 const reframes = (message: string, text: string): boolean =>
-  covers(message, text) && (text.endsWith('...') || remainders(message, text).at(-1) === '')
+  covers(message, text) &&
+  (text.endsWith('...') || remainders(message, text).some((rest) => rest === '' || rest.startsWith('. ')))
 
 export const repeats = (message: string, told: readonly (string | undefined)[]): boolean =>
   told.some((text) => text && (covers(text, message) || reframes(message, text)))
