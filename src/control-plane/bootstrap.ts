@@ -2,9 +2,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { atOnce } from '../base/steps.ts'
+import { namespaceStrategy } from './builtin/kinds/namespace.ts'
 import { SYSTEM_PRIORITIES } from './builtin/priority-classes.ts'
 import { apiServerAddress, DEFAULT_RANGE } from './builtin/service-addresses.ts'
-import { namespaceStrategy } from './builtin/strategies/configuration.ts'
 import { type Core, formatTime } from './registry/core.ts'
 import { createObject } from './registry/create-object.ts'
 import { FieldFindings } from './registry/field-findings.ts'

@@ -11,23 +11,13 @@ import type { FieldError, Schema } from '../schema/schema.ts'
 import { at, type Fields, isFields, listAt, setDefault } from './fields.ts'
 import { normaliseQuantities } from './normalise-quantities.ts'
 import { QUANTITY_RULE } from './quantity.ts'
-import { withRules } from './rules/index.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
-import { keepHostPorts } from './strategies/pod-spec-defaults.ts'
 import { toTypedForm } from './typed-form.ts'
-
-const ROLLING = /\.(DaemonSet|Deployment|StatefulSet|Job)$/
 
 /** `name` is the schema definition of the kind, and `own` is its kind-specific strategy. */
 export function completeStrategy(name: string, own: Strategy = {}): Strategy {
   return {
-    ...withRules(name, own),
-    ...(ROLLING.test(name) && {
-      prepareForUpdate(object, old) {
-        keepHostPorts(object, old)
-        own.prepareForUpdate?.(object, old)
-      },
-    }),
+    ...own,
     toKeptForm: (fields) => toTypedForm(name, fields),
     defaults(object) {
       refuseQuantities(object, normaliseQuantities(name, object))

@@ -3,13 +3,13 @@ import type { ResourceDefinition, StorageConversion, Subresources } from '../reg
 import { builtinColumns } from '../table/columns/index.ts'
 import { completeStrategy } from './complete-strategy.ts'
 import { autoscalerFromStorage, autoscalerToStorage } from './convert-autoscaler.ts'
+import { strategyOf } from './kinds/index.ts'
+import { createPodStrategy } from './kinds/pod/strategy.ts'
+import { createServiceStrategy } from './kinds/service/strategy.ts'
 import type { PriorityClasses } from './priority-classes.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
 import { selectableFields, selectableValue } from './selectable-fields.ts'
 import type { AddressLookup } from './service-addresses.ts'
-import { strategyOf } from './strategies/index.ts'
-import { createPodStrategy } from './strategies/pod.ts'
-import { createServiceStrategy } from './strategies/service.ts'
 import { type ResourceRow, resourceTable } from './tables.ts'
 
 let definitions: readonly ResourceDefinition[] | undefined

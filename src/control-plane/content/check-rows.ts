@@ -7,6 +7,7 @@ import type { Steps } from '../../base/steps.ts'
 import { readManagedFields } from '../apply/managed-fields.ts'
 import { textAt } from '../builtin/fields.ts'
 import { builtinResources } from '../builtin/index.ts'
+import { errorsOnLoad } from '../builtin/validation/field.ts'
 import { definitionsOfCrd } from '../crd/definitions.ts'
 import { validateCrd } from '../crd/validate-crd.ts'
 import { ApiError, badRequest, invalid, tooLarge } from '../errors.ts'
@@ -117,14 +118,14 @@ function errorsOf(
   object: StoredObject,
   ofSchema: readonly FieldError[],
 ): FieldError[] {
-  return [...ofSchema, ...(resource === CRD_RESOURCE ? validateCrd(object) : (strategy?.validate?.(object) ?? []))]
+  return [...ofSchema, ...(resource === CRD_RESOURCE ? validateCrd(object) : errorsOnLoad(strategy?.validate, object))]
 }
 
 /** A custom object may be older than its CRD's schema, or outlive the CRD, so it has no schema here. */
 function definitionOf({ resource, key }: PersistedRow, body: unknown): ResourceDefinition {
   const known = builtin.findStored(resource)
   // Two APIs with different rules write Events.
-  if (known?.kind === 'Event') return { ...known, strategy: { ...known.strategy, validate: () => [] } }
+  if (known?.kind === 'Event') return { ...known, strategy: { ...known.strategy, validate: () => undefined } }
   if (known?.verbs.includes('create'))
     return resource === CRD_RESOURCE ? withCrdStrategy(known, () => ({ validateCrd, definitionsOfCrd })) : known
   const [, plural, group] =

@@ -25,8 +25,12 @@ export function withCrdStrategy(definition: ResourceDefinition, modules: () => C
       fillDefaults(crd)
     },
     // An empty resourceVersion means a create. Updates are validated against the old object in `validateUpdate`.
-    validate: (crd): FieldError[] => (crd.metadata.resourceVersion === '' ? modules().validateCrd(crd) : []),
-    validateUpdate: (crd, old): FieldError[] => modules().validateCrd(crd, old),
+    validate(crd) {
+      if (crd.get('metadata.resourceVersion').isEmpty)
+        crd.check((value) => modules().validateCrd(value as StoredObject))
+    },
+    validateUpdate: (crd, old) =>
+      crd.check((value) => modules().validateCrd(value as StoredObject, old.value as StoredObject)),
   }
   return { ...definition, strategy }
 }

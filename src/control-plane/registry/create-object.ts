@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Steps, step } from '../../base/steps.ts'
+import { errorsOf } from '../builtin/validation/field.ts'
 import { validateRules } from '../cel/load.ts'
 import { ApiError, alreadyExists, forbidden, invalid, noSuchPath } from '../errors.ts'
 import { conforms } from '../schema/conforms.ts'
@@ -46,8 +47,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
     ...(yield* step(validateMetadata(definition, object.metadata))),
     ...validateDeletionFinalizers(object),
     ...withDecodingErrors(draft, yield* validateObject(definition, object)),
-    ...(definition.strategy?.validateWrite?.(object) ?? []),
-    ...(definition.strategy?.validateCreate?.(object) ?? []),
+    ...errorsOf(definition.strategy?.validateCreate, object),
   ]
   if (errors.length > 0)
     throw invalid(isNewEvent(definition) ? { group: '', kind: 'Event' } : definition, object.metadata.name, errors)
@@ -199,7 +199,7 @@ export function* validateObject(
   validation: Validation = {},
 ): Steps<FieldError[]> {
   const custom = yield* validateCustom(definition, object, validation)
-  return yield* step([...custom, ...(definition.strategy?.validate?.(object) ?? [])])
+  return yield* step([...custom, ...errorsOf(definition.strategy?.validate, object)])
 }
 
 /** Built-in kinds were checked against their schema when they were decoded. */

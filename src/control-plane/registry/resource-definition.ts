@@ -1,6 +1,8 @@
 /** One served resource in one version: what discovery, OpenAPI, storage, validation and printing need to know of it. */
+
 import type { ConversionWebhook } from '../admission/webhook/access.ts'
-import type { FieldError, ResolveRef, Schema } from '../schema/schema.ts'
+import type { Field, Rule, UpdateRule } from '../builtin/validation/field.ts'
+import type { ResolveRef, Schema } from '../schema/schema.ts'
 
 export interface ResourceDefinition {
   readonly group: string
@@ -75,7 +77,7 @@ export interface PrinterColumn {
   readonly value?: (object: StoredObject, now: number) => string | number | boolean | null
 }
 
-/** The hooks of a built-in kind. They modify `object` in place, and the validation hooks return errors. */
+/** The hooks of a built-in kind. They modify `object` in place, and the validation hooks report errors to their `Field`. */
 export interface Strategy {
   /** Normalizes the fields of a body, except its metadata, to their stored form. Runs before any validation. */
   toKeptForm?(fields: Record<string, unknown>): void
@@ -86,15 +88,14 @@ export interface Strategy {
   prepareForUpdate?(object: StoredObject, old: StoredObject): void
   /** Defaults, applied on create and on update. */
   defaults?(object: StoredObject): void
-  validate?(object: StoredObject): FieldError[]
-  /** Like `validate`, but objects that are loaded from a file need not pass it. */
-  validateWrite?(object: StoredObject): FieldError[]
-  validateUpdate?(object: StoredObject, old: StoredObject): FieldError[]
-  validateCreate?(object: StoredObject): FieldError[]
+  /** Runs on create, on update, and when the object is loaded from a file. See `Field.onWrite` before adding a rule. */
+  readonly validate?: Rule
+  readonly validateUpdate?: UpdateRule
+  readonly validateCreate?: Rule
   /** These three are for writes of the status. */
   prepareForStatus?(object: StoredObject, old: StoredObject, write: StatusWrite): void
-  validateStatus?(object: StoredObject): FieldError[]
-  validateStatusUpdate?(object: StoredObject, old: StoredObject, subresource: string): FieldError[]
+  readonly validateStatus?: Rule
+  validateStatusUpdate?(next: Field, old: Field, subresource: string): void
   /** The separately writable parts of the spec, by subresource name. */
   readonly parts?: Readonly<Record<string, SpecPart>>
 }
@@ -108,7 +109,7 @@ interface StatusWrite {
 export interface SpecPart {
   /** Copies the part from the spec that was sent. */
   take(spec: Record<string, unknown>, sent: unknown): void
-  validateUpdate(object: StoredObject, old: StoredObject): FieldError[]
+  readonly validateUpdate: UpdateRule
 }
 
 /** A stored object. Fields other than apiVersion, kind and metadata depend on the kind. */

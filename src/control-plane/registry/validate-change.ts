@@ -1,6 +1,7 @@
 /** Update validation for each endpoint that can update an object. */
 
 import type { Steps } from '../../base/steps.ts'
+import { errorsOf } from '../builtin/validation/field.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { equalJson } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
@@ -48,23 +49,24 @@ function* validateFields(definition: ResourceDefinition, change: Change): Steps<
   const relevant = draft.errors.filter(
     ({ field }) => !field.startsWith('spec.') || !equalJson(object['spec'], old['spec']),
   )
-  const errors = withDecodingErrors({ ...draft, errors: relevant }, [
-    ...newErrors(change, strategy.validate),
-    ...newErrors(change, strategy.validateWrite),
-  ])
-  return [...errors, ...((target === 'object' ? strategy : target).validateUpdate?.(object, old) ?? [])]
+  const errors = newErrors(change, (one) => errorsOf(strategy.validate, one))
+  const { validateUpdate } = target === 'object' ? strategy : target
+  return [
+    ...withDecodingErrors({ ...draft, errors: relevant }, errors),
+    ...errorsOf((next) => validateUpdate?.(next, next.with(old)), object),
+  ]
 }
 
 function validateStatus(strategy: Strategy, change: Change): FieldError[] {
   const { object, old, subresource = '' } = change
   return [
-    ...newErrors(change, strategy.validateStatus),
-    ...(strategy.validateStatusUpdate?.(object, old, subresource) ?? []),
+    ...newErrors(change, (one) => errorsOf(strategy.validateStatus, one)),
+    ...errorsOf((next) => strategy.validateStatusUpdate?.(next, next.with(old), subresource), object),
   ]
 }
 
 /** Earlier releases checked less. What they stored can still be changed and finalized, as long as no error is added. */
-function newErrors({ object, old }: Change, validate: (object: StoredObject) => FieldError[] = () => []): FieldError[] {
+function newErrors({ object, old }: Change, validate: (object: StoredObject) => FieldError[]): FieldError[] {
   const errors = validate(object)
   if (errors.length === 0) return errors
   const known = new Set(validate(old).map((error) => JSON.stringify(error)))

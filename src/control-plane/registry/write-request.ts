@@ -3,6 +3,7 @@
 import type { Steps } from '../../base/steps.ts'
 import type { Caller } from '../admission/chain.ts'
 import type { Change } from '../admission/plugin.ts'
+import { errorsOf } from '../builtin/validation/field.ts'
 import { badRequest } from '../errors.ts'
 import type { Entry } from '../store/entry.ts'
 import { StaleEntryError } from '../store/store.ts'
@@ -62,7 +63,7 @@ export function* admitValid(
   const commit = caller && (yield* caller.chain.validate(caller, changeOf(definition, caller, object, old)))
   return () => {
     // Another Service may have taken an address of this one while it waited.
-    if (siblings?.revision !== revision && definition.strategy?.validate?.(object).length)
+    if (siblings?.revision !== revision && errorsOf(definition.strategy?.validate, object).length > 0)
       throw new StaleEntryError('an address was taken')
     commit?.()
   }

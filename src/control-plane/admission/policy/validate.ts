@@ -1,7 +1,8 @@
 /** Validates admission policies, their bindings and match conditions when they are written. */
-import { labelSelector } from '../../builtin/strategies/checks.ts'
+
 import { validateRule } from '../../builtin/validation/admission-rule.ts'
 import { type Field, type Syntax, unique, uniqueBy } from '../../builtin/validation/field.ts'
+import { validateSelector } from '../../builtin/validation/labels.ts'
 import { pathSegment, qualifiedName, subdomain } from '../../builtin/validation/syntax.ts'
 import { escapeFieldName } from '../../cel/field-names.ts'
 import { labelProblems as dns1035 } from '../../crd/validate-names.ts'
@@ -154,7 +155,7 @@ function validateApiVersion(field: Field): void {
 
 function validateMatch(match: Field): void {
   match.get('matchPolicy').oneOf('Equivalent', 'Exact')
-  for (const selector of match.present('namespaceSelector', 'objectSelector')) selector.check(labelSelector)
+  match.present('namespaceSelector', 'objectSelector').forEach(validateSelector)
   for (const rule of match.items('resourceRules', 'excludeResourceRules')) {
     const names = rule.items('resourceNames')
     for (const name of names) name.is(pathSegment)
@@ -179,7 +180,7 @@ function validateBinding(spec: Field): void {
 function validateParamRef(ref: Field): void {
   const given = ref.present('name', 'selector')
   ref.get('name').is(pathSegment)
-  ref.get('selector').check(labelSelector)
+  validateSelector(ref.get('selector'))
   if (given.length === 0) ref.missing('one of name or selector must be specified')
   if (given.length === 2) for (const field of given) field.forbidden('name and selector are mutually exclusive')
   ref.get('parameterNotFoundAction').required()?.oneOf('Deny', 'Allow')

@@ -1,6 +1,6 @@
 /** What a pod counts against a quota, and what a quota requires of it `[k8s pod evaluator]`. */
 import { at, fieldsAt, listAt, textAt } from '../../builtin/fields.ts'
-import { qosClass } from '../../builtin/strategies/qos-class.ts'
+import { qosClass } from '../../builtin/kinds/pod/qos-class.ts'
 import { isExtended } from '../../builtin/validation/resources.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import {

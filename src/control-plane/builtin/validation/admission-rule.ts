@@ -1,5 +1,11 @@
 /** The rules that say which requests a webhook or a policy applies to. */
+
+import { isFields, setDefault } from '../fields.ts'
 import type { Field } from './field.ts'
+
+export function defaultRules(rules: readonly unknown[]): void {
+  for (const rule of rules.filter(isFields)) setDefault(rule, 'scope', '*')
+}
 
 export function validateRule(rule: Field): void {
   for (const [name, title] of Object.entries({

@@ -24,23 +24,33 @@ import { quantityInBillionths } from '../quantity.ts'
 export type Syntax = (text: string) => readonly string[]
 export type Rule = (field: Field) => void
 
-export function errorsOf(rule: Rule, value: unknown, path = ''): FieldError[] {
+export type UpdateRule = (next: Field, old: Field) => void
+
+interface Findings {
+  readonly errors: FieldError[]
+  /** Receives the errors of the rules that only writes must obey. */
+  readonly onWrite?: Findings
+}
+
+/** Validates an object that is being written. */
+export function errorsOf(rule: Rule | undefined, object: unknown): FieldError[] {
+  const findings = { errors: [], onWrite: { errors: [] } }
+  rule?.(new Field(object, '', findings))
+  return [...findings.errors, ...findings.onWrite.errors]
+}
+
+/** Validates an object that is loaded from a file. */
+export function errorsOnLoad(rule: Rule | undefined, object: unknown): FieldError[] {
   const errors: FieldError[] = []
-  rule(new Field(value, path, errors))
+  rule?.(new Field(object, '', { errors, onWrite: { errors: [] } }))
   return errors
 }
 
-/** Turns a rule into a validation hook of a strategy. */
-export const checking =
-  (rule: Rule) =>
-  (object: unknown): FieldError[] =>
-    errorsOf(rule, object)
-
-/** The same for a rule that also reads the old object. */
-export const comparing =
-  (rule: (next: Field, old: Field) => void) =>
-  (object: unknown, old: unknown): FieldError[] =>
-    errorsOf((next) => rule(next, next.with(old)), object)
+export const immutable =
+  (...paths: readonly string[]): UpdateRule =>
+  (next, old) => {
+    for (const path of paths) next.keeps(old, path)
+  }
 
 export const IMMUTABLE = 'field is immutable'
 
@@ -48,12 +58,20 @@ export const IMMUTABLE = 'field is immutable'
 export class Field {
   readonly value: unknown
   readonly path: string
-  readonly #errors: FieldError[]
+  readonly #findings: Findings
 
-  constructor(value: unknown, path: string, errors: FieldError[]) {
+  constructor(value: unknown, path: string, findings: Findings) {
     this.value = value ?? undefined
     this.path = path
-    this.#errors = errors
+    this.#findings = findings
+  }
+
+  /**
+   * This field, for a rule that objects in a file need not obey, so no code may rely on it. Every new rule in `validate` needs this mark,
+   * because earlier releases stored objects that break it.
+   */
+  get onWrite(): Field {
+    return new Field(this.value, this.path, this.#findings.onWrite ?? this.#findings)
   }
 
   get isSet(): boolean {
@@ -80,7 +98,7 @@ export class Field {
 
   /** `path` is dotted, and must not come from a client. */
   get(path: string): Field {
-    return new Field(at(this.value, path), childPath(this.path, path), this.#errors)
+    return new Field(at(this.value, path), childPath(this.path, path), this.#findings)
   }
 
   /** Returns the fields at these paths that are set. */
@@ -91,8 +109,12 @@ export class Field {
   /** The items of the lists at these paths. */
   items(...paths: readonly string[]): Field[] {
     return this.present(...paths).flatMap(({ value, path }) =>
-      Array.isArray(value) ? value.map((item, index) => new Field(item, indexPath(path, index), this.#errors)) : [],
+      Array.isArray(value) ? value.map((item, index) => new Field(item, indexPath(path, index), this.#findings)) : [],
     )
+  }
+
+  texts(path: string): string[] {
+    return this.items(path).map(({ text }) => text)
   }
 
   keys(): string[] {
@@ -101,12 +123,12 @@ export class Field {
 
   entry(key: string): Field {
     const value = isFields(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined
-    return new Field(value, keyPath(this.path, key), this.#errors)
+    return new Field(value, keyPath(this.path, key), this.#findings)
   }
 
   /** Like `entry`, where kube-apiserver reports the key after a dot. */
   child(key: string): Field {
-    return new Field(this.entry(key).value, childPath(this.path, key), this.#errors)
+    return new Field(this.entry(key).value, childPath(this.path, key), this.#findings)
   }
 
   /** Returns this field as errors show the Go struct with these fields. */
@@ -117,7 +139,12 @@ export class Field {
 
   /** Returns a field with this path and another value. kube-apiserver reports some errors at a parent of the field. */
   with(value: unknown): Field {
-    return new Field(value, this.path, this.#errors)
+    return new Field(value, this.path, this.#findings)
+  }
+
+  /** Returns this field with Go's zero value if it is absent, so that checks apply to it. */
+  or(zero: unknown): Field {
+    return this.with(this.value ?? zero)
   }
 
   ifSet(rule: Rule): void {
@@ -126,21 +153,23 @@ export class Field {
 
   /** Applies the rule, and reports whether it found nothing. */
   passes(rule: Rule): boolean {
-    const before = this.#errors.length
+    const before = this.#findings.errors.length
     rule(this)
-    return this.#errors.length === before
+    return this.#findings.errors.length === before
   }
 
   add(error: FieldError): void {
-    if (this.#errors.length <= MAX_CAUSES) this.#errors.push(error)
+    if (this.#findings.errors.length <= MAX_CAUSES) this.#findings.errors.push(error)
   }
 
+  /** Adds the errors of a check of CRDs, whose code does not use this class. */
   check(check: (value: unknown, path: string) => readonly FieldError[]): void {
     if (this.isSet) for (const error of check(this.value, this.path)) this.add(error)
   }
 
-  invalid(detail: string): void {
-    this.add(invalidError(this.path, this.value ?? '', detail))
+  /** `ifAbsent` is what the error shows for a missing value. */
+  invalid(detail: string, ifAbsent: unknown = ''): void {
+    this.add(invalidError(this.path, this.value ?? ifAbsent, detail))
   }
 
   missing(detail = ''): void {
@@ -176,7 +205,7 @@ export class Field {
 
   /** The value at `path` must be as in `old`. kube-apiserver reports some changes under another name. */
   keeps(old: Field, path: string, reportedAs = path): void {
-    if (this.differs(old, path)) this.get(reportedAs).with(this.get(path).value).invalid(IMMUTABLE)
+    if (this.differs(old, path)) this.get(reportedAs).with(this.get(path).value).invalid(IMMUTABLE, null)
   }
 
   /** Reports an empty field and returns undefined, which skips further checks: `field.required()?.is(subdomain)`. */
@@ -204,6 +233,10 @@ export class Field {
 
   atMost(max: number, detail = `must be less than or equal to ${max}`): void {
     if (this.number > max) this.invalid(detail)
+  }
+
+  notNegative(...paths: readonly string[]): void {
+    for (const count of this.present(...paths)) count.atLeast(0)
   }
 
   notNegativeAmount(): void {

@@ -1,9 +1,7 @@
 /** Parts that the statuses of several kinds share. */
+
 import { type Field, uniqueBy } from './field.ts'
 import { ipAddress, matching, qualifiedName, subdomain } from './syntax.ts'
-
-/** Zero is omitted from most counts. */
-export const countAt = (owner: Field, path: string): Field => owner.get(path).with(owner.get(path).value ?? 0)
 
 export function validateCounters(object: Field, exempt?: string): void {
   const status = object.get('status')
@@ -14,14 +12,14 @@ export function validateCounters(object: Field, exempt?: string): void {
 /** `parts` are the kind's further counts of some of its replicas. */
 export function validateReplicaCounts(object: Field, parts: readonly string[]): void {
   validateCounters(object)
-  const count = (name: string) => countAt(object.get('status'), name)
+  const count = (name: string) => object.get('status').get(name).or(0)
   for (const name of [...parts, 'readyReplicas', 'availableReplicas'])
     count(name).atMost(count('replicas').number, 'cannot be greater than status.replicas')
   count('availableReplicas').atMost(count('readyReplicas').number, 'cannot be greater than readyReplicas')
 }
 
 export function validateCollisions(next: Field, old: Field): void {
-  countAt(next, 'status.collisionCount').atLeast(old.get('status.collisionCount').number, 'cannot be decremented')
+  next.get('status.collisionCount').or(0).atLeast(old.get('status.collisionCount').number, 'cannot be decremented')
 }
 
 export const CONDITION_STATES = ['False', 'True', 'Unknown']

@@ -1,4 +1,5 @@
 /** Syntax checks for names, paths, ports and addresses, with the error messages of kube-apiserver. */
+
 import { type Address, maskAddress, parseAddress } from '../../cel/functions/address-text.ts'
 import { checkName } from '../../registry/names.ts'
 import type { Field, Syntax } from './field.ts'
@@ -83,3 +84,34 @@ export const prefixedPath: Syntax = (text) =>
   /^[^/]+\/./.test(text)
     ? subdomain(text.slice(0, text.indexOf('/')))
     : ['must be a domain-prefixed path (such as "acme.io/foo")']
+
+export const isIpv6 = (text: string): boolean => text.includes(':')
+
+export function validateOnePerFamily(list: Field, texts: readonly string[], what = 'IP for each IP family'): void {
+  if (new Set(texts.map(isIpv6)).size < texts.length) list.invalid(`may specify no more than one ${what}`)
+}
+
+export const notMulticast: Syntax = (text) =>
+  /^(224\.0\.0\.|ff.2:)/i.test(text) ? ['may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'] : []
+
+/** Keys of ConfigMaps and Secrets. */
+const DATA_KEY = /^[-._a-zA-Z0-9]+$/
+const DATA_KEY_RULE =
+  "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
+
+export const dataKey: Syntax = (key) => {
+  if (key.length > 253) return ['must be no more than 253 characters']
+  if (!DATA_KEY.test(key)) return [DATA_KEY_RULE]
+  if (key === '.' || key === '..') return [`must not be '${key}'`]
+  return key.startsWith('..') ? ["must not start with '..'"] : []
+}
+
+const PERCENT = /^\d{1,9}%$/
+const PERCENT_RULE =
+  "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')"
+
+export function validateIntOrPercent(field: Field, maxPercent = 100): void {
+  if (typeof field.value !== 'string') field.atLeast(0)
+  else if (!PERCENT.test(field.text)) field.invalid(PERCENT_RULE)
+  else if (Number.parseInt(field.text, 10) > maxPercent) field.invalid(`must not be greater than ${maxPercent}%`)
+}

@@ -1,0 +1,89 @@
+/** What an update may change in a pod's spec. */
+
+import { cloneJson, equalJson } from '../../../schema/json.ts'
+import { at, except, type Fields, fieldsAt, isFields, listAt } from '../../fields.ts'
+import type { Field } from '../../validation/field.ts'
+
+const UPDATABLE = [
+  '`spec.containers[*].image`',
+  '`spec.initContainers[*].image`',
+  '`spec.activeDeadlineSeconds`',
+  '`spec.tolerations` (only additions to existing tolerations)',
+  '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)',
+]
+
+export function validateSpecUpdate(pod: Field, old: Field): void {
+  const [spec, before] = [pod.get('spec'), old.get('spec')]
+  const resized = ['containers', 'initContainers'].find((list) => spec.items(list).length !== before.items(list).length)
+  if (resized !== undefined) {
+    spec.get(resized).refuse('pod updates may not add or remove containers')
+    return
+  }
+  const [deadline, oldDeadline] = [spec.get('activeDeadlineSeconds'), before.get('activeDeadlineSeconds')]
+  if (oldDeadline.isSet && !deadline.isSet)
+    deadline.invalid('must not update from a positive integer to nil value', null)
+  deadline.atMost(oldDeadline.number, 'must be less than or equal to previous value')
+  const tolerations = fixedTolerations(spec)
+  if (!fixedTolerations(before).every((one) => tolerations.some((other) => equalJson(one, other))))
+    spec.get('tolerations').refuse('existing toleration can not be modified except its tolerationSeconds')
+  validateGated(pod, old)
+  if (!equalJson(withOldUpdatables(fieldsAt(pod.value, 'spec'), fieldsAt(old.value, 'spec')), before.value))
+    spec.refuse(`pod updates may not change fields other than ${UPDATABLE.join(',')}\n`)
+}
+
+const fixedTolerations = (spec: Field): Fields[] =>
+  spec.items('tolerations').map(({ value }) => except(value, 'tolerationSeconds'))
+
+/** Returns the new spec with all mutable fields reset to their old values. Any remaining difference is forbidden. */
+function withOldUpdatables(next: Fields, previous: Fields): Fields {
+  const spec = cloneJson(next)
+  for (const list of ['containers', 'initContainers']) {
+    const before = listAt(previous, list)
+    for (const [index, container] of listAt(spec, list).entries()) {
+      if (isFields(container)) copyFields(container, before[index], ['image'])
+    }
+  }
+  copyFields(spec, previous, ['activeDeadlineSeconds', 'tolerations', 'schedulingGates', ...whileGated(next, previous)])
+  return spec
+}
+
+/** A pod with scheduling gates may still change its node selector and node affinity. */
+function whileGated(next: Fields, previous: Fields): string[] {
+  if (listAt(previous, 'schedulingGates').length === 0) return []
+  const [after, before] = [next, previous].map((spec) => except(spec['affinity'], 'nodeAffinity'))
+  return equalJson(after, before) ? ['nodeSelector', 'affinity'] : ['nodeSelector']
+}
+
+export function copyFields(target: Fields, source: unknown, names: readonly string[]): void {
+  for (const name of names) {
+    const value = at(source, name)
+    if (value === undefined) delete target[name]
+    else target[name] = value
+  }
+}
+
+const NODE_TERMS = 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms'
+
+/** Gates can only be removed, and the choice of nodes only be narrowed. */
+function validateGated(pod: Field, old: Field): void {
+  const gatesOf = (owner: Field) => owner.items('spec.schedulingGates').map((gate) => gate.get('name'))
+  const known = new Set(gatesOf(old).map(({ text }) => text))
+  for (const gate of gatesOf(pod))
+    if (!known.has(gate.text)) gate.refuse(`only deletion is allowed, but found new scheduling gate '${gate.text}'`)
+  if (known.size === 0) return
+  const [selector, before] = [pod.get('spec.nodeSelector'), old.get('spec.nodeSelector')]
+  if (before.keys().some((key) => selector.entry(key).value !== before.entry(key).value))
+    selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)')
+  const [terms, oldTerms] = [pod.items(NODE_TERMS), old.items(NODE_TERMS)]
+  if (oldTerms.length > 0 && terms.length !== oldTerms.length)
+    pod.get(NODE_TERMS).invalid('no additions/deletions to non-empty NodeSelectorTerms list are allowed')
+  else
+    terms
+      .find((term, index) => !extendsTerm(term.value, oldTerms[index]?.value))
+      ?.invalid('only additions are allowed (no mutations or deletions)')
+}
+
+const extendsTerm = (term: unknown, old: unknown): boolean =>
+  ['matchExpressions', 'matchFields'].every((list) =>
+    listAt(old, list).every((requirement, index) => equalJson(requirement, listAt(term, list)[index])),
+  )

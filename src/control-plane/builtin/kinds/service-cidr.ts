@@ -1,0 +1,20 @@
+/** ServiceCIDRs [k8s networking/v1]. */
+
+import type { Strategy } from '../../registry/resource-definition.ts'
+import { IMMUTABLE } from '../validation/field.ts'
+import { cidr, validateOnePerFamily } from '../validation/syntax.ts'
+
+export const serviceCidrStrategy: Strategy = {
+  validate(range) {
+    range.get('spec.cidrs').required('at least one CIDR required')
+    for (const item of range.items('spec.cidrs')) item.is(cidr)
+    const what = 'IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64'
+    validateOnePerFamily(range.onWrite.get('spec.cidrs'), range.texts('spec.cidrs'), what)
+  },
+  // A range of the other family may be added.
+  validateUpdate(range, old) {
+    const [after, before] = [range.items('spec.cidrs'), old.items('spec.cidrs')]
+    if (after.length < before.length) range.keeps(old, 'spec.cidrs')
+    for (const [index, { text }] of before.entries()) if (after[index]?.text !== text) after[index]?.invalid(IMMUTABLE)
+  },
+}
