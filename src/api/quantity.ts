@@ -1,4 +1,5 @@
 /** Whole numbers or percentages, and quantities. */
+import { splitQuantity } from '../base/quantity.ts'
 
 const PERCENT = /^(\d+)%$/
 
@@ -11,15 +12,12 @@ export function resolveIntOrPercent(value: number | string, total: number, round
   return round === 'up' ? Math.ceil(exact) : Math.floor(exact)
 }
 
-const QUANTITY = /^([0-9.]+)(?:([KMGTPE])i|([numkMGTPE]))?$/
-const SUFFIXES = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E']
-
 /** Parses a quantity such as `500m` or `2Gi`; 0 if invalid. Precise enough to compare sums of requests. */
 export function quantityOf(text: string | undefined): number {
-  const match = QUANTITY.exec(text ?? '')
-  if (match === null) return Number(text ?? 0) || 0
-  const [, digits = '0', binary, decimal = ''] = match
-  if (binary !== undefined) return Number(digits) * 1024 ** ('KMGTPE'.indexOf(binary) + 1)
-  const power = SUFFIXES.indexOf(decimal) - 3
-  return power < 0 ? Number(digits) / 1000 ** -power : Number(digits) * 1000 ** power
+  const parts = splitQuantity(String(text).trim())
+  if (parts === undefined) return 0
+  if (parts.form === 'exponent') return Number(text)
+  const { sign, digits, power, binaryPower } = parts
+  const value = sign * Number(digits) * 1024 ** binaryPower
+  return power < 0 ? value / 10 ** -power : value * 10 ** power
 }

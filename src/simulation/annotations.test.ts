@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { template } from '../../test/support/fixtures/workloads.ts'
-import { selectorMatches } from '../api/label-selector.ts'
 import { quantityOf, resolveIntOrPercent } from '../api/quantity.ts'
+import { durationMs } from '../base/go-duration.ts'
 import { tolerates } from '../core/placement/taints.ts'
-import { durationMs } from '../workload-controllers/objects/duration.ts'
 import { sameTemplate, templateHash } from '../workload-controllers/objects/template-hash.ts'
 import { nodeSpecs, renderNode } from './node-spec.ts'
 import { resolveTimings } from './timings.ts'
@@ -29,6 +28,7 @@ describe('what the simulated world reads', () => {
     ['1Ki', 1024],
     ['1.5Gi', 1.5 * 1024 ** 3],
     ['3k', 3_000],
+    ['1.1e2', 110],
     ['many', 0],
     [undefined, 0],
   ])('the quantity %s is %s', (text, value) => {
@@ -43,21 +43,6 @@ describe('what the simulated world reads', () => {
     ['x', 10, 'up', 0],
   ] as const)('%s of %s rounded %s is %s', (value, total, round, count) => {
     expect(resolveIntOrPercent(value, total, round)).toBe(count)
-  })
-
-  it.each([
-    [{ matchLabels: { a: '1' } }, true],
-    [{ matchLabels: { a: '2' } }, false],
-    [{ matchExpressions: [{ key: 'a', operator: 'In', values: ['1', '2'] }] }, true],
-    [{ matchExpressions: [{ key: 'a', operator: 'NotIn', values: ['1'] }] }, false],
-    [{ matchExpressions: [{ key: 'b', operator: 'NotIn', values: ['1'] }] }, true],
-    [{ matchExpressions: [{ key: 'a', operator: 'Exists' }] }, true],
-    [{ matchExpressions: [{ key: 'a', operator: 'DoesNotExist' }] }, false],
-    [{ matchExpressions: [{ key: 'a', operator: 'Odd' }] }, false],
-    [{}, true],
-    [undefined, false],
-  ])('the selector %o on a=1: %s', (selector, matches) => {
-    expect(selectorMatches(selector, { a: '1' })).toBe(matches)
   })
 
   it.each([

@@ -1,7 +1,7 @@
 /** The admission plugins that apply a StorageClass, an IngressClass, a PriorityClass or a RuntimeClass. */
 
+import { quantityInBillionths } from '../../base/quantity.ts'
 import { at, ensureFields, type Fields, fieldsAt, listAt, textAt } from '../builtin/fields.ts'
-import { quantityInBillionths } from '../builtin/quantity.ts'
 import { forbidden } from '../errors.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { priorityClasses } from '../registry/store-lookups.ts'

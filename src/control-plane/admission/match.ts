@@ -1,11 +1,11 @@
 /** Which requests a webhook or a policy applies to. */
 
 import type * as k8s from '../../api/builtin/generated/types.ts'
+import { type LabelSelector, selectorMatches } from '../../base/label-selector.ts'
 import { notFound } from '../errors.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Labels } from '../selectors/label-selector.ts'
-import { labelSelectorMatches, type ObjectLabelSelector } from '../selectors/match-label-selector.ts'
 import type { AdmissionHost, AdmissionRequest, Change, GroupVersionKind } from './plugin.ts'
 
 export type Rule = k8s.NamedRuleWithOperations
@@ -15,8 +15,8 @@ export interface Criteria {
   readonly excludeRules?: readonly Rule[] | undefined
   /** Default: Equivalent. */
   readonly matchPolicy?: string | undefined
-  readonly namespaceSelector?: ObjectLabelSelector | undefined
-  readonly objectSelector?: ObjectLabelSelector | undefined
+  readonly namespaceSelector?: LabelSelector | undefined
+  readonly objectSelector?: LabelSelector | undefined
 }
 
 /** The version in which a request matched, and in which its objects are to be shown. */
@@ -81,21 +81,21 @@ function coversRequest(rule: Rule, { operation, definition, subresource, name }:
   )
 }
 
-function isEmpty({ matchLabels = {}, matchExpressions = [] }: ObjectLabelSelector = {}): boolean {
+function isEmpty({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): boolean {
   return matchExpressions.length === 0 && Object.keys(matchLabels).length === 0
 }
 
 /** The options of a CONNECT have no metadata, so only an empty selector selects them. */
-function selectsObject({ object, oldObject }: Change, selector: ObjectLabelSelector | undefined): boolean {
+function selectsObject({ object, oldObject }: Change, selector: LabelSelector | undefined): boolean {
   if (isEmpty(selector)) return true
-  return [object, oldObject].some((one) => one?.metadata && labelSelectorMatches(selector, one.metadata.labels))
+  return [object, oldObject].some((one) => one?.metadata && selectorMatches(selector, one.metadata.labels ?? {}))
 }
 
-function selectsNamespace(host: AdmissionHost, request: Change, selector: ObjectLabelSelector | undefined): boolean {
+function selectsNamespace(host: AdmissionHost, request: Change, selector: LabelSelector | undefined): boolean {
   const isNamespace = storageName(request.definition) === 'namespaces'
   if (isEmpty(selector) || (request.namespace === '' && !isNamespace)) return true
   const isWritten = isNamespace && request.subresource === '' && request.object !== undefined
-  return labelSelectorMatches(selector, isWritten ? request.object?.metadata.labels : storedLabels(host, request))
+  return selectorMatches(selector, isWritten ? request.object?.metadata.labels : storedLabels(host, request))
 }
 
 function storedLabels({ core }: AdmissionHost, { namespace }: Change): Labels | undefined {

@@ -1,11 +1,9 @@
 /** Amounts by resource name, and the totals of a pod, for quotas and limit ranges. */
+import { parseQuantity, type Quantity, UNIT } from '../../base/quantity.ts'
 import { at, fieldsAt, listAt, textAt } from '../builtin/fields.ts'
-import { parseQuantity, type Quantity } from '../builtin/quantity.ts'
 
 export type ResourceList = Map<string, Quantity>
 export type Side = 'requests' | 'limits'
-
-export const UNIT = 1_000_000_000n
 
 export function wholeQuantity(count: number): Quantity {
   return { amount: BigInt(count) * UNIT, form: 'decimal' }

@@ -3,6 +3,7 @@
  * new status.
  */
 
+import { QUANTITY_RULE } from '../../base/quantity.ts'
 import { badRequest } from '../errors.ts'
 import type { StoredObject, Strategy } from '../registry/resource-definition.ts'
 import { applyDefaults } from '../schema/default.ts'
@@ -10,7 +11,6 @@ import { resolveSchema } from '../schema/resolve-schema.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { at, type Fields, isFields, listAt, setDefault } from './fields.ts'
 import { normaliseQuantities } from './normalise-quantities.ts'
-import { QUANTITY_RULE } from './quantity.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
 import { toTypedForm } from './typed-form.ts'
 

@@ -7,6 +7,7 @@ test.each([
   '0 0 ? * 0',
   '@daily',
   '@every 1h30m',
+  '@every .5h',
   '59 23 31 12 6',
   '5/15 * * * *',
 ])('%s is a schedule', (schedule) => {

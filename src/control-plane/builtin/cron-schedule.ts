@@ -1,4 +1,5 @@
 /** Validates a CronJob schedule: five fields, or a macro such as `@daily` or `@every 1h30m`. */
+import { isGoDuration } from '../../base/go-duration.ts'
 
 interface CronField {
   readonly min: number
@@ -18,12 +19,12 @@ const FIELDS: readonly CronField[] = [
 ]
 
 const WORDS = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly']
-const EVERY = /^@every (?:\d+(?:\.\d*)?(?:ns|us|µs|ms|s|m|h))+$/
+const EVERY = '@every '
 
 /** Returns the first fault, in the words of kube-apiserver. */
 export function scheduleFault(schedule: string): string | undefined {
-  if (schedule.startsWith('@'))
-    return WORDS.includes(schedule) || EVERY.test(schedule) ? undefined : `unrecognized descriptor: ${schedule}`
+  if (schedule.startsWith(EVERY) && isGoDuration(schedule.slice(EVERY.length))) return undefined
+  if (schedule.startsWith('@')) return WORDS.includes(schedule) ? undefined : `unrecognized descriptor: ${schedule}`
   const parts = schedule.trim().split(/\s+/)
   if (parts.length !== FIELDS.length) return `expected exactly 5 fields, found ${parts.length}: [${parts.join(' ')}]`
   return FIELDS.flatMap((field, index) =>

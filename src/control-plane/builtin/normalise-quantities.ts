@@ -1,8 +1,9 @@
 /** Brings every quantity of a built-in object into canonical form, in place, guided by its schema. */
+
+import { canonicalQuantity, QUANTITY_RULE } from '../../base/quantity.ts'
 import { invalidError } from '../schema/field-error.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { isFields } from './fields.ts'
-import { canonicalQuantity, QUANTITY_RULE } from './quantity.ts'
 import { publishedSchema, REF_PREFIX } from './schemas.ts'
 
 /** Where a value contains quantities: the value itself, some of its fields, or all of its items or map entries. */

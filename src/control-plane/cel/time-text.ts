@@ -1,4 +1,5 @@
 /** Times and durations as text: RFC 3339, and Go's `1h30m`, to the nanosecond. */
+import { durationNanos } from '../../base/go-duration.ts'
 import { Duration, Timestamp } from './cel-value.ts'
 
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d{1,9})\d*)?([Zz]|[+-]\d\d:\d\d)$/
@@ -36,29 +37,10 @@ function formatOffset(minutes: number): string {
   return `${minutes < 0 ? '-' : '+'}${pad(Math.floor(size / 60))}:${pad(size % 60)}`
 }
 
-const UNITS: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1000n,
-  µs: 1000n,
-  μs: 1000n,
-  ms: 1_000_000n,
-  s: 1_000_000_000n,
-  m: 60_000_000_000n,
-  h: 3_600_000_000_000n,
-}
-
 /** Returns undefined for an invalid duration. */
 export function parseDuration(text: string): Duration | undefined {
-  const [, sign, rest = ''] = /^([+-]?)(.+)$/s.exec(text) ?? []
-  if (rest === '0') return new Duration(0n)
-  if (!/^(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) return undefined
-  let nanos = 0n
-  for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(/(\d*)\.?(\d*)(ns|us|µs|μs|ms|s|m|h)/g)) {
-    const scale = UNITS[unit] ?? 0n
-    nanos += BigInt(whole || '0') * scale + (BigInt(fraction || '0') * scale) / 10n ** BigInt(fraction.length)
-  }
-  if (nanos >= 2n ** 63n) return undefined
-  return new Duration(sign === '-' ? -nanos : nanos)
+  const nanos = durationNanos(text)
+  return nanos !== undefined && BigInt.asIntN(64, nanos) === nanos ? new Duration(nanos) : undefined
 }
 
 /** As seconds, such as `5400s` or `0.5s`. */

@@ -3,6 +3,7 @@
  * granting an eviction counts it down at once, so that two callers cannot use the same allowance.
  */
 
+import { type LabelSelector, selectorMatches } from '../../base/label-selector.ts'
 import { hasCondition } from '../builtin/fields.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'
@@ -10,7 +11,6 @@ import { checkPreconditions, deleteObject } from '../registry/delete-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
-import { labelSelectorMatches, type ObjectLabelSelector } from '../selectors/match-label-selector.ts'
 import type { Entry } from '../store/entry.ts'
 import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from './api-request.ts'
 import { deleteOptionsOf } from './delete-options.ts'
@@ -113,7 +113,7 @@ function exhaustedConditions({ metadata }: StoredObject, status: JsonObject, tim
 
 function covers(budget: StoredObject, pod: StoredObject): boolean {
   const selector = isObject(budget['spec']) ? budget['spec']['selector'] : undefined
-  return isObject(selector) && labelSelectorMatches(selector as ObjectLabelSelector, pod.metadata.labels ?? {})
+  return isObject(selector) && selectorMatches(selector as LabelSelector, pod.metadata.labels ?? {})
 }
 
 function budgetExhausted(budget: StoredObject, status: JsonObject): ApiError {

@@ -1,7 +1,8 @@
 /** ClusterRoles with an aggregationRule: their rules are those of the ClusterRoles that the rule selects. */
+
+import { type LabelSelector, selectorMatches } from '../../base/label-selector.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { equalJson, isObject } from '../schema/json.ts'
-import { labelSelectorMatches, type ObjectLabelSelector } from '../selectors/match-label-selector.ts'
 import type { Entry } from '../store/entry.ts'
 import type { Store } from '../store/store.ts'
 import { CLUSTER_ROLES } from './binding-index.ts'
@@ -52,7 +53,7 @@ export class AggregatedRoles {
     return { aggregated, written }
   }
 
-  #aggregate(entry: Entry, selectors: readonly ObjectLabelSelector[], all: readonly Entry[]): boolean {
+  #aggregate(entry: Entry, selectors: readonly LabelSelector[], all: readonly Entry[]): boolean {
     const others = all.filter((other) => other.key !== entry.key)
     const rules = collectRules(selectors, others)
     if (equalJson(rules, rulesOf(entry.object))) return false
@@ -61,15 +62,15 @@ export class AggregatedRoles {
   }
 }
 
-function selectorsOf(role: StoredObject): ObjectLabelSelector[] {
+function selectorsOf(role: StoredObject): LabelSelector[] {
   const rule = role['aggregationRule']
   const selectors = isObject(rule) ? rule['clusterRoleSelectors'] : undefined
   return Array.isArray(selectors) ? selectors.filter(isObject) : []
 }
 
-function collectRules(selectors: readonly ObjectLabelSelector[], others: readonly Entry[]): PolicyRule[] {
+function collectRules(selectors: readonly LabelSelector[], others: readonly Entry[]): PolicyRule[] {
   const selected = selectors.flatMap((selector) =>
-    others.filter(({ object }) => labelSelectorMatches(selector, object.metadata.labels)),
+    others.filter(({ object }) => selectorMatches(selector, object.metadata.labels)),
   )
   const rules: PolicyRule[] = []
   for (const rule of selected.flatMap(({ object }) => rulesOf(object))) {

@@ -2,7 +2,9 @@
  * String formats that the API server checks in custom resources `[k8s apiextensions formats]`. Any other format is
  * documentation only. Every check is linear in the text's length.
  */
+
 import { isIPv4, isIPv6 } from 'node:net'
+import { isGoDuration } from '../../base/go-duration.ts'
 import { isGoBase64 } from './go-base64.ts'
 import { DNS_LABEL, hasFormat, SUBDOMAIN } from './name-formats.ts'
 import type { Schema } from './schema.ts'
@@ -124,9 +126,7 @@ export function looseDuration(text: string): bigint | undefined {
 
 /** Go's syntax (`1h30m`), or the looser one. */
 function isDuration(text: string): boolean {
-  return (
-    /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/.test(text) || looseDuration(text) !== undefined
-  )
+  return isGoDuration(text) || looseDuration(text) !== undefined
 }
 
 /** One address as in a mail header: `a@b` or `Name <a@b>`. */

@@ -2,7 +2,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
-import { selectorMatches } from '../../api/label-selector.ts'
+import { selectorMatches } from '../../base/label-selector.ts'
 import { memoize } from '../../base/memoize.ts'
 
 /** Each budget under its namespace and one label that it requires, so that a pod is not matched against all of them. */

@@ -17,9 +17,9 @@
  */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
-import { labelsMatch } from '../../api/label-selector.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
+import { labelsMatch } from '../../base/label-selector.ts'
 import { isProtected } from './do-not-disrupt.ts'
 import type { DrainObserved, DrainPolicy } from './model.ts'
 import { belongsToNode, hasEmptyDir, isMirror, isOverdue } from './pod.ts'

@@ -1,7 +1,7 @@
 /** Which Services select a pod. */
 import type { Service } from '../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { labelsMatch } from '../../api/label-selector.ts'
+import { labelsMatch } from '../../base/label-selector.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
 import { append } from '../placement/pod-index.ts'

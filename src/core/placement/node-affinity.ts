@@ -1,7 +1,7 @@
 /** Whether a node is one that a pod asks for: `nodeSelector` and required node affinity. */
 
 import type { NodeConstraints, NodeSelectorTerm } from '../../api/builtin/pod.ts'
-import { isMet } from '../../api/label-selector.ts'
+import { isMet } from '../../base/label-selector.ts'
 import type { PlacementNode } from './model.ts'
 
 export const HOSTNAME_LABEL = 'kubernetes.io/hostname'

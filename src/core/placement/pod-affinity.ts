@@ -1,7 +1,7 @@
 /** Required affinity and anti-affinity between pods. */
 
 import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
-import { selectorMatches } from '../../api/label-selector.ts'
+import { selectorMatches } from '../../base/label-selector.ts'
 import { antiAffinityOf } from './pod-index.ts'
 import { type Filter, type Host, type Resident, rejectUnless, type Snapshot } from './snapshot.ts'
 

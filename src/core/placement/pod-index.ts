@@ -1,7 +1,7 @@
 /** Finds the pods that a selector may match, and the pods whose anti-affinity may match a pod, without a scan of the cluster. */
 
 import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
-import type { LabelSelector } from '../../api/label-selector.ts'
+import type { LabelSelector } from '../../base/label-selector.ts'
 
 export const antiAffinityOf = ({ spec }: TrimmedPod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []

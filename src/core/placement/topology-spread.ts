@@ -1,8 +1,8 @@
 /** Topology spread constraints with `DoNotSchedule`. A cordoned node still counts as a domain, unless taints are honored. */
 
 import type { SpreadConstraint, TrimmedPod } from '../../api/builtin/pod.ts'
-import { type LabelSelector, selectorMatches } from '../../api/label-selector.ts'
 import { isDeleting } from '../../api/resource.ts'
+import { type LabelSelector, selectorMatches } from '../../base/label-selector.ts'
 import type { PlacementNode } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { type Filter, type NodeCheck, type Snapshot, tally } from './snapshot.ts'

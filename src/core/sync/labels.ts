@@ -1,5 +1,5 @@
 /** Guest labels get other keys on the host, so that no controller, policy or webhook there selects a guest's pod by chance. */
-import type { LabelSelector } from '../../api/label-selector.ts'
+import type { LabelSelector } from '../../base/label-selector.ts'
 import { hashedName, NAMESPACE_LABEL } from './names.ts'
 
 type Labels = Readonly<Record<string, string>>

@@ -1,7 +1,7 @@
 /** The guest sees the host nodes that its pool may use, under their real names and with few of their fields. */
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { isFinished, type Pod } from '../../api/builtin/pod.ts'
-import { labelsMatch } from '../../api/label-selector.ts'
+import { labelsMatch } from '../../base/label-selector.ts'
 import { isTolerated, UNSCHEDULABLE_TAINT } from '../placement/taints.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
 import { NOTHING, type Pair, type Plan, type Surroundings, warning } from './plan.ts'

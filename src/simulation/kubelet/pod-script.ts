@@ -1,8 +1,8 @@
 /** How a pod behaves: its annotations, with the timings of the world as defaults. All times in milliseconds. */
 
 import type { Pod } from '../../api/builtin/pod.ts'
+import { durationMs } from '../../base/go-duration.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { durationMs } from '../../workload-controllers/objects/duration.ts'
 import { annotationOf, isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import { probeObstacles } from '../checks/container-checks.ts'
 import { containersOf } from '../checks/obstacle.ts'

@@ -1,9 +1,9 @@
 /** Which volume a claim gets on Kubernetes, and whether its class can make one. Every provisioner is taken to be installed. */
 
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../api/builtin/storage.ts'
-import { isMet, selectorMatches } from '../../api/label-selector.ts'
 import { quantityOf } from '../../api/quantity.ts'
 import { isDeleting } from '../../api/resource.ts'
+import { isMet, selectorMatches } from '../../base/label-selector.ts'
 import type { PlacementNode } from '../../core/placement/model.ts'
 import { termMatches } from '../../core/placement/node-affinity.ts'
 import { annotationOf } from '../annotations.ts'

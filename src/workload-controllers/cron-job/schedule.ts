@@ -1,7 +1,7 @@
 /** Schedules as CronJobs write them. All times are epoch milliseconds. */
 import { Cron } from 'croner'
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { durationMs } from '../objects/duration.ts'
+import { durationNanos } from '../../base/go-duration.ts'
 
 interface Runs {
   /** The latest run after `since` that is not in the future. */
@@ -24,9 +24,9 @@ export function runsOf(
   since: number,
   now: number,
 ): Runs {
-  const every = durationMs(/^@every (.+)$/.exec(spec.schedule)?.[1])
+  const every = durationNanos(/^@every (.+)$/.exec(spec.schedule)?.[1] ?? '')
   if (every !== undefined) {
-    const period = Math.max(1, Math.floor(every / 1000)) * 1000
+    const period = Math.max(1, Number(every / 1_000_000_000n)) * 1000
     const latest = now - ((now - since) % period)
     return { due: latest > since ? latest : undefined, next: latest + period }
   }

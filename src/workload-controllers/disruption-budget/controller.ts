@@ -2,7 +2,7 @@
 
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
-import { selectorMatches } from '../../api/label-selector.ts'
+import { selectorMatches } from '../../base/label-selector.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NAMESPACE } from '../engine/caches.ts'

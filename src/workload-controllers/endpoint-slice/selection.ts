@@ -2,7 +2,7 @@
 
 import type { Service } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
-import { labelsMatch } from '../../api/label-selector.ts'
+import { labelsMatch } from '../../base/label-selector.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NAMESPACE, type Caches } from '../engine/caches.ts'
 

@@ -2,8 +2,9 @@
  * A workload adopts the objects without a controller that its selector matches, and releases its own that no longer match
  * [k8s ControllerRefManager]. Pure.
  */
-import { type LabelSelector, selectorMatches } from '../../api/label-selector.ts'
+
 import { isDeleting, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { type LabelSelector, selectorMatches } from '../../base/label-selector.ts'
 import { controllerRef, ownerReferenceTo } from '../objects/pods.ts'
 import type { Action } from './plan.ts'
 

@@ -1,7 +1,7 @@
 /** The controllers of ReplicaSets and of ReplicationControllers, which differ only in the form of their selector. */
 
 import type { ReplicaSet, ReplicationController } from '../../api/builtin/apps.ts'
-import type { LabelSelector } from '../../api/label-selector.ts'
+import type { LabelSelector } from '../../base/label-selector.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'

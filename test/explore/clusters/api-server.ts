@@ -7,10 +7,10 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { apiVersionOf, type ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import { selectorMatches } from '../../../src/base/label-selector.ts'
 import { applyMergePatch } from '../../../src/control-plane/patch/merge-patch.ts'
 import { fieldSelectorMatches, parseFieldSelector } from '../../../src/control-plane/selectors/field-selector.ts'
 import { parseLabelSelector } from '../../../src/control-plane/selectors/label-selector.ts'
-import { labelSelectorMatches } from '../../../src/control-plane/selectors/match-label-selector.ts'
 import type {
   DeleteOptions,
   KubeClient,
@@ -173,7 +173,7 @@ export class FakeApiServer {
     checkFence(pod, preconditions)
     const isRunning = pod.status.phase === 'Running' && pod.metadata.deletionTimestamp === undefined
     const [budget, second] = this.all(DISRUPTION_BUDGETS).filter(
-      ({ spec }) => isRunning && labelSelectorMatches(spec.selector, pod.metadata.labels),
+      ({ spec }) => isRunning && selectorMatches(spec.selector, pod.metadata.labels),
     )
     if (second) throw new KubeError('ServerError', 'This pod has more than one PodDisruptionBudget', { status: 500 })
     if (budget) this.#spend(budget, pod, dryRun !== undefined)

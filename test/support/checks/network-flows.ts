@@ -1,6 +1,7 @@
 /** Evaluates network policies as the network plugins of hosts do. It only computes: nothing is sent anywhere. */
-import { type LabelSelector, selectorMatches } from '../../../src/api/label-selector.ts'
+
 import type { DraftObject } from '../../../src/api/resource.ts'
+import { type LabelSelector, selectorMatches } from '../../../src/base/label-selector.ts'
 import { inRange } from '../../../src/net/in-range.ts'
 
 /**

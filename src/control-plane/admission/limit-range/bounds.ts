@@ -1,8 +1,8 @@
 /** The minimums, maximums and ratios of a LimitRange, with the messages of kube-apiserver `[k8s LimitRanger]`. */
+import { type Quantity, quantityText, UNIT } from '../../../base/quantity.ts'
 import { listAt, textAt } from '../../builtin/fields.ts'
-import { type Quantity, quantityText } from '../../builtin/quantity.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
-import { podResources, type ResourceList, resourcesAt, UNIT } from '../resource-list.ts'
+import { podResources, type ResourceList, resourcesAt } from '../resource-list.ts'
 
 /** A container, a pod or a claim. */
 interface Subject {

@@ -1,5 +1,6 @@
 /** Finds the policies, bindings and parameters that apply to a request. */
 
+import { selectorMatches } from '../../../base/label-selector.ts'
 import { kindText } from '../../apply/apply.ts'
 import type { CelValue } from '../../cel/cel-value.ts'
 import { fromJson } from '../../cel/json-values.ts'
@@ -9,7 +10,6 @@ import { storageName } from '../../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../../registry/resource-definition.ts'
 import { viewOf } from '../../registry/view.ts'
 import { prepareViews } from '../../registry/webhook-conversion.ts'
-import { labelSelectorMatches } from '../../selectors/match-label-selector.ts'
 import { type Entry, keyOf } from '../../store/entry.ts'
 import { inTurns } from '../../turns.ts'
 import { type Match, matchRequest } from '../match.ts'
@@ -143,9 +143,7 @@ function findParams(
   const stored = store.collection(storageName(definition))
   const entries =
     name === undefined
-      ? [...stored.entries(keyOf(where, ''))].filter(({ object }) =>
-          labelSelectorMatches(selector, object.metadata.labels),
-        )
+      ? [...stored.entries(keyOf(where, ''))].filter(({ object }) => selectorMatches(selector, object.metadata.labels))
       : [stored.get(keyOf(where, name))].filter((entry) => entry !== undefined)
   if (entries.length === 0 && parameterNotFoundAction === 'Deny') {
     throw new PolicyFailure('no params found for policy binding with `Deny` parameterNotFoundAction')

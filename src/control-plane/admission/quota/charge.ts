@@ -1,8 +1,9 @@
 /** What one object counts against the quotas of its namespace `[k8s quota evaluators]`. */
+import { UNIT } from '../../../base/quantity.ts'
 import { at, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import { own } from '../../schema/json.ts'
-import { maxOf, type ResourceList, resourcesAt, sumOf, UNIT, wholeQuantity } from '../resource-list.ts'
+import { maxOf, type ResourceList, resourcesAt, sumOf, wholeQuantity } from '../resource-list.ts'
 import { type Charge, isPodResource, podCharge } from './pod-charge.ts'
 
 const ONE = wholeQuantity(1)

@@ -5,8 +5,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { quantityText } from '../../../base/quantity.ts'
 import { at } from '../../builtin/fields.ts'
-import { quantityText } from '../../builtin/quantity.ts'
 import { forbidden } from '../../errors.ts'
 import type { WriteCore } from '../../registry/core.ts'
 import { storageName } from '../../registry/kind-traits.ts'

@@ -1,8 +1,8 @@
 /** Keeps `status.hard` and `status.used` of ResourceQuotas current, as kube-controller-manager does. */
 import { isDeepStrictEqual } from 'node:util'
+import { quantityText } from '../../../base/quantity.ts'
 import type { Steps } from '../../../base/steps.ts'
 import { fieldsAt } from '../../builtin/fields.ts'
-import { quantityText } from '../../builtin/quantity.ts'
 import { TaskQueue } from '../../gc/task-queue.ts'
 import type { Core } from '../../registry/core.ts'
 import { CRD_RESOURCE } from '../../registry/crd-conditions.ts'

@@ -1,10 +1,11 @@
 /** Adds up what the stored objects of a namespace use of a quota. */
+
+import { selectorMatches } from '../../../base/label-selector.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { listAt, textAt } from '../../builtin/fields.ts'
 import type { WriteCore } from '../../registry/core.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import { own } from '../../schema/json.ts'
-import { labelSelectorMatches } from '../../selectors/match-label-selector.ts'
 import type { Entry } from '../../store/entry.ts'
 import { plus, type ResourceList, resourcesAt, wholeQuantity } from '../resource-list.ts'
 import { chargeOf, isOnlyCounted, sourceOf } from './charge.ts'
@@ -60,7 +61,7 @@ export function covers({ scopes }: Quota, charge: Charge): boolean {
     const values = own(charge.scopes, requirement.key)
     if (values === undefined) return false
     const labels = values.length === 0 ? [{}] : values.map((value) => ({ [requirement.key]: value }))
-    return labels.some((one) => labelSelectorMatches({ matchExpressions: [requirement] }, one))
+    return labels.some((one) => selectorMatches({ matchExpressions: [requirement] }, one))
   })
 }
 

@@ -1,6 +1,7 @@
 /** Warnings that several kinds share. Each function takes the path of the field that it judges. */
+
+import { quantityInBillionths } from '../../../base/quantity.ts'
 import { at, listAt, textAt } from '../../builtin/fields.ts'
-import { quantityInBillionths } from '../../builtin/quantity.ts'
 
 export const when = (condition: unknown, text: string): string[] => (condition ? [text] : [])
 

@@ -1,9 +1,10 @@
 /** LimitRanges [k8s core/v1]. */
 
+import { UNIT } from '../../../base/quantity.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { ensureFields, type Fields, fieldsAt, isFields, listAt, setDefault } from '../fields.ts'
 import { type Field, uniqueBy } from '../validation/field.ts'
-import { containerResource, mayOvercommit, ONE, resourceName } from '../validation/resources.ts'
+import { containerResource, mayOvercommit, resourceName } from '../validation/resources.ts'
 import { matching, qualifiedName } from '../validation/syntax.ts'
 
 export const limitRangeStrategy: Strategy = {
@@ -81,8 +82,8 @@ function validateRatios(limit: Field): void {
   for (const name of ratios.keys()) {
     const ratio = ratios.entry(name)
     const widest = Number(limit.get('max').entry(name).amount) / Number(limit.get('min').entry(name).amount)
-    if (ratio.amount < ONE) ratio.invalid(`ratio ${ratio.text} is less than 1`)
-    if (Number(ratio.amount) / Number(ONE) > widest)
+    if (ratio.amount < UNIT) ratio.invalid(`ratio ${ratio.text} is less than 1`)
+    if (Number(ratio.amount) / Number(UNIT) > widest)
       ratio.invalid(`ratio ${ratio.text} is greater than max/min = ${widest.toFixed(6)}`)
   }
 }

@@ -1,5 +1,6 @@
 /** A cursor into an object that is being validated. It tracks its path and collects errors. */
 
+import { quantityInBillionths } from '../../../base/quantity.ts'
 import { quoteGo } from '../../../base/quote-go.ts'
 import { MAX_CAUSES } from '../../errors.ts'
 import {
@@ -18,7 +19,6 @@ import {
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, isFields } from '../fields.ts'
-import { quantityInBillionths } from '../quantity.ts'
 
 /** Returns the syntax errors of a string, or an empty list if it is valid. */
 export type Syntax = (text: string) => readonly string[]

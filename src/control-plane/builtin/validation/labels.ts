@@ -1,6 +1,6 @@
 /** Labels and label selectors. */
 
-import { labelSelectorMatches, type ObjectLabelSelector } from '../../selectors/match-label-selector.ts'
+import { type LabelSelector, selectorMatches } from '../../../base/label-selector.ts'
 import type { Field } from './field.ts'
 import { labelValue, qualifiedName } from './syntax.ts'
 
@@ -28,7 +28,7 @@ export function validateExpression(expression: Field): void {
 }
 
 export const selects = (selector: unknown, labels: unknown): boolean =>
-  labelSelectorMatches(selector as ObjectLabelSelector | undefined, labels as Record<string, string> | undefined)
+  selectorMatches(selector as LabelSelector | undefined, labels as Record<string, string> | undefined)
 
 /** A controller must select the pods of its own template. */
 export function validateTemplateLabels(spec: Field, selector = spec.get('selector').value): void {

@@ -1,9 +1,9 @@
 /** Resource names and amounts: of containers, quotas and limit ranges. */
 
+import { UNIT } from '../../../base/quantity.ts'
 import type { Field, Syntax } from './field.ts'
 import { qualifiedName } from './syntax.ts'
 
-export const ONE = 1_000_000_000n
 const COMPUTE = /^(cpu|memory|ephemeral-storage|hugepages-.*)$/
 const COUNTED =
   /^(pods|services(\.nodeports|\.loadbalancers)?|replicationcontrollers|resourcequotas|secrets|configmaps|persistentvolumeclaims)$/
@@ -41,7 +41,7 @@ export function validateAmounts(amounts: Field, names: Syntax): void {
 
 export function validateAmount(amount: Field, name: string): void {
   amount.notNegativeAmount()
-  if ((isExtended(name) || COUNTED.test(name)) && !isMultiple(amount, ONE)) amount.invalid('must be an integer')
+  if ((isExtended(name) || COUNTED.test(name)) && !isMultiple(amount, UNIT)) amount.invalid('must be an integer')
 }
 
 function isMultiple({ amount }: Field, unit: bigint | number): boolean {

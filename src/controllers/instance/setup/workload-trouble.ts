@@ -2,9 +2,9 @@
 
 import { EVENTS } from '../../../api/builtin/core.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
-import type { LabelSelector } from '../../../api/label-selector.ts'
 import { causesOf, isFailure, type PodCause } from '../../../api/pod-causes.ts'
 import type { KubeObject } from '../../../api/resource.ts'
+import type { LabelSelector } from '../../../base/label-selector.ts'
 import { lastLogLine } from '../../../core/instance/last-log-line.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 

@@ -2,9 +2,9 @@
 
 import type { ResourceQuota } from '../../../api/builtin/core.ts'
 import type { TrimmedContainer, TrimmedPod } from '../../../api/builtin/pod.ts'
-import { selectorMatches } from '../../../api/label-selector.ts'
 import { quantityOf } from '../../../api/quantity.ts'
 import type { KubeObject } from '../../../api/resource.ts'
+import { selectorMatches } from '../../../base/label-selector.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { amountOf, requestsOf } from '../../placement/requests.ts'

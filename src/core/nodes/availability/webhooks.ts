@@ -2,7 +2,7 @@
 import type { Service } from '../../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../../api/builtin/extensions.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { selectorMatches } from '../../../api/label-selector.ts'
+import { selectorMatches } from '../../../base/label-selector.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { snapshotOf } from '../../placement/snapshot.ts'

@@ -1,7 +1,6 @@
 /** The facts that the rules of a run share. They are computed once in each pass. */
 
 import { parseDuration } from '../../../api/duration.ts'
-import { labelsMatch } from '../../../api/label-selector.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type {
@@ -13,6 +12,7 @@ import type {
   OperationLock,
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { labelsMatch } from '../../../base/label-selector.ts'
 import type { ClusterNode, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { commandTimeMs, runsCommands } from './command.ts'

@@ -1,7 +1,7 @@
 /** The quality of service class of a pod, from the requests and limits of its containers. [doc: Pod QoS classes] */
 
+import { quantityInBillionths } from '../../../../base/quantity.ts'
 import { at, fieldsAt, isFields, listAt } from '../../fields.ts'
-import { quantityInBillionths } from '../../quantity.ts'
 
 const COUNTED = ['cpu', 'memory']
 

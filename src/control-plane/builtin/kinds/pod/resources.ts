@@ -1,8 +1,8 @@
 /** Resource claims, and the resources of a pod as a whole. */
 
+import { quantityText } from '../../../../base/quantity.ts'
 import { podResources } from '../../../admission/resource-list.ts'
 import { except } from '../../fields.ts'
-import { quantityText } from '../../quantity.ts'
 import { type Field, uniqueBy } from '../../validation/field.ts'
 import { validateResources } from '../../validation/resources.ts'
 import { dnsLabel, subdomain } from '../../validation/syntax.ts'

@@ -1,11 +1,11 @@
 /** Pods: the defaults, admission and rules that templates do not have [k8s core/pod]. */
 
+import { quantityText } from '../../../../base/quantity.ts'
 import { podResources } from '../../../admission/resource-list.ts'
 import type { StoredObject, Strategy } from '../../../registry/resource-definition.ts'
 import { equalJson } from '../../../schema/json.ts'
 import { at, ensureFields, except, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../../fields.ts'
 import { admitPriority, type PriorityClasses } from '../../priority-classes.ts'
-import { quantityText } from '../../quantity.ts'
 import {
   APP_ARMOR,
   profileOf,

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { labelSelectorMatches, type ObjectLabelSelector } from './match-label-selector.ts'
+import { type LabelSelector, selectorMatches } from './label-selector.ts'
 
 const LABELS = { app: 'web', tier: 'front' }
-const expression = (key: string, operator: string, ...values: string[]): ObjectLabelSelector => ({
+const expression = (key: string, operator: string, ...values: string[]): LabelSelector => ({
   matchExpressions: [{ key, operator, values }],
 })
 
-describe('labelSelectorMatches', () => {
-  it.each<[string, ObjectLabelSelector | undefined, boolean]>([
+describe('selectorMatches', () => {
+  it.each<[string, LabelSelector | undefined, boolean]>([
     ['no selector selects nothing', undefined, false],
     ['an empty selector selects everything', {}, true],
     ['every label must be equal', { matchLabels: { app: 'web', tier: 'front' } }, true],
@@ -22,6 +22,6 @@ describe('labelSelectorMatches', () => {
     ['inherited properties are not labels', expression('toString', 'Exists'), false],
     ['labels and expressions must both hold', { matchLabels: { app: 'web' }, ...expression('tier', 'Exists') }, true],
   ])('%s', (_rule, selector, expected) => {
-    expect(labelSelectorMatches(selector, LABELS)).toBe(expected)
+    expect(selectorMatches(selector, LABELS)).toBe(expected)
   })
 })

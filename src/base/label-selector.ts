@@ -1,5 +1,5 @@
 /** Kubernetes LabelSelector matching. */
-import type { LabelSelector, LabelSelectorRequirement } from './builtin/generated/types.ts'
+import type { LabelSelector, LabelSelectorRequirement } from '../api/builtin/generated/types.ts'
 
 export type { LabelSelector }
 
@@ -20,7 +20,7 @@ export function labelsMatch(wanted: Labels = {}, labels: Labels = {}): boolean {
 
 /** An unknown operator matches nothing. */
 export function isMet({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {
-  const value = labels[key]
+  const value = Object.hasOwn(labels, key) ? labels[key] : undefined
   switch (operator) {
     case 'In':
       return value !== undefined && values.includes(value)

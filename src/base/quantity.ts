@@ -13,6 +13,8 @@ const BINARY_SUFFIXES = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
 const MAX_EXPONENT = 18
 /** Values are counted in billionths. */
 const SCALE = 9
+/** The amount of the quantity `1`. */
+export const UNIT = 10n ** BigInt(SCALE)
 
 export const QUANTITY_RULE =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
@@ -38,28 +40,42 @@ export function quantityInBillionths(value: string): bigint | undefined {
   return parseQuantity(value)?.amount
 }
 
-export function parseQuantity(value: string): Quantity | undefined {
-  const text = value.trim()
+/** The value is `digits` times 10 to the `power`, times 1024 to the `binaryPower`. */
+interface Parts {
+  readonly sign: 1 | -1
+  readonly digits: string
+  readonly power: number
+  readonly binaryPower: number
+  readonly form: Quantity['form']
+}
+
+/** Returns undefined for an invalid quantity. */
+export function splitQuantity(text: string): Parts | undefined {
   const match = text.length > MAX_LENGTH ? null : QUANTITY.exec(text)
   if (match === null) return undefined
-  const [, sign, digits = '', binary, decimal = '', exponent] = match
-  if (exponent !== undefined && Math.abs(Number(exponent)) > MAX_EXPONENT) return undefined
-  const amount = scaled(digits, powerOf(decimal, exponent), binary)
-  const form = binary === undefined ? 'decimal' : 'binary'
-  return { amount: sign === '-' ? -amount : amount, form: exponent === undefined ? form : 'exponent' }
+  const [, sign, digits = '', binary = '', decimal = '', exponent] = match
+  const form = binary === '' ? 'decimal' : 'binary'
+  return {
+    sign: sign === '-' ? -1 : 1,
+    digits,
+    power: exponent === undefined ? DECIMAL_SUFFIXES.indexOf(decimal) * 3 - SCALE : Number(exponent),
+    binaryPower: BINARY_SUFFIXES.indexOf(binary),
+    form: exponent === undefined ? form : 'exponent',
+  }
+}
+
+export function parseQuantity(value: string, maxExponent = MAX_EXPONENT): Quantity | undefined {
+  const parts = splitQuantity(value.trim())
+  if (parts === undefined || Math.abs(parts.power) > maxExponent) return undefined
+  return { amount: BigInt(parts.sign) * scaled(parts), form: parts.form }
 }
 
 const TEXTS = { decimal: decimalText, binary: binaryText, exponent: exponentText }
 
-function powerOf(suffix: string, exponent: string | undefined): number {
-  return exponent === undefined ? (DECIMAL_SUFFIXES.indexOf(suffix) - 3) * 3 : Number(exponent)
-}
-
 /** The amount in billionths, rounded up. */
-function scaled(digits: string, power: number, binary: string | undefined): bigint {
+function scaled({ digits, power, binaryPower }: Parts): bigint {
   const [whole = '', fraction = ''] = digits.split('.')
-  const factor = binary === undefined ? 1n : 1024n ** BigInt(BINARY_SUFFIXES.indexOf(binary))
-  const mantissa = BigInt(`${whole}${fraction}` || '0') * factor
+  const mantissa = BigInt(`${whole}${fraction}` || '0') * 1024n ** BigInt(binaryPower)
   const shift = SCALE + power - fraction.length
   if (shift >= 0) return mantissa * 10n ** BigInt(shift)
   return divideUp(mantissa, 10n ** BigInt(-shift))
@@ -68,9 +84,8 @@ function scaled(digits: string, power: number, binary: string | undefined): bigi
 const divideUp = (value: bigint, divisor: bigint): bigint => (value + divisor - 1n) / divisor
 
 function binaryText(amount: bigint): string {
-  const unit = 10n ** BigInt(SCALE)
-  if (amount < 1024n * unit) return decimalText(amount)
-  let value = divideUp(amount, unit)
+  if (amount < 1024n * UNIT) return decimalText(amount)
+  let value = divideUp(amount, UNIT)
   let index = 0
   while (index < BINARY_SUFFIXES.length - 1 && value % 1024n === 0n) {
     value /= 1024n
