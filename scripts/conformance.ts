@@ -4,7 +4,8 @@
  * (`npm run assets -- source`), or for the scenario `leased` a machine that can run the real test cluster.
  * `manifests` names the survey of mutated manifests; it and the scenarios `fromInstalledRelease` need only `npm run assets`.
  * `npm run conformance -- upstream [--focus REGEXP] [--verbose]` runs the upstream e2e suite instead, and `envtest` the tests of
- * controller-runtime. `updates` names the survey of changed fields, `rules` that of validation rules, and `schemas` that of generated CRDs.
+ * controller-runtime. `updates` names the survey of changed fields, `rules` that of validation rules, `schemas` that of generated CRDs,
+ * and `preconditions` that of PUTs to absent or replaced objects.
  * `npm run conformance -- vkobe [--control-plane embedded|upstream|host] [--resume] [--focus REGEXP]` runs the conformance suite.
  * `npm run conformance -- controllers [--record] [scenario...]` compares the workload controllers with kube-controller-manager.
  * `npm run conformance -- pod-starts [--record [name...]]` compares which pods start on a strict member and on real kubelets.
@@ -120,6 +121,7 @@ const SURVEYS = {
   updates: surveyUpdates,
   rules: surveyOf('rules'),
   schemas: surveyOf('schemas'),
+  preconditions: surveyOf('preconditions'),
 }
 
 async function recordAll(names: readonly string[], leased: boolean): Promise<void> {

@@ -1,12 +1,14 @@
-/** Compares the surveys `rules` and `schemas` with their recordings. */
+/** Compares the surveys `rules`, `schemas` and `preconditions` with their recordings. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Outcomes, recordOutcomes, startBare } from './outcomes.ts'
 import { surveyRules } from './rules/survey.ts'
 import { surveySchemas } from './schemas/survey.ts'
 import { type Endpoint, Transport } from './transport.ts'
+import { surveyPreconditions } from './updates/preconditions.ts'
 
-const SURVEYS = { rules: surveyRules, schemas: surveySchemas }
+const SURVEYS = { rules: surveyRules, schemas: surveySchemas, preconditions: surveyPreconditions }
 
 export type SurveyName = keyof typeof SURVEYS
 
@@ -23,8 +25,9 @@ async function survey(name: SurveyName, endpoint: Endpoint): Promise<Outcomes> {
   return await SURVEYS[name](transport).finally(() => transport.close())
 }
 
+/** `preconditions` is recorded from the release that `npm run assets` installs. */
 export const recordAnswers = (name: SurveyName): Promise<void> =>
-  recordOutcomes(recordingOf(name), (endpoint) => survey(name, endpoint))
+  recordOutcomes(recordingOf(name), (endpoint) => survey(name, endpoint), name !== 'preconditions')
 
 /** A request that only one server accepts is never a known difference. */
 export async function compareAnswers(name: SurveyName) {

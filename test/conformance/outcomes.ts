@@ -23,17 +23,21 @@ export const startBare = (): Promise<ServerUnderTest> =>
     },
   })
 
-export async function recordOutcomes(file: string, survey: (endpoint: Endpoint) => Promise<object>): Promise<void> {
+export async function recordOutcomes(
+  file: string,
+  survey: (endpoint: Endpoint) => Promise<object>,
+  fromSource = true,
+): Promise<void> {
   const flags = [
     '--allow-privileged',
     `--service-cluster-ip-range=${RANGE}`,
     '--enable-admission-plugins=OwnerReferencesPermissionEnforcement',
     '--disable-admission-plugins=ServiceAccount',
   ]
-  const pair = await startRealPair({ recorded: true, flags })
+  const pair = await startRealPair({ recorded: fromSource, flags })
   try {
     const endpoint = { url: pair.url, token: pair.token, ca: pair.caPem }
-    const server = { ...(await identify(endpoint)), sha256: await recordedDigest() }
+    const server = { ...(await identify(endpoint)), sha256: await recordedDigest(fromSource) }
     writeFileSync(file, `${JSON.stringify({ server, outcomes: await survey(endpoint) }, undefined, 2)}\n`)
   } finally {
     await pair.stop()

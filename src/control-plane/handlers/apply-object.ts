@@ -6,6 +6,7 @@ import { applyForManager } from '../apply/last-applied.ts'
 import { nullErrors } from '../apply/null-fields.ts'
 import { comparable } from '../apply/update-ownership.ts'
 import { badRequest, conflict, invalid, invalidOptions, notFound } from '../errors.ts'
+import { checkName } from '../registry/check-identity.ts'
 import { formatTime } from '../registry/core.ts'
 import { createObject, validateObject } from '../registry/create-object.ts'
 import { fillDefaults } from '../registry/decode-object.ts'
@@ -115,11 +116,8 @@ function newObject({ definition, name = '' }: ApiRequest, object: JsonObject): J
     const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`
     throw conflict(definition, name, why)
   }
-  if (stated === name) return { ...object, metadata }
-  if (typeof stated === 'string' && stated !== '') {
-    throw badRequest(`the name of the object (${stated}) does not match the name on the URL (${name})`)
-  }
-  throw badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`)
+  checkName(typeof stated === 'string' && stated !== '' ? stated : undefined, name, false)
+  return { ...object, metadata }
 }
 
 /**

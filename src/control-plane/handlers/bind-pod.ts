@@ -2,10 +2,10 @@
 
 import { at } from '../builtin/fields.ts'
 import { ApiError, badRequest, conflict, MODIFIED } from '../errors.ts'
+import { wrongUid } from '../registry/check-identity.ts'
 import { formatTime } from '../registry/core.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
-import { wrongUid } from '../registry/update-object.ts'
 import { notSupportedError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
@@ -44,8 +44,7 @@ function targetNode(body: unknown, podName: string): string {
 function requireSamePod(definition: ResourceDefinition, current: Entry, binding: unknown): void {
   const { metadata } = current.object
   const [uid, resourceVersion] = [at(binding, 'metadata.uid'), at(binding, 'metadata.resourceVersion')]
-  if (uid && uid !== metadata.uid)
-    throw conflict(definition, metadata.name, wrongUid({ definition, current }, String(uid), metadata))
+  if (uid && uid !== metadata.uid) throw wrongUid(definition, String(uid), metadata)
   if (resourceVersion && resourceVersion !== metadata.resourceVersion)
     throw conflict(definition, metadata.name, MODIFIED)
 }

@@ -1,9 +1,8 @@
 /** `POST` and `PUT`. */
 
-import { notFound } from '../errors.ts'
 import { createObject } from '../registry/create-object.ts'
-import { isCreatedByUpdate, storageName } from '../registry/kind-traits.ts'
-import { type UpdateRequest, updateObject } from '../registry/update-object.ts'
+import { storageName } from '../registry/kind-traits.ts'
+import { type UpdateRequest, updateAbsent, updateObject } from '../registry/update-object.ts'
 import type { Written } from '../registry/write-request.ts'
 import { Entry, keyOf } from '../store/entry.ts'
 import { nextTurn } from '../turns.ts'
@@ -40,8 +39,7 @@ async function update(request: ApiRequest, run: RunWrite): Promise<Answer> {
   const current = core.store.get(storageName(definition), keyOf(namespace, name))
   const target = targetOf(request)
   if (current === undefined) {
-    if (target !== 'object' || !isCreatedByUpdate(definition)) throw notFound(definition, name)
-    const created = await run(createObject(core, write, body))
+    const created = await run(updateAbsent(core, { ...write, name, target }, body))
     return { ...(await answerWritten(request, 201, created)), warnings: findings.warnings() }
   }
   const written = await run(updateObject(core, { ...write, current, target, isPatch: false }, body))

@@ -51,8 +51,8 @@ const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
   'leases.coordination.k8s.io',
   'services',
   'endpoints',
-  'endpointslices.discovery.k8s.io',
   'limitranges',
+  'runtimeclasses.node.k8s.io',
   'roles.rbac.authorization.k8s.io',
   'rolebindings.rbac.authorization.k8s.io',
   'clusterroles.rbac.authorization.k8s.io',
@@ -66,7 +66,14 @@ export function isCreatedByUpdate(definition: ResourceDefinition): boolean {
 /** A PUT must name the resourceVersion it replaces. */
 const FENCED_UPDATE: ReadonlySet<string> = new Set([
   'customresourcedefinitions.apiextensions.k8s.io',
+  'apiservices.apiregistration.k8s.io',
   'leases.coordination.k8s.io',
+  'poddisruptionbudgets.policy',
+  'runtimeclasses.node.k8s.io',
+  'csidrivers.storage.k8s.io',
+  'csinodes.storage.k8s.io',
+  'csistoragecapacities.storage.k8s.io',
+  'volumeattachments.storage.k8s.io',
   'mutatingwebhookconfigurations.admissionregistration.k8s.io',
   'validatingwebhookconfigurations.admissionregistration.k8s.io',
   'validatingadmissionpolicies.admissionregistration.k8s.io',
@@ -129,6 +136,21 @@ export function statusWriteKeepsMetadata(definition: ResourceDefinition): boolea
 /** A write is checked against the other objects of its kind: no two Services share an address or a node port. */
 export function dependsOnSiblings(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'services'
+}
+
+const ETCD_PREFIXES: Readonly<Record<string, string>> = {
+  replicationcontrollers: 'controllers',
+  endpoints: 'services/endpoints',
+  nodes: 'minions',
+  services: 'services/specs',
+  ingresses: 'ingress',
+  apiservices: 'apiregistration.k8s.io/apiservices',
+  customresourcedefinitions: 'apiextensions.k8s.io/customresourcedefinitions',
+}
+
+/** Where kube-apiserver stores the kind, which some of its errors show. */
+export function etcdPrefix({ origin, group, plural }: ResourceDefinition): string {
+  return `/registry/${origin === 'custom' ? `${group}/${plural}` : (ETCD_PREFIXES[plural] ?? plural)}`
 }
 
 export type NameRule = 'subdomain' | 'label' | 'path' | 'address'

@@ -1,17 +1,18 @@
 /** Replacement of an object or of its status: PUT and the result of a PATCH. */
 
 import { type Steps, step } from '../../base/steps.ts'
-import { ApiError, badRequest, conflict, invalid, MODIFIED } from '../errors.ts'
+import { ApiError, invalid, notFound } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { asObject, canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
+import { checkIdentity, checkName, wrongUid } from './check-identity.ts'
 import { formatTime, type WriteCore } from './core.ts'
-import type { Prepared } from './create-object.ts'
+import { createObject, type Prepared } from './create-object.ts'
 import { cannotBeHandled, type Draft, decodeObject, fillDefaults } from './decode-object.ts'
 import { isReadyToGo } from './delete-object.ts'
 import { FieldFindings } from './field-findings.ts'
 import { keepTimes, sentOwners, setOwners } from './field-owners.ts'
-import { countsGenerations, needsRevisionOnUpdate, statusWriteKeepsMetadata, storageName } from './kind-traits.ts'
+import { countsGenerations, isCreatedByUpdate, statusWriteKeepsMetadata, storageName } from './kind-traits.ts'
 import { refuseOtherPrecision } from './micro-times.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
@@ -53,6 +54,27 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
   return yield* storeChanged(core, request, object, old)
+}
+
+/**
+ * A PUT to an object that does not exist creates it, for some kinds. A UID in the body is still a precondition, and a resourceVersion is not.
+ * @throws ApiError 400, 404, 409, and what a create throws
+ */
+export function* updateAbsent(
+  core: WriteCore,
+  request: WriteRequest & { readonly name: string; readonly target: UpdateTarget },
+  body: unknown,
+): Steps<Written> {
+  const { definition, name, target } = request
+  // Decoding drops unknown fields, which the create must still report.
+  const { meta } = yield* decodeObject(definition, cloneJson(body), new FieldFindings('Ignore'))
+  const namespace = placeInNamespace(request, meta)
+  checkName(meta.name, name, false)
+  if (!isCreatedByUpdate(definition)) throw notFound(definition, name)
+  if (meta.uid !== undefined) throw wrongUid(definition, meta.uid, { ...(namespace && { namespace }), name, uid: '' })
+  if (target !== 'object') throw notFound(definition, name)
+  const metadata = withField(asObject(asObject(body)['metadata']), 'resourceVersion', undefined)
+  return yield* createObject(core, request, { ...asObject(body), metadata })
 }
 
 /** To managers in other versions of a custom kind, a write also seems to change the parts that its endpoint ignores `[k8s]`. */
@@ -100,48 +122,11 @@ function withoutSubject(definition: ResourceDefinition, message: string): string
   return message.startsWith(subject) ? message.slice(subject.length) : message
 }
 
-function checkIdentity(request: UpdateRequest, draft: Draft, old: StoredMeta): void {
-  const { definition, isPatch } = request
-  const { name, uid, resourceVersion } = draft.meta
-  checkName(name, old.name, isPatch)
-  if (uid !== undefined && uid !== old.uid && !isPatch) {
-    throw conflict(definition, old.name, wrongUid(request, uid, old))
-  }
-  if (resourceVersion !== undefined && !/^\d+$/.test(resourceVersion)) {
-    throw new ApiError(500, '', `strconv.ParseUint: parsing ${JSON.stringify(resourceVersion)}: invalid syntax`)
-  }
-  const stated = resourceVersion !== undefined && resourceVersion !== '0'
-  if (stated && resourceVersion !== old.resourceVersion) throw conflict(definition, old.name, MODIFIED)
-  if (!stated && !isPatch && needsRevisionOnUpdate(definition)) {
-    const missing = invalidError('metadata.resourceVersion', 0, 'must be specified for an update')
-    throw invalid({ group: definition.group, kind: definition.plural }, old.name, [missing])
-  }
-}
-
-export function wrongUid(
-  { definition, current }: Pick<UpdateRequest, 'definition' | 'current'>,
-  uid: string,
-  old: StoredMeta,
-): string {
-  const { origin, group, plural } = definition
-  const key = `/registry/${origin === 'custom' ? `${group}/` : ''}${plural}/${current.key}`
-  const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${old.uid}`
-  return `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${why}`
-}
-
-function checkName(name: string | undefined, expected: string, isPatch: boolean): void {
-  if (name === expected || (name === undefined && isPatch)) return
-  if (name === undefined) {
-    throw badRequest(`the name of the object (${expected} based on URL) was undeterminable: name must be provided`)
-  }
-  throw badRequest(`the name of the object (${name}) does not match the name on the URL (${expected})`)
-}
-
 /** @throws ApiError if the draft is not a new state of `old` */
 function defaulted(request: UpdateRequest, draft: Draft, old: StoredObject): StoredObject {
   const { definition } = request
   placeInNamespace(request, draft.meta)
-  checkIdentity(request, draft, old.metadata)
+  checkIdentity(definition, draft, old.metadata, request.isPatch)
   const object: StoredObject = {
     apiVersion: apiVersionOf(definition.group, definition.version),
     kind: definition.kind,

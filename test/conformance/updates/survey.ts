@@ -51,12 +51,13 @@ function send(transport: Transport, method: string, path: string, body: unknown)
   return transport.send({ method, path, headers, body: JSON.stringify(body) })
 }
 
-export async function storeAll(transport: Transport): Promise<Subject[]> {
+export async function storeAll(transport: Transport, isWanted = (_kind: string) => true): Promise<Subject[]> {
   const subjects: Subject[] = []
   for (const manifest of [...readManifests(import.meta.dirname), ...readManifests()])
-    subjects.push(await store(transport, manifest))
+    if (isWanted(manifest.kind)) subjects.push(await store(transport, manifest))
   const missing = builtinResources().find(
-    (kind) => kind.verbs.includes('update') && !subjects.some(({ definition }) => definition === kind),
+    (kind) =>
+      kind.verbs.includes('update') && isWanted(kind.kind) && !subjects.some(({ definition }) => definition === kind),
   )
   if (missing !== undefined) throw new Error(`objects.yaml needs a ${missing.kind} of ${missing.version}`)
   return subjects
