@@ -28,7 +28,7 @@ import { SUBJECTS } from './models.ts'
 import { ALL_DEFECTS } from './mutants/index.ts'
 import { runMutants } from './mutants/run-mutants.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
-import { updateGoldenLogs } from './sequences/update.ts'
+import { updateGoldenLogs } from './sequences/golden.ts'
 
 const LANES = 2
 /** Loading and optimizing the planners takes longer than most worlds do. */

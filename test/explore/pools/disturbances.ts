@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { leaseStatusOf, releasedStatus } from '../../../src/core/lease/lease-status.ts'
-import { aLease } from '../../support/fixtures/builders.ts'
+import { aLease, type LeaseOptions } from '../../support/fixtures/builders.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from './by-hand.ts'
 import { cleanupDisturbances } from './cleanup.ts'
@@ -37,18 +37,21 @@ export function* disturbances(world: World): Generator<Step<World>> {
 }
 
 function claim(world: World): World {
-  const serial = world.serial + 2
   const number = world.config.budget.claims ?? 0
   const picky = number === 1 || world.budget.claims < number
-  const { status: _none, ...lease } = aLease({
-    name: `lease-${serial}`,
-    createdAt: world.now,
+  return addLease(world, {
+    name: `lease-${world.serial + 2}`,
     spec: {
       ttl: world.config.leasesExpire === true ? '10m' : '8760h',
       cleanupMode: world.config.verified && world.budget.claims === number ? 'VerifiedDestroy' : 'Standard',
       allowStale: !(world.config.freshOnly === true && picky),
     },
   })
+}
+
+export function addLease(world: World, options: LeaseOptions): World {
+  const serial = world.serial + 2
+  const { status: _none, ...lease } = aLease({ createdAt: world.now, ...options })
   const metadata = { ...lease.metadata, uid: `l${serial - 1}`, resourceVersion: String(serial) }
   const made: ClusterLease = { ...lease, metadata: { ...metadata, creationTimestamp: formatTimestamp(world.now) } }
   return { ...world, serial, leases: [...world.leases, made] }
@@ -58,16 +61,26 @@ function* releases(world: World): Generator<Step<World>> {
   for (const { metadata, status } of world.leases) {
     const phase = status?.phase ?? 'Pending'
     if (phase !== 'Pending' && phase !== 'Bound') continue
-    const target = { name: metadata.name ?? '', fence: {} }
-    const { world: next } = updateLease(world, target, (lease) => ({
-      ...lease,
-      status: { ...leaseStatusOf(lease), ...releasedStatus(lease, world.now) },
-    }))
-    yield disturbance(`${metadata.name} is released`, spent(next, 'releases'))
+    yield disturbance(`${metadata.name} is released`, spent(release(world, metadata.name), 'releases'))
   }
 }
 
-const toVersion =
+export function release(world: World, name: string): World {
+  return updateLease(world, { name, fence: {} }, (lease) => ({
+    ...lease,
+    status: { ...leaseStatusOf(lease), ...releasedStatus(lease, world.now) },
+  })).world
+}
+
+export function editPool(world: World, spec: PoolSpec): World {
+  return updatePool(world, {}, (pool) => ({
+    ...pool,
+    spec,
+    metadata: { ...pool.metadata, generation: (pool.metadata.generation ?? 0) + 1 },
+  })).world
+}
+
+export const toVersion =
   (version: string) =>
   (spec: PoolSpec): PoolSpec => ({
     ...spec,
@@ -75,7 +88,7 @@ const toVersion =
     addons: spec.addons.map((addon) => ({ ...addon, manifest: version })),
   })
 
-const EDITS: Readonly<Record<Edit, (spec: PoolSpec) => PoolSpec>> = {
+export const EDITS: Readonly<Record<Edit, (spec: PoolSpec) => PoolSpec>> = {
   v1: toVersion('v1'),
   v2: toVersion('v2'),
   bad: toVersion('bad'),
@@ -94,12 +107,7 @@ function* edits(world: World): Generator<Step<World>> {
     if (before === undefined || world.pool?.metadata.deletionTimestamp !== undefined) return
     const spec = EDITS[edit](before)
     if (JSON.stringify(spec) === JSON.stringify(before)) continue
-    const { world: next } = updatePool(world, {}, (pool) => ({
-      ...pool,
-      spec,
-      metadata: { ...pool.metadata, generation: (pool.metadata.generation ?? 0) + 1 },
-    }))
-    yield disturbance(`the spec changes: ${edit}`, spent(next, 'edits'))
+    yield disturbance(`the spec changes: ${edit}`, spent(editPool(world, spec), 'edits'))
   }
 }
 

@@ -1,12 +1,13 @@
 /** One reconcile as a step of a world, with the writes at which it can be interrupted. */
 
+import type { Note } from '../../../src/core/plan.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
 import { controllerDeps } from './controller-deps.ts'
 import { CONTROLLERS } from './controllers.ts'
 import { reported } from './pruning.ts'
 import { type Interruption, type SentWrite, Session } from './session.ts'
-import { blame, type ControllerName, type Thing, viewed, type World } from './world.ts'
+import { blame, type ControllerName, type Objects, type Thing, viewed, type World } from './world.ts'
 
 export interface Pass {
   readonly controller: ControllerName
@@ -15,6 +16,7 @@ export interface Pass {
   readonly start: World
   readonly end: World
   readonly actions: readonly { readonly kind: string }[]
+  readonly notes?: readonly Note[]
   readonly writes: readonly SentWrite[]
   readonly requeueAfterMs: number | undefined
 }
@@ -39,25 +41,26 @@ export async function run(
     !isPaused || session.world.instances === start.instances,
     'Pruned: a member is changed under an outdated CRD',
   )
-  const { actions = [], requeueAfterMs } = planned?.plan ?? {}
-  return { controller, name, start, end: session.world, actions, writes: session.writes, requeueAfterMs }
+  const { actions = [], notes = [], requeueAfterMs } = planned?.plan ?? {}
+  return { controller, name, start, end: session.world, actions, notes, writes: session.writes, requeueAfterMs }
 }
 
-/** The reconcile of every object in the caches; a paused one is not started a second time. */
-export async function passesOf(world: World): Promise<Pass[]> {
-  const { suspended, gone } = world.memory
-  const { pool, instances, leases } = viewed(world)
-  const subjects = [
+export const subjectsOf = ({ pool, instances, leases }: Objects) =>
+  [
     ['pool', pool === undefined ? [] : [pool]],
     ['lease', leases],
     ['instance', instances],
   ] as const
+
+/** The reconcile of every object in the caches; a paused one is not started a second time. */
+export async function passesOf(world: World): Promise<Pass[]> {
+  const { suspended, gone } = world.memory
   const passes: Pass[] = []
-  for (const [controller, objects] of subjects) {
+  for (const [controller, objects] of subjectsOf(viewed(world))) {
     for (const object of objects) {
       const { name, uid } = object.metadata
       if (suspended?.pass.name === name || gone.includes(uid)) continue
-      const inputs = inputsOf(world, controller, uid)
+      const inputs = [world.now, ...inputsOf(world, controller, uid)]
       const pass = knownIdle(world, object, inputs) ?? (await untilFirstWrite(world, controller, name))
       if (pass.end === world && pass.writes.length === 0)
         idle.set(object, { inputs, wait: pass.requeueAfterMs, controller })
@@ -80,9 +83,10 @@ async function untilFirstWrite(start: World, controller: ControllerName, name: s
 /** Most steps change one object, and a no-op reconcile stays a no-op while its inputs are the same. */
 const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | undefined; controller: ControllerName }>()
 
-function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
-  const { now, pool, instances, leases, memory } = world
-  const common = [now, leases, memory.lag, world.pruning]
+/** What a reconcile reads besides its object and the time. */
+export function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
+  const { pool, instances, leases, memory } = world
+  const common = [leases, memory.lag, world.pruning]
   if (controller === 'pool') return [...common, instances, memory.expected, world.template]
   if (controller === 'lease') return [...common, instances, pool, memory.probes, world.tokens]
   const { currentSpecHash, workingSpecHash, excusedWorkloads, observedGeneration } = pool?.status ?? {}

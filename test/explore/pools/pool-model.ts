@@ -33,20 +33,26 @@ export function poolModel(config: WorldConfig): WaitingModel<World> {
     initial: () => initial(config),
     steps,
     encode,
-    violations: (world) => [...world.violations, ...stateViolations(world), ...cleanupViolations(world)],
+    violations: violationsOf,
     match,
     atRest,
     ending,
   }
 }
 
-async function initial(config: WorldConfig): Promise<World> {
+export const violationsOf = (world: World): string[] => [
+  ...world.violations,
+  ...stateViolations(world),
+  ...cleanupViolations(world),
+]
+
+export function newWorld(config: WorldConfig): World {
   const pool = aPool({
     cluster: { version: 'v1', servers: 1, serverArgs: [] },
     healthCheck: { intervalSeconds: 30, failureThreshold: FAILURE_THRESHOLD },
     ...config.spec,
   })
-  const world: World = {
+  return {
     config,
     now: START,
     serial: 1,
@@ -61,6 +67,10 @@ async function initial(config: WorldConfig): Promise<World> {
     used: [],
     violations: [],
   }
+}
+
+async function initial(config: WorldConfig): Promise<World> {
+  const world = newWorld(config)
   const ready = config.filled === false ? world : await undisturbed(world)
   return { ...ready, budget: { ...NOTHING, ...config.budget } }
 }

@@ -82,7 +82,7 @@ const spend = (world: World, what: keyof World['budget']): World => ({
 })
 
 /** A new operator lists everything before it acts. */
-const restarted = (world: World): World => ({
+export const restarted = (world: World): World => ({
   ...world,
   memory: EMPTY_MEMORY,
   pruning: world.pruning && { ...world.pruning, reported: false },

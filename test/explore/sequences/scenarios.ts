@@ -75,21 +75,3 @@ export const SCENARIOS: readonly Scenario[] = [
     ],
   },
 ]
-
-/** Returns every upgrade that the policy allows, for size 1 to 8, surge 0 to 2, and floor 0 to size. */
-export function everyUpgrade(): Scenario[] {
-  const all: Scenario[] = []
-  for (let size = 1; size <= 8; size += 1) {
-    for (let surge = 0; surge <= 2; surge += 1) {
-      for (let floor = 0; floor <= size; floor += 1) {
-        all.push({
-          name: `size ${size} surge ${surge} floor ${floor}`,
-          spec: { size, ...policy(1, surge, floor) },
-          events: [upgrade],
-          seconds: 600,
-        })
-      }
-    }
-  }
-  return all
-}

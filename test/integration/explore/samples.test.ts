@@ -6,10 +6,8 @@ import { tell } from '../../explore/sequences/scenario.ts'
 import { SCENARIOS } from '../../explore/sequences/scenarios.ts'
 
 describe('golden logs', () => {
-  test.for(SCENARIOS)('$name goes as it is written', (scenario) => {
-    const { log, world } = tell(scenario)
-    expect(world.invariants.violations).toEqual([])
-    expect(log).toBe(goldenOf(scenario))
+  test.for(SCENARIOS)('$name goes as it is written', async (scenario) => {
+    expect(await tell(scenario)).toBe(goldenOf(scenario))
   })
 })
 

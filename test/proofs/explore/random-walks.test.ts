@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { WorldConfig } from '../../explore/pools/config.ts'
+import { EDITS, editPool } from '../../explore/pools/disturbances.ts'
 import { poolModel, undisturbed } from '../../explore/pools/pool-model.ts'
 import type { World } from '../../explore/pools/world.ts'
 import { scaling } from '../../support/fixtures/builders.ts'
@@ -12,6 +13,7 @@ const budget = {
   crashes: 2,
   lostAnswers: 1,
   pauses: 3,
+  lags: 2,
   failures: 2,
   sickness: 2,
   deletes: 1,
@@ -20,11 +22,11 @@ const budget = {
 
 const anyPool: fc.Arbitrary<WorldConfig> = fc
   .record({
-    size: fc.integer({ min: 1, max: 5 }),
+    size: fc.integer({ min: 1, max: 8 }),
     scales: fc.boolean(),
     room: fc.integer({ min: 0, max: 3 }),
     maxSurge: fc.integer({ min: 0, max: 2 }),
-    maxRecycling: fc.integer({ min: 1, max: 2 }),
+    maxRecycling: fc.integer({ min: 1, max: 3 }),
     floorShare: fc.double({ min: 0, max: 1, noNaN: true }),
     leasesExpire: fc.boolean(),
   })
@@ -36,7 +38,7 @@ const anyPool: fc.Arbitrary<WorldConfig> = fc
     },
     leasesExpire,
     budget,
-    edits: ['v1', 'v2', 'bad'],
+    edits: ['v1', 'v2', 'bad', 'pause'],
     filled: false,
   }))
 
@@ -60,22 +62,12 @@ async function walk(
   return { world, way, wrong: [] }
 }
 
-/** Faults stop, and the last template is one that comes up. */
+/** Faults stop, a paused upgrade resumes, and the last template is one that comes up. */
 function calm(world: World): World {
-  const good =
-    world.pool === undefined
-      ? undefined
-      : { ...world.pool.spec, cluster: { ...world.pool.spec.cluster, version: 'v2' } }
-  const pool =
-    world.pool === undefined || good === undefined
-      ? undefined
-      : {
-          ...world.pool,
-          spec: good,
-          metadata: { ...world.pool.metadata, generation: 99, resourceVersion: String(world.serial + 1) },
-        }
+  const { spec } = world.pool!
+  const good = EDITS.v2(spec.upgradePolicy?.maxRecycling === 0 ? EDITS.resume(spec) : spec)
   const nothing = Object.fromEntries(Object.keys(world.budget).map((key) => [key, 0])) as unknown as World['budget']
-  return { ...world, pool, serial: world.serial + 1, budget: nothing }
+  return { ...editPool(world, good), budget: nothing }
 }
 
 describe('pools in which anything happens in any order', () => {

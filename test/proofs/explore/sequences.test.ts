@@ -1,26 +1,24 @@
-import { describe, expect, test } from 'vitest'
-import { tell } from '../../explore/sequences/scenario.ts'
-import { everyUpgrade } from '../../explore/sequences/scenarios.ts'
-import { inBucket, status } from '../../support/fixtures/a-world.ts'
+import { expect, test } from 'vitest'
+import { toVersion } from '../../explore/pools/disturbances.ts'
+import { filledPool } from '../../explore/sequences/timed-world.ts'
+import { MINUTE } from '../../support/fixtures/builders.ts'
 
-describe('sizes 1 to 8, surge 0 to 2, every floor', () => {
-  const upgrades = everyUpgrade()
-
-  test.for([1, 2, 3, 4, 5, 6, 7, 8])(
-    'size %i: Ready never falls below the floor, and every member is replaced or the pool says why not',
-    (size) => {
-      for (const scenario of upgrades.filter(({ spec }) => spec.size === size)) {
-        const { maxSurge = 1, minReadyDuringUpgrade: floor = 0 } = scenario.spec.upgradePolicy ?? {}
-        const { world, leastReady } = tell(scenario)
-        expect(world.invariants.violations, scenario.name).toEqual([])
-        expect(leastReady, scenario.name).toBeGreaterThanOrEqual(Math.min(floor, size))
-        const old = inBucket(world, 'ready').filter((member) => member.status?.createdWith?.cluster?.version === 'v1')
-        const stalled = status(world).conditions?.some(({ reason }) => reason === 'FloorNeverSatisfied') ?? false
-        expect(stalled, scenario.name).toBe(maxSurge === 0 && floor >= size)
-        expect(old.length, scenario.name).toBe(stalled ? size : 0)
-        expect(inBucket(world, 'ready').length, scenario.name).toBe(size)
-        if (maxSurge > 0) expect(leastReady, scenario.name).toBeGreaterThan(0)
+test.for([1, 2, 3, 4, 5, 6, 7, 8])(
+  'size %i: Ready never falls below the floor, and every member is replaced or the pool says why not',
+  async (size) => {
+    for (const maxSurge of [0, 1, 2]) {
+      for (let floor = 0; floor <= size; floor += 1) {
+        const name = `surge ${maxSurge}, floor ${floor}`
+        const upgradePolicy = { maxRecycling: 1, maxSurge, minReadyDuringUpgrade: floor }
+        const world = await filledPool({ size, upgradePolicy })
+        world.edit(toVersion('v2'))
+        const { leastReady } = await world.advance(10 * MINUTE)
+        expect(leastReady, name).toBeGreaterThanOrEqual(floor)
+        const stalled = world.status.conditions?.some(({ reason }) => reason === 'FloorNeverSatisfied') ?? false
+        expect(stalled, name).toBe(maxSurge === 0 && floor === size)
+        expect(world.versions('ready'), name).toEqual(Array(size).fill(stalled ? 'v1' : 'v2'))
+        if (maxSurge > 0) expect(leastReady, name).toBeGreaterThan(0)
       }
-    },
-  )
-})
+    }
+  },
+)
