@@ -5,6 +5,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { DeleteOptions, ListOptions, Patch, WriteOptions } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
+import { fits, isFinalized } from '../../support/fakes/write-rules.ts'
 import { pruned } from '../pools/pruning.ts'
 import { judgeWrite } from './invariants.ts'
 import { keyOf, ofKind, type World } from './world.ts'
@@ -76,11 +77,7 @@ interface Update {
 }
 
 function update({ world, type, options }: Update, before: Whole, asked: Whole): Written {
-  const { uid, resourceVersion } = asked.metadata
-  const own = before.metadata
-  // A write without a version is accepted, as on a real server.
-  const same = (uid ?? own.uid) === own.uid && (resourceVersion ?? own.resourceVersion) === own.resourceVersion
-  if (!same) throw REFUSALS.Conflict
+  if (!fits(before, asked.metadata)) throw REFUSALS.Conflict
   const after =
     options.subresource === 'status'
       ? pruned(world.pruning, type.plural, { ...before, status: defaulted(type, asked.status) })
@@ -91,18 +88,15 @@ function update({ world, type, options }: Update, before: Whole, asked: Whole): 
 /** Every change gives the object a new version. A deleted object is removed once nothing holds it. */
 function renewed(world: World, key: string, before: KubeObject, after: KubeObject): Written {
   const serial = world.serial + 1
-  const { deletionTimestamp, finalizers = [] } = after.metadata
-  if (deletionTimestamp !== undefined && finalizers.length === 0) return gone({ ...world, serial }, key, before)
+  if (isFinalized(after)) return gone({ ...world, serial }, key, before)
   const metadata = { ...after.metadata, resourceVersion: String(serial) }
   return stored({ ...world, serial }, key, before, { ...after, metadata })
 }
 
 export function remove(world: World, type: ResourceType, name: string, fence: DeleteOptions): Written {
   const before = read(world, type, name)
-  const { uid, resourceVersion, deletionTimestamp } = before.metadata
-  if (fence.uid !== undefined && fence.uid !== uid) throw REFUSALS.Conflict
-  if (fence.resourceVersion !== undefined && fence.resourceVersion !== resourceVersion) throw REFUSALS.Conflict
-  const at = deletionTimestamp ?? formatTimestamp(world.now)
+  if (!fits(before, fence)) throw REFUSALS.Conflict
+  const at = before.metadata.deletionTimestamp ?? formatTimestamp(world.now)
   const metadata = { ...before.metadata, deletionTimestamp: at }
   return renewed(world, keyOf(type.plural, name), before, { ...before, metadata })
 }

@@ -10,12 +10,13 @@ import {
 } from '../../../src/api/v1alpha1/labels.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { ObjectRef, Patch } from '../../../src/kube/client/client.ts'
+import type { Fence } from '../../support/fakes/write-rules.ts'
 import { POOL_NAME } from '../../support/fixtures/builders.ts'
 import { merge, REFUSALS } from '../leases/api-server.ts'
 import { encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus } from './encode-status.ts'
 import { pruned } from './pruning.ts'
 import type { Session, Write } from './session.ts'
-import { type Fence, inDeletion, type KindName, named, objectsOf, type Thing } from './world.ts'
+import { inDeletion, type KindName, named, objectsOf, type Thing } from './world.ts'
 import { createInstance, update } from './writes.ts'
 
 const ENCODERS = { pool: encodePoolStatus, instances: encodeInstanceStatus, leases: encodeLeaseStatus }

@@ -14,6 +14,7 @@ import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { Evidence } from '../../../src/core/instance/observed.ts'
 import type { LastProbe } from '../../../src/core/lease/queue-view.ts'
 import type { Expectation } from '../../../src/kube/cache/expectations.ts'
+import { isFinalized } from '../../support/fakes/write-rules.ts'
 import { T0 } from '../../support/fixtures/builders.ts'
 import type { WorldConfig } from './config.ts'
 import type { Pass } from './pass.ts'
@@ -125,22 +126,11 @@ export const START = T0
 export const blame = (world: World, holds: boolean, message: string): World =>
   holds ? world : { ...world, violations: [...world.violations, message] }
 
-export interface Fence {
-  readonly uid?: string | undefined
-  readonly resourceVersion?: string | undefined
-}
-
 export type Thing = ClusterPool | ClusterInstance | ClusterLease
-
-export function fits({ metadata }: Thing, { uid, resourceVersion }: Fence): boolean {
-  if (uid !== undefined && uid !== metadata.uid) return false
-  return resourceVersion === undefined || resourceVersion === metadata.resourceVersion
-}
 
 /** Stores a changed object as an API server does: it gets a new version, or is removed if it is deleted and nothing holds it. */
 export function stored<T extends Thing>(object: T, serial: number): T | undefined {
-  const { deletionTimestamp, finalizers } = object.metadata
-  if (deletionTimestamp !== undefined && (finalizers ?? []).length === 0) return undefined
+  if (isFinalized(object)) return undefined
   return { ...object, metadata: { ...object.metadata, resourceVersion: String(serial) } }
 }
 

@@ -1,14 +1,14 @@
 /** Writes to the API server of the world, by the operator and by others. */
+
 import type { Draft } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { type Fence, fits } from '../../support/fakes/write-rules.ts'
 import {
   blame,
-  type Fence,
-  fits,
   inDeletion,
   type KindName,
   named,
