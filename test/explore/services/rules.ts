@@ -65,6 +65,7 @@ const touched = (service: Service): Service => ({
   ...service,
   before: service.before ?? readyCount(service),
   isRevised: false,
+  inTurnover: false,
 })
 const ruleOf = ({ kind }: Service): string => (kind === 'DaemonSet' ? 'N16' : 'N14')
 
@@ -139,9 +140,10 @@ function store(scene: Scene, next: OperationLock): Effect {
   const untouched = claimed.filter(
     (name) => isAutomatic(scene) || !service.pods.some((pod) => pod.node === name && !isReady(pod)),
   )
+  const mustWait = isShort(service) && !service.inTurnover
   const overridable: Breach[] = [
-    [claimed.length > 0 && isShort(service), `${ruleOf(service)}: a batch starts while web is short`],
-    [succeeds && isShort(service), `${ruleOf(service)}: Succeeded while web is short`],
+    [claimed.length > 0 && mustWait, `${ruleOf(service)}: a batch starts while web is short`],
+    [succeeds && mustWait, `${ruleOf(service)}: Succeeded while web is short`],
     [done.some((name) => lacksDaemon(service, name)), 'N16: a node counts as back without its daemon'],
     [untouched.length > 0 && isHeld, 'N17: an operation goes on despite the damage'],
     [succeeds && isHeld && !isAutomatic(scene), 'N21: a repeat succeeds despite the damage'],
@@ -178,12 +180,12 @@ function failureBreaches(scene: Scene, message: string | undefined): Breach[] {
 
 function release(scene: Scene): Effect {
   const { service, lock, operation } = scene
-  const owed = Math.max(service.isRevised ? 0 : (service.before ?? 0), service.damage ?? 0)
+  const owed = Math.max(service.isRevised || service.inTurnover ? 0 : (service.before ?? 0), service.damage ?? 0)
   const isCleared = lock.outcome?.phase === 'Succeeded' && isOverridden(scene)
   const damage = !isCleared && isBelow(service, owed) ? owed : undefined
   const isReported = operation.status?.message?.includes(`Without a Ready pod: ${service.kind} default/web`)
   return effect(
-    { ...service, damage, before: undefined, isRevised: false, hadGap: false, drains: [], restarted: false },
+    { ...service, damage, before: undefined, isRevised: false, inTurnover: false, hadGap: false, drains: [], restarted: false },
     [[service.hadGap && service.kind !== 'DaemonSet' && !isReported, 'N15: the result does not report the gap']],
   )
 }

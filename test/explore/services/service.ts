@@ -53,6 +53,8 @@ export interface Service extends ServiceConfig {
   readonly before: number | undefined
   /** Its owner has made a revision since the last eviction, while it was short. */
   readonly isRevised: boolean
+  /** It had recovered, and is short only because its own controller has deleted a pod since (N25). */
+  readonly inTurnover: boolean
   /** The same number for an earlier operation that left the workload short. */
   readonly damage: number | undefined
   /** A tick has passed without a Ready pod. */
@@ -86,6 +88,7 @@ export const newService = (config: ServiceConfig, prefix: string): Service => ({
   restarted: false,
   before: undefined,
   isRevised: false,
+  inTurnover: false,
   damage: undefined,
   hadGap: false,
   deferred: false,
@@ -128,9 +131,7 @@ const become = (service: Service, pod: Pod, change: Partial<Pod>): Move => [
   afterRecovery(changePods(service, (one) => one === pod, change)),
 ]
 
-/** Once a revised workload is whole again, the pods that its own rollout deletes are ordinary turnover (N25). */
-const afterRecovery = (service: Service): Service =>
-  service.isRevised && !isShort(service) ? { ...service, isRevised: false, before: undefined } : service
+const afterRecovery = (service: Service): Service => (isShort(service) ? service : { ...service, inTurnover: false })
 
 const firstState = ({ trouble }: Service): Pod['state'] => (trouble === 'slow' ? 'Warming' : 'Starting')
 
@@ -174,8 +175,10 @@ function create(service: Service, node?: string): Move[] {
   return [[`web-${id} is created`, { ...service, pods: service.pods.toSpliced(id, 0, pod) }]]
 }
 
-const remove = (service: Service, pod: Pod | undefined): Move[] =>
-  pod === undefined ? [] : [become(service, pod, { state: 'Terminating' })]
+function remove(service: Service, pod: Pod | undefined): Move[] {
+  const inTurnover = service.inTurnover || !isShort(service)
+  return pod === undefined ? [] : [become({ ...service, inTurnover }, pod, { state: 'Terminating' })]
+}
 
 const leastReady = (pods: readonly Pod[]): Pod | undefined => pods.find((pod) => !isReady(pod)) ?? pods.at(-1)
 
