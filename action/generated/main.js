@@ -1769,7 +1769,7 @@ const nameOf = ({ namespace, name }) => texts("/", namespace, name);
 function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 	const events = lastEvents(each(resources["events"]));
 	const troubled = Object.entries(resources).reverse().flatMap(([kind, objects]) => each(objects).flatMap((object) => {
-		const isUntouched = withStatus.includes(kind) && Object.keys(fields(object["status"])).length === 0;
+		const isUntouched = withStatus.includes(kind) && isDefaultStatus(fields(object["status"]));
 		const why = troubleOf(kind, object) ?? (isUntouched ? "it has no status; is its controller running?" : void 0);
 		return why ? {
 			kind,
@@ -1804,6 +1804,7 @@ function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 		...others.slice(-5).map(describeWarning)
 	].map((line) => line.replace(/\s+/g, " ").slice(0, LONGEST_LINE));
 }
+const isDefaultStatus = (status) => Object.keys(status).length === 0 || Number(status["observedGeneration"]) < 1;
 const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;
 function lastWords(status, { namespace, name }, logs) {
 	const { container, exit } = stoppedContainer(status) ?? {};
@@ -2032,6 +2033,7 @@ function createLogProgress(stderr, now = () => performance.now()) {
 }
 // src/api/simulation-report.ts
 const SIMULATION_REPORT_PATH = "/simulation";
+const NO_CONTROLLER = "NoController";
 const FINAL_WAIT_MS = {
 	strict: 3e4,
 	otherwise: 3e3
@@ -2081,6 +2083,7 @@ async function isStrictCluster(lease, signal) {
 }
 const STRICT_FAILURES = {
 	podCannotStart: "a pod could not start, which fails a job on a strict cluster",
+	brokenReference: "a reference leads nowhere, and the cluster is set to fail a job for that",
 	noVerdict: "not every pod was checked, which fails a job on a strict cluster"
 };
 async function reportSimulation(lease, levels, { isStrict, signal, told = new Set() }) {
@@ -2088,10 +2091,11 @@ async function reportSimulation(lease, levels, { isStrict, signal, told = new Se
 	if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`);
 	if (report === void 0 || report instanceof KobeError) return isStrict ? "noVerdict" : void 0;
 	if (printReport(report, levels, told)) return "podCannotStart";
+	if (report.failOnReferences && report.references?.length) return "brokenReference";
 	return report.strict && report.isIncomplete ? "noVerdict" : void 0;
 }
 function printReport(report, { fail, warn, inform }, told) {
-	const { notice, strict, isIncomplete, passed, jobs, tests } = report;
+	const { notice, strict, isIncomplete, passed, references = [] } = report;
 	if (notice !== void 0) warn(notice);
 	const waiting = strict ? report.waiting : [];
 	const stopped = waiting.filter(({ cannotStart }) => cannotStart);
@@ -2099,13 +2103,43 @@ function printReport(report, { fail, warn, inform }, told) {
 	for (const line of [...describeWaiting(others, told), ...describe(passed, told)]) warn(line);
 	if (passed.some(({ reason }) => reason === "WouldNotStart")) warn("on Kubernetes this would not start; in strict mode (--strict) it does not start here either");
 	if (isIncomplete) warn("the cluster was still changing, so not every pod was checked; let the job wait for its pods");
-	if (jobs + tests > 0) inform(describeCounts(report));
+	for (const line of [
+		...describeGuesses(passed),
+		...describeCounts(report),
+		...describeSkips(report)
+	]) inform(line);
+	const level = report.failOnReferences ? fail : warn;
+	for (const line of describe(references, told)) level(line);
 	for (const line of describeWaiting(stopped, told)) fail(line);
+	for (const line of remedies([...stopped, ...references], told)) inform(line);
 	return stopped.length > 0;
 }
 const describeWaiting = (waiting, told) => [...describe(waiting.filter(({ isDeleted }) => !isDeleted), told).map((line) => `still waiting: ${line}`), ...describe(waiting.filter(({ isDeleted }) => isDeleted), told).map((line) => `deleted while it waited: ${line}`)];
 function describeCounts({ jobs, tests }) {
-	return `${[...jobs > 0 ? [plural(jobs, "Job")] : [], ...tests > 0 ? [plural(tests, "Helm test")] : []].join(" and ")} ${jobs + tests === 1 ? "was" : "were"} only simulated: no container ran`;
+	if (jobs + tests === 0) return [];
+	return [`${[...jobs > 0 ? [plural(jobs, "Job")] : [], ...tests > 0 ? [plural(tests, "Helm test")] : []].join(" and ")} ${jobs + tests === 1 ? "was" : "were"} only simulated: no container ran`];
+}
+function describeSkips({ skippedWebhooks = {} }) {
+	const skips = Object.entries(skippedWebhooks).map(([name, calls]) => `${name} (${plural(calls, "call")})`);
+	return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MOST_LINES)}`];
+}
+function declaring(flag, findings) {
+	const entries = [...new Set(findings.flatMap(({ declarations = [] }) => declarations))].sort();
+	return entries.length === 0 ? void 0 : `${flag} ${entries.map(shellQuoted).join(",")}`;
+}
+function describeGuesses(passed) {
+	const flag = declaring("--assume-present", passed);
+	return flag ? [`a misspelt name is assumed too; check these names, and declare them with \`--declared-only ${flag}\``] : [];
+}
+function remedies(findings, told) {
+	const missing = findings.filter(({ reason }) => reason !== NO_CONTROLLER);
+	const present = declaring("--assume-present", missing);
+	const ready = declaring("--assume-ready", findings.filter(({ reason }) => reason === NO_CONTROLLER));
+	const writer = missing.find((one) => one.writer)?.writer ?? "something else";
+	const how = (flag, field) => `pass \`${flag}\` to \`kobe with-lease --local\` (in a pool: backend.embedded.${field}), or run real pods with --containers`;
+	const lines = [...present ? [`fix: correct the reference; or, if ${writer} would provide it, ${how(present, "assumePresent")}`] : [], ...ready ? [`fix: to mark such objects Ready, ${how(ready, "assumeReady")}`] : []].filter((line) => !told.has(line));
+	for (const line of lines) told.add(line);
+	return lines;
 }
 // src/client/event-parser.ts
 function createEventParser() {

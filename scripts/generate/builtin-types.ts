@@ -35,7 +35,7 @@ const KINDS = {
   discovery: ['EndpointSlice'],
   networking: ['Ingress', 'ServiceCIDR'],
   policy: ['PodDisruptionBudget'],
-  rbac: ['Role'],
+  rbac: ['Role', 'RoleBinding'],
   storage: ['CSINode', 'StorageClass', 'VolumeAttachment'],
 }
 

@@ -24,7 +24,7 @@ interface JobReport {
   finish(): Promise<void>
 }
 
-const EXIT_CODES = { podCannotStart: EXIT.failure, noVerdict: EXIT.withLease } as const
+const EXIT_CODES = { podCannotStart: EXIT.failure, brokenReference: EXIT.failure, noVerdict: EXIT.withLease } as const
 
 /** The rest of the grace period is for writing the files and releasing the cluster. */
 const READING_SHARE = 0.7

@@ -1,8 +1,10 @@
 /** The options that shape the pool of a Kobe on this machine. */
 
 import { resolve } from 'node:path'
-import { type CommandContext, type CommandInput, flagOf, stringOption } from './define-command.ts'
-import type { PoolChoice } from './up/up-options.ts'
+import { DECLARATION_PATTERNS } from '../api/simulation-report.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
+import { type CommandContext, type CommandInput, flagOf, listOption, stringOption } from './define-command.ts'
+import type { CheckChoice, PoolChoice } from './up/up-options.ts'
 import { usageError } from './user-error.ts'
 
 export const POOL_CHOICE_OPTIONS = [
@@ -18,10 +20,47 @@ export const POOL_CHOICE_OPTIONS = [
   },
 ] as const
 
+export const CHECK_OPTIONS = [
+  {
+    flags: '--assume-present <kind/name>',
+    description: 'declare that a program would create this object; may be repeated',
+    repeatable: true,
+  },
+  {
+    flags: '--assume-ready <crd>',
+    description: 'mark the objects of this CRD Ready; may be repeated',
+    repeatable: true,
+  },
+  { flags: '--declared-only', description: 'do not guess which objects a hook or operator would create' },
+  {
+    flags: '--fail-on-references',
+    description: 'implies --strict: fail if an object refers to something that does not exist',
+  },
+] as const
+
+const EXAMPLES = { assumePresent: 'secret/shop-tls', assumeReady: 'widgets.example.com' }
+
+function declarations(input: CommandInput, name: keyof typeof EXAMPLES): string[] | undefined {
+  const entries = listOption(input, name).flatMap((text) => text.split(','))
+  const wrong = entries.find((entry) => !new RegExp(DECLARATION_PATTERNS[name]).test(entry))
+  if (wrong !== undefined)
+    throw usageError(
+      `${flagOf(name)} does not accept ${JSON.stringify(wrong)}`,
+      `write it in lower case, like ${EXAMPLES[name]}`,
+    )
+  return entries.length > 0 ? entries : undefined
+}
+
 export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
   const file = stringOption(input, 'poolFile')
   const containers = input.options['containers'] === true
-  const simulated = ['strict', 'fromFile'].find((name) => input.options[name] !== undefined)
+  const checks: CheckChoice = omitUndefined({
+    assumePresent: declarations(input, 'assumePresent'),
+    assumeReady: declarations(input, 'assumeReady'),
+    declaredOnly: input.options['declaredOnly'] === true || undefined,
+    failOnReferences: input.options['failOnReferences'] === true || undefined,
+  })
+  const simulated = ['strict', 'fromFile', ...Object.keys(checks)].find((name) => input.options[name] !== undefined)
   if (containers && simulated !== undefined)
     throw usageError(
       `--containers and ${flagOf(simulated)} cannot be used together`,
@@ -30,6 +69,16 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
   return {
     ...(containers && { containers }),
     ...(file !== undefined && { poolFile: resolve(cwd, file) }),
-    ...(input.options['strict'] === true && { strict: true }),
+    ...((input.options['strict'] === true || checks.failOnReferences) && { strict: true }),
+    ...(Object.keys(checks).length > 0 && { checks }),
   }
+}
+
+export function refusePoolChoice(choice: PoolChoice): void {
+  const [name] = Object.keys(choice.checks ?? choice)
+  if (name === undefined) return
+  const mode = name === 'containers' ? 'workloads: containers' : 'strict: true'
+  const setting = choice.checks ? name : mode
+  const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
+  throw usageError(`${flagOf(name)} needs --local`, fix)
 }

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import {
   FINAL_WAIT_MS,
   type Finding,
+  NO_CONTROLLER,
   SIMULATION_REPORT_PATH,
   type SimulationReport,
   type Waiting,
@@ -11,6 +12,7 @@ import {
 } from '../api/simulation-report.ts'
 import { isRecord } from '../base/is-record.ts'
 import { plural } from '../base/plural.ts'
+import { shellQuoted } from '../base/shell-quoted.ts'
 import { someOf } from '../base/some-of.ts'
 import { KobeError } from '../client/errors.ts'
 import { accessOf } from '../client/keep-alive.ts'
@@ -71,17 +73,15 @@ export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promis
 }
 
 /**
- * Says once what holds up each workload of a strict cluster, until the returned function is called. That function returns whether the
- * cluster is strict, or undefined if it has never answered.
+ * Says once what holds up each custom object, and each workload of a strict cluster, until the returned function is called. That function
+ * returns whether the cluster is strict, or undefined if it has never answered.
  */
 export function followSimulation(lease: Lease, say: Say, told: Told = new Set()): () => Promise<boolean | undefined> {
   const stop = new AbortController()
-  const sayNews = ({ waiting }: SimulationReport): void => {
-    for (const line of describe(
-      waiting.filter(({ message }) => !told.has(message)),
-      told,
-    ))
-      say(`waiting: ${line}`)
+  const sayNews = ({ waiting, strict }: SimulationReport): void => {
+    const news = waiting.filter(({ reason, message }) => (strict || reason === NO_CONTROLLER) && !told.has(message))
+    for (const line of describe(news, told)) say(`waiting: ${line}`)
+    for (const line of remedies(news, told)) say(line)
   }
   let isStrict: boolean | undefined
   let timer: NodeJS.Timeout | undefined
@@ -91,7 +91,7 @@ export function followSimulation(lease: Lease, say: Say, told: Told = new Set())
     // The lease's keep-alive reports a cluster that does not answer.
     if (!(report instanceof KobeError)) {
       isStrict ??= report?.strict === true
-      if (!report?.strict) return
+      if (report === undefined) return
       sayNews(report)
     }
     timer = setTimeout(poll, POLL_MS)
@@ -108,6 +108,7 @@ export function followSimulation(lease: Lease, say: Say, told: Told = new Set())
 /** Why a job on a strict cluster fails although its command has succeeded. */
 export const STRICT_FAILURES = {
   podCannotStart: 'a pod could not start, which fails a job on a strict cluster',
+  brokenReference: 'a reference leads nowhere, and the cluster is set to fail a job for that',
   noVerdict: 'not every pod was checked, which fails a job on a strict cluster',
 } as const
 type StrictFailure = keyof typeof STRICT_FAILURES
@@ -127,12 +128,13 @@ export async function reportSimulation(
   if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`)
   if (report === undefined || report instanceof KobeError) return isStrict ? 'noVerdict' : undefined
   if (printReport(report, levels, told)) return 'podCannotStart'
+  if (report.failOnReferences && report.references?.length) return 'brokenReference'
   return report.strict && report.isIncomplete ? 'noVerdict' : undefined
 }
 
 /** Returns whether a strict cluster has a pod that could not start. */
 function printReport(report: SimulationReport, { fail, warn, inform }: Levels, told: Told): boolean {
-  const { notice, strict, isIncomplete, passed, jobs, tests } = report
+  const { notice, strict, isIncomplete, passed, references = [] } = report
   if (notice !== undefined) warn(notice)
   // Helm does not wait for every pod, so a command can succeed while one is held up.
   const waiting = strict ? report.waiting : []
@@ -142,8 +144,11 @@ function printReport(report: SimulationReport, { fail, warn, inform }: Levels, t
   if (passed.some(({ reason }) => reason === WOULD_NOT_START))
     warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
   if (isIncomplete) warn('the cluster was still changing, so not every pod was checked; let the job wait for its pods')
-  if (jobs + tests > 0) inform(describeCounts(report))
+  for (const line of [...describeGuesses(passed), ...describeCounts(report), ...describeSkips(report)]) inform(line)
+  const level = report.failOnReferences ? fail : warn
+  for (const line of describe(references, told)) level(line)
   for (const line of describeWaiting(stopped, told)) fail(line)
+  for (const line of remedies([...stopped, ...references], told)) inform(line)
   return stopped.length > 0
 }
 
@@ -158,7 +163,46 @@ const describeWaiting = (waiting: readonly Waiting[], told: Told): string[] => [
   ).map((line) => `deleted while it waited: ${line}`),
 ]
 
-function describeCounts({ jobs, tests }: SimulationReport): string {
+function describeCounts({ jobs, tests }: SimulationReport): string[] {
+  if (jobs + tests === 0) return []
   const counts = [...(jobs > 0 ? [plural(jobs, 'Job')] : []), ...(tests > 0 ? [plural(tests, 'Helm test')] : [])]
-  return `${counts.join(' and ')} ${jobs + tests === 1 ? 'was' : 'were'} only simulated: no container ran`
+  return [`${counts.join(' and ')} ${jobs + tests === 1 ? 'was' : 'were'} only simulated: no container ran`]
+}
+
+function describeSkips({ skippedWebhooks = {} }: SimulationReport): string[] {
+  const skips = Object.entries(skippedWebhooks).map(([name, calls]) => `${name} (${plural(calls, 'call')})`)
+  return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MOST_LINES)}`]
+}
+
+function declaring(flag: string, findings: readonly Finding[]): string | undefined {
+  const entries = [...new Set(findings.flatMap(({ declarations = [] }) => declarations))].sort()
+  return entries.length === 0 ? undefined : `${flag} ${entries.map(shellQuoted).join(',')}`
+}
+
+function describeGuesses(passed: readonly Finding[]): string[] {
+  const flag = declaring('--assume-present', passed)
+  return flag
+    ? [`a misspelt name is assumed too; check these names, and declare them with \`--declared-only ${flag}\``]
+    : []
+}
+
+/** How to tell the simulation what a program would have done. */
+function remedies(findings: readonly Finding[], told: Told): string[] {
+  const missing = findings.filter(({ reason }) => reason !== NO_CONTROLLER)
+  const present = declaring('--assume-present', missing)
+  const ready = declaring(
+    '--assume-ready',
+    findings.filter(({ reason }) => reason === NO_CONTROLLER),
+  )
+  const writer = missing.find((one) => one.writer)?.writer ?? 'something else'
+  const how = (flag: string, field: string) =>
+    `pass \`${flag}\` to \`kobe with-lease --local\` (in a pool: backend.embedded.${field}), or run real pods with --containers`
+  const lines = [
+    ...(present
+      ? [`fix: correct the reference; or, if ${writer} would provide it, ${how(present, 'assumePresent')}`]
+      : []),
+    ...(ready ? [`fix: to mark such objects Ready, ${how(ready, 'assumeReady')}`] : []),
+  ].filter((line) => !told.has(line))
+  for (const line of lines) told.add(line)
+  return lines
 }

@@ -2,8 +2,8 @@
  * The writer of kubeconfig files. It merges a lease into whatever the file holds and later takes back only that. Every
  * function throws `KobeError` and leaves the file as it was if it cannot be parsed or written.
  */
-import { rmSync, statSync } from 'node:fs'
-import { parse } from 'yaml'
+import { readFileSync, rmSync, statSync } from 'node:fs'
+import { parse, stringify } from 'yaml'
 import { isRecord } from '../base/is-record.ts'
 import { decodeText } from '../base/text-encoding.ts'
 import { commentsIn, commentsOnly, editYaml } from './edit-yaml.ts'
@@ -106,4 +106,10 @@ export async function removeLease(path: string, mark: LeaseMark): Promise<Remova
     saveFile(path, file.encode(await editYaml(file, rest)))
     return 'entries'
   })
+}
+
+/** For the temporary file of one lease, which has a single context. */
+export function renameContext(path: string, name: string): void {
+  const config: Kubeconfig = parse(readFileSync(path, 'utf8'))
+  saveFile(path, stringify({ ...config, contexts: config.contexts?.map((one) => ({ ...one, name })), 'current-context': name }))
 }

@@ -24,6 +24,7 @@ import type { ResourceDefinition } from './registry/resource-definition.ts'
 import { priorityClasses, serviceAddresses } from './registry/store-lookups.ts'
 import { WatchHub } from './registry/watch-hub.ts'
 import { createDispatch } from './server/dispatch.ts'
+import { viewOfStore } from './store/object-view.ts'
 import { createMemoryPersistence, type Persistence, type StoreContent } from './store/persistence.ts'
 import { Store } from './store/store.ts'
 import { TokenService } from './tokens/token-service.ts'
@@ -80,6 +81,7 @@ async function wire(options: ControlPlaneOptions, persistence: Persistence, repl
   })
   let stopBackground: (() => void) | undefined
   return {
+    objects: viewOfStore(core.store, () => core.watches.scopes()),
     store: core.store,
     dispatch,
     start() {

@@ -8,6 +8,7 @@ export { createPki, issueClientCertificate, issueServingCertificate, type Pki, r
 export { servedRelease } from './builtin/tables.ts'
 export type { ControlPlane, ControlPlaneOptions, DamagedObject, TokenRecord } from './options.ts'
 export { ADMISSION_PLUGINS } from './options.ts'
+export { checkLabelValue, checkQualifiedName } from './registry/names.ts'
 export { StoreError, type StoreErrorCode } from './store/store-error.ts'
 
 /**

@@ -1,4 +1,5 @@
 /** Options and result of `startControlPlane`. */
+import type { ObjectView } from '../base/object-view.ts'
 import type { WebhookOptions } from './admission/webhook/access.ts'
 import type { DamagedObject } from './store/persistence.ts'
 
@@ -150,6 +151,8 @@ export interface ControlPlane {
   onFirstObject(resources: readonly string[], listener: () => void): void
   /** Resolves when any object is next created, changed or deleted. */
   nextWrite(): Promise<void>
+  /** The stored objects. After they have been replaced, ask again. */
+  objects(): ObjectView<object>
   /** Ends watches, closes connections and the store. */
   close(): Promise<void>
 }

@@ -26,6 +26,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       return hasInitialObjects(served.store())
     },
     onFirstObject: (resources, listener) => onFirstObject(served.store(), resources, listener),
+    objects: served.objects,
     nextWrite: () =>
       new Promise((resolve) => {
         const stop = served.store().onEvent(() => {
@@ -71,6 +72,7 @@ async function serve(options: ControlPlaneOptions) {
   return {
     dispatch,
     store: () => parts.store,
+    objects: () => parts.objects,
     start: () => parts.start(),
     async stop() {
       isClosed = true

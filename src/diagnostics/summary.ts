@@ -31,7 +31,7 @@ export function summarize(
     .reverse()
     .flatMap(([kind, objects]) =>
       each(objects).flatMap((object) => {
-        const isUntouched = withStatus.includes(kind) && Object.keys(fields(object['status'])).length === 0
+        const isUntouched = withStatus.includes(kind) && isDefaultStatus(fields(object['status']))
         const why =
           troubleOf(kind, object) ?? (isUntouched ? 'it has no status; is its controller running?' : undefined)
         return why ? { kind, metadata: fields(object['metadata']), status: fields(object['status']), why } : []
@@ -77,6 +77,8 @@ export function summarize(
     line.replace(/\s+/g, ' ').slice(0, LONGEST_LINE),
   )
 }
+
+const isDefaultStatus = (status: Fields): boolean => Object.keys(status).length === 0 || Number(status['observedGeneration']) < 1
 
 const isAbout = (event: Fields, { uid }: Fields): boolean =>
   uid !== undefined && fields(event['involvedObject'])['uid'] === uid

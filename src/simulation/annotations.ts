@@ -55,3 +55,5 @@ export function annotationOf({ metadata }: KubeObject, name: string): string | u
 export function isSet(object: KubeObject, name: string): boolean {
   return annotationOf(object, name) === 'true'
 }
+
+export const HELM_HOOK = 'helm.sh/hook'

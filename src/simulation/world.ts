@@ -98,7 +98,14 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
   const { deps: shared, signal, start, stop } = createManager(options)
   const { checks } = options
   const ledger = checks && createLedger(shared)
-  const deps = { ...shared, recorder: (ledger ?? shared).recorder, checks, timings, uuid: randomUUID }
+  const deps = {
+    ...shared,
+    recorder: (ledger ?? shared).recorder,
+    checks,
+    onInspected: ledger?.inspected,
+    timings,
+    uuid: randomUUID,
+  }
   const controllers = (options.controllers ?? WORLD_CONTROLLERS).map((name) => ({ name, ...CONTROLLERS[name](deps) }))
   if (checks?.strict) retryWithNewAccounts(deps, controllers)
   let nodesUp: Promise<void> | undefined

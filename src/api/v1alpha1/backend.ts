@@ -11,9 +11,11 @@ import {
   object,
   optional,
   quantityMap,
+  stringMap,
   text,
   withRules,
 } from '../field.ts'
+import { DECLARATION_PATTERNS } from '../simulation-report.ts'
 import { CapiSchema } from './backend-capi.ts'
 import { K3sSchema } from './backend-k3s.ts'
 import { VkobeSchema } from './backend-vkobe.ts'
@@ -76,6 +78,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
       'The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods.',
     ),
   ),
+  nodeLabels: optional(stringMap('Further labels of each simulated node.')),
   strict: optional(
     flag(
       'If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.',
@@ -85,19 +88,36 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
     list(
       'Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.',
       text(
-        '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text.',
+        '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. Other kinds, such as `service/NAME`, only excuse a broken reference. A `*` in the name matches any text.',
         {
-          pattern: '^(secret|configmap|sysctl)/[-_a-z0-9.*]+$',
+          pattern: DECLARATION_PATTERNS.assumePresent,
           maxLength: 263,
         },
       ),
       { maxItems: 100 },
     ),
   ),
+  assumeReady: optional(
+    list(
+      'Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.',
+      text('The name of a CustomResourceDefinition.', { pattern: DECLARATION_PATTERNS.assumeReady, maxLength: 253 }),
+      { maxItems: 100 },
+    ),
+  ),
+  declaredOnly: optional(
+    flag(
+      'If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.',
+    ),
+  ),
+  failOnReferences: optional(
+    flag(
+      'If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.',
+    ),
+  ),
   unservedWebhooks: optional(
     choice(
       ['skip', 'fail'],
-      'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`.',
+      'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod.',
     ),
   ),
 })

@@ -191,13 +191,23 @@ const strictOwners = ({ embedded }: BackendSpec): true | undefined =>
   embedded?.ownerPermissions === 'enforce' || undefined
 
 function simulationOf({ embedded }: BackendSpec): SimulationSettings | undefined {
-  const resources = Object.entries(embedded?.nodeResources ?? {}).map(([name, amount]) => [name, String(amount)])
+  if (embedded === undefined) return undefined
   const given: SimulationSettings = omitUndefined({
-    strict: embedded?.strict || undefined,
-    assumePresent: embedded?.assumePresent?.length ? embedded.assumePresent : undefined,
-    nodeResources: resources.length > 0 ? Object.fromEntries(resources.sort()) : undefined,
+    strict: embedded.strict || undefined,
+    assumePresent: embedded.assumePresent?.length ? embedded.assumePresent : undefined,
+    assumeReady: embedded.assumeReady?.length ? embedded.assumeReady : undefined,
+    declaredOnly: embedded.declaredOnly || undefined,
+    failOnReferences: embedded.failOnReferences || undefined,
+    unservedWebhooks: embedded.strict && embedded.unservedWebhooks === 'skip' ? 'skip' : undefined,
+    nodeLabels: sortedTexts(embedded.nodeLabels),
+    nodeResources: sortedTexts(embedded.nodeResources),
   })
   return Object.keys(given).length > 0 ? given : undefined
+}
+
+function sortedTexts(map: Readonly<Record<string, unknown>> = {}): Record<string, string> | undefined {
+  const entries = Object.entries(map).map(([name, value]) => [name, String(value)])
+  return entries.length > 0 ? Object.fromEntries(entries.sort()) : undefined
 }
 
 const strictWebhooks = ({ embedded }: BackendSpec): true | undefined =>

@@ -32,7 +32,7 @@ import {
   takeCluster,
 } from '../lease-options.ts'
 import { requireServerRuntime } from '../listener-options.ts'
-import { POOL_CHOICE_OPTIONS, poolChoice } from '../pool-choice.ts'
+import { CHECK_OPTIONS, POOL_CHOICE_OPTIONS, poolChoice, refusePoolChoice } from '../pool-choice.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
 import type { LocalChoice, PoolChoice } from '../up/up-options.ts'
@@ -59,6 +59,8 @@ export const withLeaseCommand = defineCommand({
   options: [
     { flags: '--local', description: 'start a temporary Kobe for this command, and leave nothing behind' },
     ...POOL_CHOICE_OPTIONS,
+    ...CHECK_OPTIONS,
+    { flags: '--context-name <name>', description: "name of the kubeconfig's context (default: the lease's ID)" },
     {
       flags: '--load <image>',
       description: 'first load this image from Docker or Podman; may be repeated',
@@ -85,9 +87,9 @@ export const withLeaseCommand = defineCommand({
     { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
-    const flags = parseFlags(input)
     const isLocal = input.options['local'] === true
     const choice = poolChoice(context, input)
+    const flags = parseFlags(input, choice)
     if (isLocal) checkLocalFlags(input)
     else refusePoolChoice(choice)
     const images = listOption(input, 'load')
@@ -110,7 +112,7 @@ export const withLeaseCommand = defineCommand({
   },
 })
 
-function parseFlags(input: CommandInput) {
+function parseFlags(input: CommandInput, { strict }: PoolChoice) {
   const request = requestOptions(input)
   const receiptFile = stringOption(input, 'receipt')
   const keep = durationText(input, 'keepOnFailure')
@@ -121,12 +123,13 @@ function parseFlags(input: CommandInput) {
     )
   return {
     ...request,
-    onFailure: { keep, dir: stringOption(input, 'reportDir'), strict: input.options['strict'] === true || undefined },
+    onFailure: { keep, dir: stringOption(input, 'reportDir'), strict },
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
     // It is empty if `--` comes first.
     pool: input.args[0] || undefined,
     command: input.rest,
+    contextName: stringOption(input, 'contextName'),
     gracePeriodMs: durationOption(input, 'gracePeriod') ?? DEFAULT_GRACE_PERIOD_MS,
     idleTimeout: durationText(input, 'idleTimeout') ?? DEFAULT_IDLE_TIMEOUT,
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
@@ -146,14 +149,6 @@ function checkLocalFlags({ options }: CommandInput): void {
   refuse(['endpoint', 'target', 'tokenFile', 'ca', 'from'], 'leave out --local to use a Kobe that is already running')
   refuse(['diagnostics', 'keepOnFailure'], '--local ends with its command; use --report-dir instead')
   refuse(['verified', 'receipt'], '--local keeps no records; start Kobe with `kobe up --detach` instead')
-}
-
-function refusePoolChoice(choice: PoolChoice): void {
-  const [name] = Object.keys(choice)
-  if (name === undefined) return
-  const setting = name === 'containers' ? 'workloads: containers' : 'strict: true'
-  const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
-  throw usageError(`${flagOf(name)} needs --local`, fix)
 }
 
 async function runLocally(context: CommandContext, flags: Flags, choice: LocalChoice): Promise<number> {
@@ -195,6 +190,7 @@ async function runWithLease(
   api: KobeApi,
   {
     command,
+    contextName,
     gracePeriodMs,
     receiptFile,
     onFailure,
@@ -222,6 +218,7 @@ async function runWithLease(
   let isKept = false
   const report = watchJob(context, cluster, { ...onFailure, gracePeriodMs })
   try {
+    await nameContext(cluster, contextName)
     await takeCluster(context, api, cluster, openFile)
     await loadArchives(context, api, cluster, archives)
     exitCode = signal.aborted
@@ -238,6 +235,10 @@ async function runWithLease(
   else if (options.verified) output.hint(`\`kobe receipt ${cluster.id} --wait\` shows the proof of its cleanup`)
   if (loss !== undefined) throw loss
   return exitCode
+}
+
+async function nameContext({ kubeconfigPath }: LeasedCluster, name: string | undefined): Promise<void> {
+  if (name) (await import('../../client/kubeconfig-file.ts')).renameContext(kubeconfigPath, name)
 }
 
 async function loadArchives(

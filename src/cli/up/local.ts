@@ -91,6 +91,7 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
     storage: 'memory',
     sizing: ON_DEMAND,
     strict: choice.strict,
+    checks: choice.checks,
     containers: choice.containers,
   } as const
   const pool = firstPool({ ...placement, version: EMBEDDED_VERSION })

@@ -1,4 +1,5 @@
 /** The pool of `--pool-file`, which takes the place of the default pool, and the BootstrapConfigs beside it. */
+
 import type { DraftObject, KubeObject } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -14,6 +15,7 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { UserError } from '../user-error.ts'
 import { fieldPathOf, readManifests, validateManifest } from './manifest-file.ts'
 import { firstPoolName } from './seed.ts'
+import type { CheckChoice } from './up-options.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -21,6 +23,7 @@ interface Placement {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly strict: boolean | undefined
+  readonly checks?: CheckChoice | undefined
   readonly containers?: boolean | undefined
   /** Replaces the file's size and scaling. */
   readonly sizing?: Fields
@@ -88,7 +91,7 @@ function objectOf(source: ParsedFile, { namespace }: Placement, name?: string): 
   return { ...object, apiVersion: API_VERSION, metadata: { ...(name && { name }), ...metadata, namespace } }
 }
 
-function specOf(source: ParsedFile, { storage, strict, containers, sizing }: Placement): Fields {
+function specOf(source: ParsedFile, { storage, strict, checks = {}, containers, sizing }: Placement): Fields {
   const { scaling, ...spec } = mappingAt(source, ['spec'])
   const { type = 'embedded', ...backend } = mappingAt(source, ['spec', 'backend'])
   if (type !== 'embedded')
@@ -97,9 +100,16 @@ function specOf(source: ParsedFile, { storage, strict, containers, sizing }: Pla
       'must be embedded',
       'other backends need a Kobe that runs in a cluster',
     )
+  const written = mappingAt(source, ['spec', 'backend', 'embedded'])
+  // Declarations on the command line add to those of the file.
+  const flags = Object.entries(checks).map(([name, value]) => [
+    name,
+    Array.isArray(value) ? [written[name] ?? [], value].flat() : value,
+  ])
   const embedded = {
     storage,
-    ...mappingAt(source, ['spec', 'backend', 'embedded']),
+    ...written,
+    ...Object.fromEntries(flags),
     ...(strict && { strict }),
     ...(containers && { workloads: 'containers' }),
   }

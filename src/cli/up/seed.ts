@@ -15,6 +15,7 @@ import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { createIfMissing } from '../../kube/get-if-present.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
+import type { CheckChoice } from './up-options.ts'
 
 export const ADMIN = LOCAL_ADMIN
 const ADMIN_SECRET = 'kobe-local-admin'
@@ -102,6 +103,7 @@ interface FirstPoolOptions {
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
   readonly strict?: boolean | undefined
+  readonly checks?: CheckChoice | undefined
   readonly containers?: boolean | undefined
   /** Default: a fixed size of two. */
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
@@ -117,6 +119,7 @@ export function firstPool({
   version,
   sizing,
   strict,
+  checks,
   containers,
 }: FirstPoolOptions): Draft<ClusterPool> {
   return withClusterPoolDefaults({
@@ -128,6 +131,7 @@ export function firstPool({
         embedded: {
           isolation: 'process',
           storage,
+          ...checks,
           ...(strict && { strict }),
           ...(containers && { workloads: 'containers' }),
         },

@@ -14,11 +14,21 @@ import { type CommandContext, flagOf } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
 import type { Demo } from './screen.ts'
 
+/** The fields of `spec.backend.embedded` with these names. */
+export interface CheckChoice {
+  readonly assumePresent?: string[]
+  readonly assumeReady?: string[]
+  readonly declaredOnly?: true
+  readonly failOnReferences?: true
+}
+
 export interface PoolChoice {
   /** The path of a ClusterPool's manifest. */
   readonly poolFile?: string | undefined
   readonly strict?: boolean | undefined
   readonly containers?: true | undefined
+  /** Only `with-lease` has flags for these. */
+  readonly checks?: CheckChoice | undefined
 }
 
 export interface LocalChoice extends PoolChoice {

@@ -5,7 +5,7 @@
 import { badRequest, internalError, notFound } from '../errors.ts'
 import { isObject } from '../schema/json.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
-import { currentEntry } from './api-request.ts'
+import { currentEntry, isTrue } from './api-request.ts'
 
 /** @throws ApiError 404 (no such pod or node), 400 (unscheduled, or on a simulated node), 500 (kubelet unreachable) */
 export async function askKubelet(request: ApiRequest): Promise<Answer | undefined> {
@@ -19,7 +19,7 @@ export async function askKubelet(request: ApiRequest): Promise<Answer | undefine
   if (entry === undefined) throw notFound(definition, node)
   if (core.containers !== undefined)
     return await (await import('../containers/kubelet.ts')).relayToKubelet(request, pod, core.containers.kubelet)
-  if (hasSimulatedRuntime(entry.object['status'])) return simulated(name, node, subresource)
+  if (hasSimulatedRuntime(entry.object['status'])) return simulated(request, node, pod.metadata.creationTimestamp)
   throw internalError(
     `no kubelet answers on node ${node}, so there is nothing to ask for the ${subresource} of pod ${name}`,
   )
@@ -34,9 +34,11 @@ function hasSimulatedRuntime(status: unknown): boolean {
  * Log requests succeed, so that log collectors continue. Other requests fail, because nothing ran.
  * @throws ApiError 400
  */
-function simulated(name: string, node: string, subresource: string): Answer {
+function simulated({ name, subresource, query }: ApiRequest, node: string, createdAt = ''): Answer {
   const fact = `pod ${name} is simulated: no container runs on node ${node}`
-  if (subresource === 'log') return { status: 200, contentType: 'text/plain', body: `${fact}, so there are no logs\n` }
+  const stamp = isTrue(query.get('timestamps')) ? createdAt.replace('Z', '.000000000Z ') : ''
+  if (subresource === 'log')
+    return { status: 200, contentType: 'text/plain', body: `${stamp}${fact}, so there are no logs\n` }
   throw badRequest(`${fact}, so ${subresource} is not possible; use a cluster with real nodes`)
 }
 

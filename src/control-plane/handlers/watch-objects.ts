@@ -19,6 +19,7 @@ import { type Line, type Lines, openWatchOutput, WatchStream } from './watch-str
 const MIN_TIMEOUT_SECONDS = 1800
 /** The timeout is capped because a timer cannot exceed 24 days. */
 const MAX_TIMEOUT_SECONDS = 86_400
+const ONE_NAME = /^metadata\.name==?([^,]+)$/
 
 interface Scope {
   readonly request: ApiRequest
@@ -30,7 +31,7 @@ interface Scope {
 }
 
 export async function watchObjects(request: ApiRequest): Promise<undefined> {
-  const { core, definition, query } = request
+  const { core, namespace, name, query } = request
   if (request.media.encoding !== 'json') throw notAcceptable([`${JSON_TYPE};stream=watch`])
   const revision = revisionParameter(query, 'watch')
   const sendInitial = sendInitialEvents(query, revision)
@@ -42,7 +43,7 @@ export async function watchObjects(request: ApiRequest): Promise<undefined> {
   if (response === undefined) return undefined
   const stream = new WatchStream({
     core,
-    storage: storageName(definition),
+    scope: { resource: scope.storage, namespace, name: name ?? ONE_NAME.exec(query.get('fieldSelector') ?? '')?.[1] },
     response,
     encode,
     timeoutMs: Math.min(timeoutSeconds, MAX_TIMEOUT_SECONDS) * 1000,

@@ -27,7 +27,7 @@ function open(response: StuckResponse | ServerResponse, withBookmarks = false) {
   const watches = new WatchHub()
   const stream = new WatchStream({
     core: { watches } as Core,
-    storage: 'things',
+    scope: { resource: 'things', namespace: undefined, name: undefined },
     response: response as unknown as ServerResponse,
     encode: (type, view) => Buffer.from(`${type} ${view.key}${view.text.slice(2)}`),
     timeoutMs: 60_000,

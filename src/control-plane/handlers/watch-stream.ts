@@ -4,6 +4,7 @@
  */
 
 import type { Writable } from 'node:stream'
+import type { WatchScope } from '../../base/object-view.ts'
 import type { Core } from '../registry/core.ts'
 import type { OpenWatch } from '../registry/watch-hub.ts'
 import { acceptWebSocket, isWebSocketRequest } from '../server/websocket.ts'
@@ -22,7 +23,7 @@ export type Lines = Iterable<Line | Promise<void> | undefined>
 
 interface WatchStreamOptions {
   readonly core: Core
-  readonly storage: string
+  readonly scope: WatchScope
   readonly response: WatchOutput
   readonly encode: WatchEncoder
   readonly timeoutMs: number
@@ -39,7 +40,7 @@ const END_MS = 10_000
 const BOOKMARKED_FROM_MS = 2000
 
 export class WatchStream implements OpenWatch {
-  readonly storage: string
+  readonly scope: WatchScope
   readonly #options: WatchStreamOptions
   readonly #timer: NodeJS.Timeout
   /** Lines that are made while they are sent. They come before the queue. */
@@ -54,7 +55,7 @@ export class WatchStream implements OpenWatch {
 
   constructor(options: WatchStreamOptions) {
     this.#options = options
-    this.storage = options.storage
+    this.scope = options.scope
     const { response } = options
     // Also listen on the socket: the response's own `drain` misses data that was buffered while it was corked.
     response.socket?.on('drain', this.#pump)

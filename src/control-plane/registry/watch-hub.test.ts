@@ -3,7 +3,7 @@ import { type OpenWatch, WatchHub } from './watch-hub.ts'
 
 function fakeWatch(hub: WatchHub, storage: string): OpenWatch & { bookmarks: number } {
   const watch = {
-    storage,
+    scope: { resource: storage, namespace: undefined, name: undefined },
     bookmarks: 0,
     bookmark: () => {
       watch.bookmarks += 1

@@ -1,8 +1,8 @@
 /** Tracks the open watches of a control plane. They share one bookmark timer and can be closed together. */
+import type { WatchScope } from '../../base/object-view.ts'
 
 export interface OpenWatch {
-  /** `plural.group` */
-  readonly storage: string
+  readonly scope: WatchScope
   /** Sends the current revision, if the client requested bookmarks. */
   bookmark(): void
   end(): void
@@ -18,6 +18,10 @@ export class WatchHub {
 
   get size(): number {
     return this.#open.size
+  }
+
+  scopes(): WatchScope[] {
+    return Array.from(this.#open, ({ scope }) => scope)
   }
 
   add(watch: OpenWatch): void {
@@ -39,7 +43,7 @@ export class WatchHub {
   /** Ends the watches of a resource that is no longer served. */
   endAll(storage?: string): void {
     for (const watch of [...this.#open]) {
-      if (storage === undefined || watch.storage === storage) watch.end()
+      if (storage === undefined || watch.scope.resource === storage) watch.end()
     }
   }
 

@@ -123,7 +123,7 @@ function rootUser({ metadata, spec }: Pod, { name, securityContext }: Container)
 }
 
 /** A name counts only among the container's own ports. */
-function unknownPort({ ports = [] }: Container, port: string | number | undefined): string | undefined {
+export function unknownPort({ ports = [] }: Container, port: string | number | undefined): string | undefined {
   const isKnown = typeof port !== 'string' || ports.some(({ name }) => name === port)
   return isKnown ? undefined : `strconv.Atoi: parsing "${port}": invalid syntax`
 }

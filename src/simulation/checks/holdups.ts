@@ -7,6 +7,7 @@ import type { Pod } from '../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting, type KubeObject } from '../../api/resource.ts'
 import type { Finding, Waiting } from '../../api/simulation-report.ts'
+import { MOST_FINDINGS } from '../../api/simulation-report.ts'
 import type { Change } from '../../kube/cache/informer.ts'
 import { cacheOf } from '../../workload-controllers/engine/caches.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
@@ -15,7 +16,6 @@ import { isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import { stageKey, stageOf } from '../kubelet/container-stage.ts'
 import { lineageOf } from './lineage.ts'
 
-export const MOST_ENTRIES = 1000
 /** While a chart is applied, a correct pod may wait a moment for its claim or its Secret. */
 const PATIENCE_MS = 3_000
 /** What is deleted sooner may have been about to start: the kubelet checks a pod twice in this time. */
@@ -33,9 +33,9 @@ interface Holdup {
 export class Holdups {
   readonly #deps: ManagerDeps
   /** By the UID of what is held up. */
-  readonly #all = new LRUCache<string, Holdup>({ max: MOST_ENTRIES })
+  readonly #all = new LRUCache<string, Holdup>({ max: MOST_FINDINGS })
   /** When each workload last started a pod, by its UID. */
-  readonly #startedAt = new LRUCache<string, number>({ max: MOST_ENTRIES })
+  readonly #startedAt = new LRUCache<string, number>({ max: MOST_FINDINGS })
 
   constructor(deps: ManagerDeps) {
     this.#deps = deps
@@ -68,7 +68,7 @@ export class Holdups {
   }
 
   /** Oldest first, and each finding once. */
-  list(isFinal: boolean): Waiting[] {
+  list(isFinal: boolean, remedyFor: (about: KubeObject) => Partial<Finding>): Waiting[] {
     const now = this.#deps.clock.now()
     const isDue = ({ about, workload, since, deletedAt }: Holdup): boolean => {
       if (deletedAt !== undefined) return isFinal && (this.#startedAt.get(workload.metadata.uid) ?? 0) <= since
@@ -77,7 +77,7 @@ export class Holdups {
     const all = [...this.#all.values()]
       .reverse()
       .filter(isDue)
-      .map((holdup) => this.#judge(holdup))
+      .map((holdup) => ({ ...this.#judge(holdup), ...remedyFor(holdup.about) }))
     const groups = Map.groupBy(all, ({ subject, reason, message }) => `${subject} ${reason} ${message}`)
     return [...groups.values()].flatMap((same) => same.find(({ cannotStart }) => cannotStart) ?? same.slice(0, 1))
   }

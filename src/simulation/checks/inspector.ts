@@ -2,6 +2,7 @@
  * Gathers what the checks of a pod need. Secrets and ConfigMaps are read when a pod needs them: a cache would double a member's largest
  * objects, and could lag behind the pod.
  */
+
 import { CONFIG_MAPS, SECRETS, SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
@@ -13,7 +14,7 @@ import { conditionOf } from '../../workload-controllers/objects/pods.ts'
 import { claimNamesOf } from '../../workload-controllers/volumes/pod-claims.ts'
 import { exclusiveClaimConflict } from '../scheduler/claim-checks.ts'
 import { deviceProblem } from '../scheduler/device-checks.ts'
-import type { CheckOptions, Obstacle } from './obstacle.ts'
+import type { Checked, CheckOptions, Obstacle } from './obstacle.ts'
 import { podObstacles } from './pod-checks.ts'
 import { referencesOf, type Source } from './sources.ts'
 import { Writers } from './writers.ts'
@@ -27,7 +28,7 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
 
 export type Inspect = (pod: Pod, node: Node) => Promise<Obstacle[]>
 
-export function createInspector(deps: ManagerDeps, options: CheckOptions): Inspect {
+export function createInspector(deps: ManagerDeps & Checked, options: CheckOptions): Inspect {
   const { claims } = deps.caches
   const writers = new Writers(deps, options)
   return async (pod, node) => {
@@ -45,9 +46,9 @@ export function createInspector(deps: ManagerDeps, options: CheckOptions): Inspe
       }),
     ]
     const judged: Obstacle[] = []
-    for (const one of obstacles)
-      judged.push({ ...one, excuse: one.missing && (await writers.excuse(pod, one.missing)) })
+    for (const one of obstacles) judged.push({ ...one, ...(one.missing && (await writers.judge(pod, one.missing))) })
     if (!options.strict || judged.every(({ excuse }) => excuse !== undefined)) await writers.note(pod)
+    deps.onInspected?.(pod, judged)
     return judged
   }
 }

@@ -1,13 +1,20 @@
 /** Keeps the simulation's warnings for the cluster's holder. Events do not serve: they go with their namespace, which test tools delete. */
 import { LRUCache } from 'lru-cache'
 import type { KubeObject } from '../../api/resource.ts'
-import { ASSUMED_PRESENT, type Finding, type Findings, WOULD_NOT_START } from '../../api/simulation-report.ts'
+import {
+  ASSUMED_PRESENT,
+  type Finding,
+  type Findings,
+  MOST_FINDINGS,
+  WOULD_NOT_START,
+} from '../../api/simulation-report.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
 import type { Note } from '../../workload-controllers/engine/plan.ts'
-import { annotationOf } from '../annotations.ts'
-import { Holdups, MOST_ENTRIES } from './holdups.ts'
-import { describeWorkload, HELM_HOOK, lineageOf } from './lineage.ts'
+import { annotationOf, HELM_HOOK } from '../annotations.ts'
+import { Holdups } from './holdups.ts'
+import { lineageOf } from './lineage.ts'
+import { describeObject, type Obstacle } from './obstacle.ts'
 
 export interface Ledger {
   /** Returns a recorder that also enters the Events here. */
@@ -15,6 +22,8 @@ export interface Ledger {
   /** A final report also has what has only just begun to wait, and what was deleted while it waited. */
   findings(isFinal?: boolean): Findings
   held(): KubeObject[]
+  /** An Event names only the first obstacle of a pod, and is not repeated when the others change. */
+  inspected(pod: KubeObject, obstacles: readonly Obstacle[]): void
 }
 
 /** The pods of a workload, and the attempts to create one, differ only in their names. */
@@ -25,11 +34,19 @@ const withoutPodName = (message: string): string =>
 const isFinding = ({ kind }: KubeObject, { type, reason }: Note): boolean =>
   type === 'Normal' ? kind === 'PersistentVolumeClaim' : reason !== 'NotSimulated'
 
+function remedyOf(obstacles: readonly Obstacle[]): Partial<Finding> {
+  const declarations = obstacles.flatMap(({ declaration }) => declaration ?? [])
+  return declarations.length === 0 ? {} : { declarations, writer: obstacles.find(({ writer }) => writer)?.writer }
+}
+
 export function createLedger(deps: ManagerDeps): Ledger {
   const { caches, recorder } = deps
-  const passed = new LRUCache<string, Finding>({ max: MOST_ENTRIES })
+  const passed = new LRUCache<string, Finding>({ max: MOST_FINDINGS })
   const holdups = new Holdups(deps)
-  const counted = new LRUCache<string, true>({ max: MOST_ENTRIES })
+  const counted = new LRUCache<string, true>({ max: MOST_FINDINGS })
+  const obstacles = new LRUCache<string, readonly Obstacle[]>({ max: MOST_FINDINGS })
+  const remedyFor = ({ metadata }: KubeObject, isExcused: boolean) =>
+    remedyOf(obstacles.get(metadata.uid)?.filter(({ excuse }) => (excuse !== undefined) === isExcused) ?? [])
   const counts = { jobs: 0, tests: 0 }
 
   function enter(about: KubeObject, note: Note): void {
@@ -42,8 +59,9 @@ export function createLedger(deps: ManagerDeps): Ledger {
       holdups.started(about, workload)
     }
     if (!isFinding(about, note)) return
-    const finding = { subject: describeWorkload(lineage), reason, message: withoutPodName(message) }
-    if ([WOULD_NOT_START, ASSUMED_PRESENT].includes(reason)) passed.set(JSON.stringify(finding), finding)
+    const finding = { subject: describeObject(workload), reason, message: withoutPodName(message) }
+    if ([WOULD_NOT_START, ASSUMED_PRESENT].includes(reason))
+      passed.set(JSON.stringify(finding), { ...finding, ...remedyFor(about, true) })
     else holdups.add(about, workload, finding)
   }
 
@@ -68,10 +86,11 @@ export function createLedger(deps: ManagerDeps): Ledger {
       }
     },
     findings: (isFinal = false) => ({
-      waiting: holdups.list(isFinal),
+      waiting: holdups.list(isFinal, (about) => remedyFor(about, false)),
       passed: [...passed.values()].reverse(),
       ...counts,
     }),
+    inspected: ({ metadata }, found) => obstacles.set(metadata.uid, found.length > 0 ? found : undefined),
     held: () => holdups.objects(),
   }
 }

@@ -3,8 +3,6 @@ import type { KubeObject } from '../../api/resource.ts'
 import { type Caches, cacheOf } from '../../workload-controllers/engine/caches.ts'
 import { controllerRef } from '../../workload-controllers/objects/pods.ts'
 
-export const HELM_HOOK = 'helm.sh/hook'
-
 /** A pod, its ReplicaSet and its Deployment. The limit also ends a cycle of owners. */
 const LONGEST_LINEAGE = 3
 
@@ -13,9 +11,4 @@ export function lineageOf(object: KubeObject, caches: Caches, room = LONGEST_LIN
   const ref = controllerRef(object)
   const owner = ref && cacheOf(caches, ref.kind)?.get(object.metadata.namespace, ref.name)
   return owner === undefined || room === 1 ? [object] : [object, ...lineageOf(owner, caches, room - 1)]
-}
-
-export function describeWorkload(lineage: readonly KubeObject[]): string {
-  const { kind, metadata } = lineage.at(-1) ?? {}
-  return `${kind} ${[metadata?.namespace, metadata?.name].filter(Boolean).join('/')}`
 }

@@ -1,15 +1,3 @@
-/**
- * Decides whether a missing Secret or ConfigMap would be there on a real cluster, where hooks and operators run. First hit wins:
- *
- *   the user has declared it                                                   -> yes
- *   the object has other keys                                                  -> no
- *   a pod of another workload of the same release may write it                 -> yes
- *   a custom object names it, and a pod of any other workload may write it     -> yes
- *
- * Helm deletes a hook with its account and roles, so the rights of a pod that runs to its end are noted before it starts. No object
- * holds those notes, so they end with the process.
- */
-import { matchesGlob } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -17,9 +5,10 @@ import { isBuiltinGroup } from '../../base/builtin-group.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
-import { annotationOf, POD_ANNOTATIONS } from '../annotations.ts'
-import { describeWorkload, HELM_HOOK, lineageOf } from './lineage.ts'
+import { annotationOf, HELM_HOOK } from '../annotations.ts'
+import { lineageOf } from './lineage.ts'
 import type { CheckOptions, Missing, SourceKind } from './obstacle.ts'
+import { declarationOf, describeObject, isDeclared, type Obstacle } from './obstacle.ts'
 
 interface Writer {
   /** Such as `Job shop/make-certificate`. */
@@ -60,23 +49,26 @@ export class Writers {
     if (created.length > 0) this.#ended.set(writer.workload, { ...writer, created })
   }
 
-  /** Returns why the pod may start without the object, if it may. */
-  async excuse(pod: Pod, missing: Missing): Promise<string | undefined> {
-    const path = `${missing.kind.toLowerCase()}/${missing.name}`
-    const declared = [
-      ...this.#options.assumePresent,
-      ...(annotationOf(pod, POD_ANNOTATIONS.assumePresent)?.split(',') ?? []),
-    ]
-    if (declared.some((pattern) => matchesGlob(path, pattern.trim()))) return `${path} is declared to be present`
-    if (missing.lacks === 'key' || missing.kind === 'Sysctl') return undefined
+  async judge(pod: Pod, missing: Missing): Promise<Pick<Obstacle, 'excuse' | 'declaration' | 'writer'>> {
+    const declaration = declarationOf(missing)
+    if (isDeclared(declaration, pod, this.#options)) return { excuse: `${declaration} is declared to be present` }
+    if (missing.lacks === 'key' || missing.kind === 'Sysctl') return { declaration }
+
     const reader = this.#writerOf(pod)
     const others = this.#candidates().filter(({ workload }) => workload !== reader.workload)
     const rights = await Promise.all(others.map((writer) => this.#may(writer, reader.namespace, missing)))
     const writers = others.filter((_writer, at) => rights[at])
-    const sibling = writers.find((writer) => sharesRelease(writer, reader))
-    if (sibling !== undefined) return `${sibling.workload} of the same release could have written ${path}`
-    const custom = writers.length === 0 ? undefined : await this.#customObjectNaming(reader.namespace, missing.name)
-    return custom && `${custom} names ${path}, and ${writers[0]?.workload} could have written it`
+    const sibling = writers.find((one) => sharesRelease(one, reader))
+    const writer = (sibling ?? writers[0])?.workload
+    if (writer === undefined || this.#options.declaredOnly) return { declaration, writer }
+    if (sibling !== undefined)
+      return { declaration, excuse: `${writer} of the same release could have written ${declaration}` }
+    const custom = await this.#customObjectNaming(reader.namespace, missing)
+    return {
+      declaration,
+      writer,
+      excuse: custom && `${custom} names ${declaration}, and ${writer} could have written it`,
+    }
   }
 
   /** Where pods do not wait, the reader may start a moment before its writer. */
@@ -97,7 +89,7 @@ export class Writers {
       labels['app.kubernetes.io/instance'] ?? labels['release'] ?? [],
     ])
     return {
-      workload: describeWorkload(lineage),
+      workload: describeObject(lineage.at(-1) ?? pod),
       namespace: pod.metadata.namespace ?? '',
       account: pod.spec.serviceAccountName ?? 'default',
       releases: releases.flat(),
@@ -118,14 +110,11 @@ export class Writers {
     return false
   }
 
-  /** An object names what has its own name, as with a SealedSecret, or a name that stands anywhere in its spec. */
-  async #customObjectNaming(namespace: string, name: string): Promise<string | undefined> {
+  async #customObjectNaming(namespace: string, missing: Missing): Promise<string | undefined> {
     for (const path of await this.#customLists(namespace)) {
       const { items = [] } = await this.#read<{ items?: (KubeObject & { spec?: unknown })[] }>(path)
-      const found = items.find(
-        ({ metadata, spec }) => metadata.name === name || JSON.stringify(spec ?? '').includes(`"${name}"`),
-      )
-      if (found !== undefined) return describeWorkload([found])
+      const found = items.find((item) => names(item, missing))
+      if (found !== undefined) return describeObject(found)
     }
     return undefined
   }
@@ -166,4 +155,10 @@ function sharesRelease(writer: Writer, reader: Writer): boolean {
       writer.namespace === reader.namespace && [writer, reader].every((one) => one.isHook || one.releases.length > 0)
     )
   return writer.releases.some((release) => reader.releases.includes(release))
+}
+
+/** An object names what has its own name, or a name that stands anywhere in its spec. One with a `secretName` names no other Secret. */
+function names({ metadata, spec }: KubeObject & { spec?: unknown }, { kind, name }: Missing): boolean {
+  if (kind === 'Secret' && isRecord(spec) && typeof spec['secretName'] === 'string') return spec['secretName'] === name
+  return metadata.name === name || JSON.stringify(spec ?? '').includes(`"${name}"`)
 }

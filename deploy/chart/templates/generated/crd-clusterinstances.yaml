@@ -754,6 +754,11 @@ spec:
                             anyOf:
                               - type: integer
                               - type: string
+                        nodeLabels:
+                          type: object
+                          description: Further labels of each simulated node.
+                          additionalProperties:
+                            type: string
                         strict:
                           description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
                           type: boolean
@@ -763,16 +768,32 @@ spec:
                           maxItems: 100
                           type: array
                           items:
-                            description: "`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text."
-                            pattern: ^(secret|configmap|sysctl)/[-_a-z0-9.*]+$
+                            description: "`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. Other kinds, such as `service/NAME`, only excuse a broken reference. A `*` in the name matches any text."
+                            pattern: ^(secret|configmap|sysctl|service|endpoints|serviceaccount|persistentvolumeclaim|role|clusterrole|deployment|statefulset|replicaset|replicationcontroller)/[-_a-z0-9.:*]+$
                             maxLength: 263
                             type: string
+                        assumeReady:
+                          description: Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 100
+                          type: array
+                          items:
+                            description: The name of a CustomResourceDefinition.
+                            pattern: ^[-a-z0-9]+(\.[-a-z0-9]+){2,}$
+                            maxLength: 253
+                            type: string
+                        declaredOnly:
+                          description: If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.
+                          type: boolean
+                        failOnReferences:
+                          description: If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.
+                          type: boolean
                         unservedWebhooks:
                           type: string
                           enum:
                             - skip
                             - fail
-                          description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`."
+                          description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod."
                   x-kubernetes-validations:
                     - rule: self.type != 'capi' || has(self.capi)
                       message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"
@@ -2410,6 +2431,11 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                            nodeLabels:
+                              type: object
+                              description: Further labels of each simulated node.
+                              additionalProperties:
+                                type: string
                             strict:
                               description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
                               type: boolean
@@ -2419,16 +2445,32 @@ spec:
                               maxItems: 100
                               type: array
                               items:
-                                description: "`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. A `*` in the name matches any text."
-                                pattern: ^(secret|configmap|sysctl)/[-_a-z0-9.*]+$
+                                description: "`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. Other kinds, such as `service/NAME`, only excuse a broken reference. A `*` in the name matches any text."
+                                pattern: ^(secret|configmap|sysctl|service|endpoints|serviceaccount|persistentvolumeclaim|role|clusterrole|deployment|statefulset|replicaset|replicationcontroller)/[-_a-z0-9.:*]+$
                                 maxLength: 263
                                 type: string
+                            assumeReady:
+                              description: Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.
+                              x-kubernetes-list-type: atomic
+                              maxItems: 100
+                              type: array
+                              items:
+                                description: The name of a CustomResourceDefinition.
+                                pattern: ^[-a-z0-9]+(\.[-a-z0-9]+){2,}$
+                                maxLength: 253
+                                type: string
+                            declaredOnly:
+                              description: If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.
+                              type: boolean
+                            failOnReferences:
+                              description: If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.
+                              type: boolean
                             unservedWebhooks:
                               type: string
                               enum:
                                 - skip
                                 - fail
-                              description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`."
+                              description: "What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod."
                       x-kubernetes-validations:
                         - rule: self.type != 'capi' || has(self.capi)
                           message: "backend.capi is required when type is capi: it names the ClusterClass or the objects to create"

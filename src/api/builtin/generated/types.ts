@@ -1694,6 +1694,17 @@ export interface Role extends KubeObject {
   readonly rules?: ReadonlyArray<PolicyRule>
 }
 
+export interface RoleBinding extends KubeObject {
+  readonly roleRef: RoleRef
+  readonly subjects?: ReadonlyArray<Subject>
+}
+
+export interface RoleRef {
+  readonly apiGroup?: string
+  readonly kind: string
+  readonly name: string
+}
+
 export interface RollingUpdateDaemonSet {
   readonly maxSurge?: number | string
   readonly maxUnavailable?: number | string
@@ -1975,6 +1986,13 @@ export interface StorageOSVolumeSource {
   readonly secretRef?: LocalObjectReference
   readonly volumeName?: string
   readonly volumeNamespace?: string
+}
+
+export interface Subject {
+  readonly apiGroup?: string
+  readonly kind: string
+  readonly name: string
+  readonly namespace?: string
 }
 
 export interface SubsetPort {

@@ -1,5 +1,7 @@
 /** The simulated nodes of a member. */
+
 import type { NodeSpec } from '../../../simulation/node-spec.ts'
+import type { SimulationSettings } from '../records/member-record.ts'
 
 export const MAX_PODS = 1000
 /** Large, so that a chart with production-sized requests is scheduled. */
@@ -9,12 +11,13 @@ const CAPACITY = { cpu: '256', memory: '1Ti', 'ephemeral-storage': '10Ti', pods:
 export function memberNodes(
   count: number,
   version: string | undefined,
-  resources: NodeSpec['capacity'] = {},
+  { nodeResources, nodeLabels = {} }: SimulationSettings = {},
 ): NodeSpec[] {
   return Array.from({ length: count }, (_, at) => ({
     name: `simulated-${at + 1}`,
     zone: `zone-${at + 1}`,
-    capacity: { ...CAPACITY, ...resources },
+    capacity: { ...CAPACITY, ...nodeResources },
+    labels: nodeLabels,
     ...(version === undefined ? {} : { kubeletVersion: version }),
   }))
 }

@@ -10,6 +10,8 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
 import { renderKubeconfig, startControlPlane } from '../../../control-plane/index.ts'
 import { initialObjects } from '../../../simulation/initial-objects.ts'
+import type { ClusterReview } from '../../../simulation/review/review.ts'
+import { leadsToPod, type ServiceAddress } from '../../../simulation/review/services.ts'
 import { versionNotice } from '../git-version.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
@@ -82,12 +84,13 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
   const simulationReport = async (isFinal: boolean): Promise<SimulationReport> => ({
     ...((await workloads?.findings(isFinal)) ?? NO_FINDINGS),
     strict: record.simulation?.strict === true,
+    failOnReferences: record.simulation?.failOnReferences,
     notice: record.version && versionNotice(record.version),
   })
   // The host runs as a member too, and its objects must not be replaced.
   const isHost = record.simulatedNodes === undefined
   const controlPlane = await startControlPlane({
-    ...controlPlaneOptions(record, options),
+    ...controlPlaneOptions(record, options, () => workloads?.review),
     ...(!isHost && { onReplace, simulationReport }),
   })
   const isNew = record.awaitsAddons && !record.everReady
@@ -126,13 +129,17 @@ function startWorkloads(
 const pkiReader = (folder: string) => (name: keyof typeof pkiFile) =>
   readFileSync(join(folder, memberFile.pki, pkiFile[name]), 'utf8')
 
-function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions): ControlPlaneOptions {
+function controlPlaneOptions(
+  record: MemberRecord,
+  options: MemberServerOptions,
+  review: () => ClusterReview | undefined,
+): ControlPlaneOptions {
   const pki = pkiReader(options.folder)
   const path = join(options.folder, memberFile.data)
   // The member may be in use, so starting with an empty store would silently lose its data.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
   const loadsCopy = record.copyOf !== undefined && !record.everReady
-  const nodes = memberNodes(record.simulatedNodes ?? 0, record.version, record.simulation?.nodeResources)
+  const nodes = memberNodes(record.simulatedNodes ?? 0, record.version, record.simulation)
   return omitUndefined({
     host: record.host,
     port: record.port,
@@ -155,6 +162,11 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
       },
       advice: 'whoever runs Kobe can add its address to KOBE_WEBHOOK_ALLOW',
       unserved: record.strictWebhooks ? 'fail' : 'skip',
+      maySkip(service: ServiceAddress) {
+        const objects = record.simulation?.strict && !record.simulation.unservedWebhooks ? review()?.objects : undefined
+        return objects === undefined || leadsToPod(objects, service)
+      },
+      onSkip: (webhook: string) => review()?.skipped(webhook),
     },
     onError: options.onError,
   })

@@ -4,8 +4,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { FINAL_WAIT_MS, type Findings, NO_FINDINGS } from '../../../api/simulation-report.ts'
 import type { ControlPlane } from '../../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../../kube/clock.ts'
+import { ClusterReview } from '../../../simulation/review/review.ts'
 import type { SimulatedWorld } from '../../../simulation/world.ts'
-import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
+import type { runWorkloads, WorkloadsOptions, WorkloadsRun } from './workloads.ts'
 
 const TRIGGERS = [
   'pods',
@@ -43,6 +44,8 @@ const FILLING_MS = 5_000
 export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
 
 export interface RunningWorkloads {
+  /** Absent without simulated nodes. */
+  readonly review: ClusterReview | undefined
   /** A final report first waits until the simulation has acted on the last writes. */
   findings(isFinal: boolean): Promise<Findings>
   stop(): Promise<void>
@@ -62,9 +65,15 @@ export function runWorkloadsOnDemand(
     started.resolve()
   }
   const stopping = new AbortController()
+  const { strict = false, assumePresent = [], assumeReady = [], declaredOnly } = options.simulation ?? {}
+  const checks = { strict, assumePresent, declaredOnly }
+  const review =
+    options.simulatedNodes > 0 ? new ClusterReview(controlPlane.objects(), checks, stopping.signal) : undefined
   let running: Promise<void> | undefined
   const triggers =
-    options.hasInitialObjects && options.simulatedNodes > 0 ? [...TRIGGERS, ...FURTHER_TRIGGERS] : TRIGGERS
+    options.hasInitialObjects && options.simulatedNodes > 0
+      ? [...TRIGGERS, ...FURTHER_TRIGGERS, ...assumeReady]
+      : TRIGGERS
   const rested =
     objects === 'atRest'
       ? Promise.race([
@@ -77,15 +86,20 @@ export function runWorkloadsOnDemand(
   const filledAt = systemClock.monotonic() + FILLING_MS
   controlPlane.onFirstObject(triggers, () => {
     const due = objects === 'beingFilled' ? pauseInWrites(controlPlane, systemClock, filledAt) : rested
-    running = due.then(() => keepRunning({ ...options, onStarted }, stopping.signal))
+    running = due.then(() => keepRunning({ ...options, onStarted, checks, review }, stopping.signal))
   })
+  async function findingsOfPods(isFinal: boolean): Promise<Findings> {
+    if (!isFinal || running === undefined || !hasChanged || options.simulatedNodes === 0)
+      return world?.findings() ?? NO_FINDINGS
+    await Promise.race([started.promise, delay(START_TIMEOUT_MS, undefined, { ref: false })])
+    const timeoutMs = FINAL_WAIT_MS[strict ? 'strict' : 'otherwise']
+    return (await world?.finalFindings(timeoutMs)) ?? { ...NO_FINDINGS, isIncomplete: true }
+  }
   return {
+    review,
     async findings(isFinal) {
-      if (!isFinal || running === undefined || !hasChanged || options.simulatedNodes === 0)
-        return world?.findings() ?? NO_FINDINGS
-      await Promise.race([started.promise, delay(START_TIMEOUT_MS, undefined, { ref: false })])
-      const timeoutMs = FINAL_WAIT_MS[options.simulation?.strict ? 'strict' : 'otherwise']
-      return (await world?.finalFindings(timeoutMs)) ?? { ...NO_FINDINGS, isIncomplete: true }
+      const findings = await findingsOfPods(isFinal)
+      return review?.addTo(findings, isFinal, systemClock.now()) ?? findings
     },
     async stop() {
       stopping.abort()
@@ -107,7 +121,7 @@ export async function pauseInWrites(
 }
 
 /** Never rejects: the API server goes on serving whatever happens to the simulation. */
-async function keepRunning(options: WorkloadsOptions, signal: AbortSignal): Promise<void> {
+async function keepRunning(options: WorkloadsRun, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
       const loaded: { runWorkloads: typeof runWorkloads } = await import(moduleUrl())

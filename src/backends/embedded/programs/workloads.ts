@@ -14,6 +14,9 @@ import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
+import type { CheckOptions } from '../../../simulation/checks/obstacle.ts'
+import { assumeReady } from '../../../simulation/review/assume-ready.ts'
+import type { ClusterReview } from '../../../simulation/review/review.ts'
 import {
   CLOUD_CONTROLLERS,
   NEW_CLUSTER_CONTROLLERS,
@@ -32,11 +35,16 @@ export interface WorkloadsOptions {
   readonly authority: () => Authority
   readonly simulatedNodes: number
   readonly simulation?: SimulationSettings | undefined
-  readonly onStarted?: (world: SimulatedWorld) => void
   /** False for a member of an earlier release, which gets its nodes with its first workload. */
   readonly hasInitialObjects: boolean
   readonly version: string | undefined
   readonly onError: (error: unknown, context: string) => void
+}
+
+export interface WorkloadsRun extends WorkloadsOptions {
+  readonly checks: CheckOptions
+  readonly review: ClusterReview | undefined
+  readonly onStarted: (world: SimulatedWorld) => void
 }
 
 const COMPONENT = 'kobe-workloads'
@@ -63,7 +71,7 @@ interface Run {
 }
 
 /** Resolves after the signal has aborted and everything has stopped. */
-export async function runWorkloads(options: WorkloadsOptions, signal: AbortSignal): Promise<void> {
+export async function runWorkloads(options: WorkloadsRun, signal: AbortSignal): Promise<void> {
   const client = createKubeClient({ kubeconfig: options.kubeconfig(), userAgent: COMPONENT })
   const report = (fields: object, message: string) => {
     const error = 'err' in fields ? fields.err : JSON.stringify(fields)
@@ -81,7 +89,7 @@ export async function runWorkloads(options: WorkloadsOptions, signal: AbortSigna
 
 async function simulate(
   run: Run,
-  { simulatedNodes, simulation = {}, onStarted, version, hasInitialObjects, authority }: WorkloadsOptions,
+  { simulatedNodes, simulation = {}, onStarted, version, hasInitialObjects, authority, checks, review }: WorkloadsRun,
 ): Promise<void> {
   const world = await startSimulatedWorld({
     ...run,
@@ -90,15 +98,16 @@ async function simulate(
     controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS, ...(hasInitialObjects ? NEW_CLUSTER_CONTROLLERS : [])],
     timings: { nodeReadyDelayMs: 0 },
     nodesFirst: true,
-    checks: { strict: simulation.strict === true, assumePresent: simulation.assumePresent ?? [] },
+    checks,
     maxPods: MAX_PODS,
   })
-  onStarted?.(world)
+  onStarted(world)
+  const stops = review && simulation.assumeReady?.map((resource) => assumeReady(run.client, review, resource))
   try {
     if (hasInitialObjects) await runSigner(run, authority)
     if (!run.signal.aborted) await once(run.signal, 'abort')
   } finally {
-    await world.stop()
+    await Promise.all([world.stop(), ...(stops ?? []).map((stop) => stop())])
   }
 }
 

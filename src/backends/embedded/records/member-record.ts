@@ -34,6 +34,12 @@ export interface Launch {
 export interface SimulationSettings {
   readonly strict?: true
   readonly assumePresent?: readonly string[]
+  readonly assumeReady?: readonly string[]
+  readonly declaredOnly?: true
+  readonly failOnReferences?: true
+  /** Set only in a strict cluster, because any other skips by default. */
+  readonly unservedWebhooks?: 'skip'
+  readonly nodeLabels?: Readonly<Record<string, string>>
   readonly nodeResources?: Readonly<Record<string, string>>
 }
 

@@ -14,6 +14,9 @@ export interface WebhookOptions {
    * warning. With `fail` the call fails, and the webhook's failure policy applies.
    */
   readonly unserved?: 'skip' | 'fail'
+  /** Limits `skip` to the Services for which it returns true. */
+  readonly maySkip?: (reference: ServiceReference) => boolean
+  readonly onSkip?: (webhook: string) => void
   /**
    * Returns the IP address at which the pods of a Service answer, or undefined if none runs. By default none does. The address need not be
    * in `allow`, unless it is one that needs an entry of its own.

@@ -43,6 +43,8 @@ interface Call {
   readonly signal: AbortSignal
 }
 
+const noEndpoints = (name: string): string => `no endpoints available for service "${name}"`
+
 const clients = new WeakMap<Store, WebhookClient>()
 
 export function clientOf({ store, webhooks }: WriteCore): WebhookClient {
@@ -73,11 +75,19 @@ export class WebhookClient {
     return this.#access.options.unserved === 'fail'
   }
 
-  /** Returns the reason if the webhook is behind a Service that no running pod serves. */
-  whyUnserved(config: ClientConfig): Promise<string | undefined> {
-    return this.#route(config).then(
+  /** Returns the reason if the webhook is not to be called, because no running pod serves its Service. */
+  async whySkipped({ service }: ClientConfig): Promise<string | undefined> {
+    if (service === undefined || this.isStrict) return undefined
+    const reference = { ...service, port: service.port ?? 443 }
+    if (this.#access.options.maySkip?.(reference) === false) return undefined
+    return await this.#routeToService(reference).then(
       () => undefined,
-      (error: unknown) => (error instanceof CallError && error.code === 'Unserved' ? error.message : undefined),
+      (error: unknown) => {
+        if (!(error instanceof CallError) || error.code !== 'Unserved') return undefined
+        // The Service may well have endpoints, which lead to simulated pods.
+        const runsNoPods = this.#access.options.reachService === undefined && error.message === noEndpoints(service.name)
+        return runsNoPods ? 'this cluster runs no containers' : error.message
+      },
     )
   }
 
@@ -139,7 +149,7 @@ export class WebhookClient {
     if (!listAt(service, 'spec.ports').some((one) => at(one, 'port') === port))
       throw new CallError('Unserved', `no service port ${port} found for service "${name}"`)
     const endpoint = await this.#access.options.reachService?.({ namespace, name, port }, service)
-    if (endpoint === undefined) throw new CallError('Unserved', `no endpoints available for service "${name}"`)
+    if (endpoint === undefined) throw new CallError('Unserved', noEndpoints(name))
     return { ...endpoint, isOwn: true }
   }
 

@@ -77,8 +77,7 @@ async function select(
 ): Promise<Invocation | undefined> {
   const match = matchRequest(host, request, webhook)
   if (match === undefined) return undefined
-  const client = clientOf(host.core)
-  const why = client.isStrict ? undefined : await client.whyUnserved(webhook.clientConfig)
+  const why = await clientOf(host.core).whySkipped(webhook.clientConfig)
   const isSkipped = why !== undefined
   try {
     const invocation = { webhook, match, request: await inVersion(host, request, match) }
@@ -89,6 +88,7 @@ async function select(
     if (!isSkipped || !(error instanceof ApiError)) throw error
   }
   reportSkip(request, webhook, why)
+  host.core.webhooks?.options.onSkip?.(webhook.name)
   return undefined
 }
 
