@@ -24,6 +24,8 @@ interface Tally {
 class KindSize {
   cached: Tally = { count: 0, bytes: 0 }
   listing: Tally | undefined
+  /** A new object has no status yet, so it counts as no smaller than the average of the last list. */
+  #listedAverage = 0
 
   /** Replicas share parts, and follow each other in a list. */
   addPage(items: readonly KubeObject[], isFirst: boolean, isLast: boolean): void {
@@ -33,14 +35,16 @@ class KindSize {
     tally.count += items.length
     for (const item of items) tally.bytes += BYTES.entry + sizeOf(item, isCounted)
     this.listing = isLast ? undefined : tally
-    if (isLast) this.cached = tally
+    if (!isLast) return
+    this.cached = tally
+    this.#listedAverage = tally.bytes / Math.max(tally.count, 1)
   }
 
   /** A part that is frozen belongs to a cached object already. */
   addEvent(type: WatchEvent<unknown>['type'], object: KubeObject): void {
     const { count, bytes } = this.cached
     if (type === 'ADDED')
-      this.cached = { count: count + 1, bytes: bytes + BYTES.entry + sizeOf(object, Object.isFrozen) }
+      this.cached = { count: count + 1, bytes: bytes + Math.max(this.#listedAverage, BYTES.entry + sizeOf(object, Object.isFrozen)) }
     if (type === 'DELETED' && count > 0) this.cached = { count: count - 1, bytes: bytes - bytes / count }
   }
 }
