@@ -152,4 +152,24 @@ describe('the estimate of a waiting lease', () => {
     const warm = await world.call('POST', '/v1/leases', { profile: 'p' })
     expect([warm.body.estimate_seconds, warm.headers['retry-after']]).toEqual([undefined, '1'])
   })
+
+  it('is not the end of another lease while the pool is about to create a member', async () => {
+    await using world = await createHttpWorld()
+    await world.pool('p')
+    const lease = async (status: object) => {
+      const { body } = await world.call('POST', '/v1/leases', { profile: 'p' })
+      await world.setLeaseStatus(body.id, status)
+      await world.synced()
+      return async () => (await world.call('GET', `/v1/leases/${body.id}`)).body.estimate_seconds
+    }
+    const [boundAt, expiresAt] = [Date.now(), Date.now() + 3_600_000].map(formatTimestamp)
+    const waiting = (reason: string) =>
+      lease({
+        phase: 'Pending',
+        conditions: [{ type: 'Bound', status: 'False', reason, message: '', lastTransitionTime: boundAt }],
+      })
+    await lease({ phase: 'Bound', boundAt, expiresAt })
+    await expect.poll(await waiting('AllLeased'), { timeout: 10_000 }).toBeGreaterThan(3_000)
+    expect(await (await waiting('Warming'))()).toBeUndefined()
+  })
 })

@@ -2,8 +2,9 @@
 
 import { isUnobserved } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { estimateWait } from '../../core/lease/estimate.ts'
+import { type Estimate, estimateWait, type Outlook } from '../../core/lease/estimate.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { queueTimeoutAt } from '../../core/lease/pending.ts'
 import type { LeaseServices } from './lease-services.ts'
@@ -20,7 +21,7 @@ export function waitingView(
   const now = deps.clock.now()
   // The outlook knows only the members that are not free, and a new lease is about to get one that is. A fork has its own while it is copied.
   const isAboutToBind = isUnobserved(lease) ? (pool?.status?.ready ?? 0) > 0 : lease.status?.binding !== undefined
-  const estimate = isAboutToBind ? undefined : estimateWait(outlooks.of(poolRef), lease.status?.queuePosition || 1, now)
+  const estimate = isAboutToBind ? undefined : estimateFor(outlooks.of(poolRef), lease, now)
   const timeoutAt = queueTimeoutAt({ lease, pool })
   return omitUndefined({
     ...waiting,
@@ -28,4 +29,10 @@ export function waitingView(
     estimate_basis: estimate?.basis,
     queue_timeout_seconds: timeoutAt === undefined ? undefined : Math.max(0, Math.ceil((timeoutAt - now) / 1000)),
   })
+}
+
+/** A lease for which the pool is about to create a member does not wait for another lease to end. */
+function estimateFor(outlook: Outlook, lease: ClusterLease, now: number): Estimate | undefined {
+  const isMemberDue = waitingOf(lease).reason === Reason.Warming && outlook.basis.coming === 0
+  return isMemberDue ? undefined : estimateWait(outlook, lease.status?.queuePosition || 1, now)
 }
