@@ -6,6 +6,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { removeContainersOf } from '../../backends/embedded/containers/state-containers.ts'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -46,6 +47,8 @@ const namespace = 'kobe-system'
 const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
 /** Most commands that are this short never need the operator. */
 const OPERATOR_DELAY_MS = 3_000
+/** Real pods take seconds to start, and the operator would compete with them for the processor. */
+const OPERATOR_DELAY_WITH_CONTAINERS_MS = 10_000
 
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
 export function withLocalKobe<T>(
@@ -116,6 +119,7 @@ async function serveOnDemand(
   signal: AbortSignal,
   onStop: OnStop,
 ): Promise<KobeApi> {
+  const delayMs = runsContainers(given.pool.spec.backend) ? OPERATOR_DELAY_WITH_CONTAINERS_MS : OPERATOR_DELAY_MS
   let early: EarlyLease | undefined
   let starting: Promise<ServedApp> | undefined
   let operator: RunningOperator | undefined
@@ -165,7 +169,7 @@ async function serveOnDemand(
     ) {
       early = await startEarlyLease(request, parts, signal)
       const report = (error: KobeError) => given.log.error({ err: error.why }, error.message)
-      onStop(clock.setTimer(OPERATOR_DELAY_MS, () => start().catch(report)))
+      onStop(clock.setTimer(delayMs, () => start().catch(report)))
       return early.view
     }
     if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation))
