@@ -117,6 +117,22 @@ test('every link leads to a file and a heading that exist', () => {
   expect(broken).toEqual([])
 })
 
+test('the installed manual links only to files of the package, and the sources that it names exist', () => {
+  const shipped: string[] = [...JSON.parse(readFromRoot('package.json')).files, 'README.md', 'LICENSE']
+  const isShipped = (path: string) => shipped.includes(path.split('/')[0]!)
+  const outside = pages('*.md', 'docs/**/*.md')
+    .filter(isShipped)
+    .flatMap(
+      (page) =>
+        proseOf(page)
+          .match(/(?<=\]\()(?!https?:)[^)\s#]+/g)
+          ?.map((link) => join(dirname(page), link)) ?? [],
+    )
+    .filter((path) => !isShipped(path))
+  const sources = readFromRoot('docs/architecture.md').match(/(?<=`)src\/[-\w/]+\.ts(?=`)/g)!
+  expect([...outside, ...sources.filter((path) => !existsSync(join(ROOT, path)))]).toEqual([])
+})
+
 const PURGE = /kobe down\b.*--purge.*/g
 const START = /^(?:npx )?kobe up\b.*/gm
 
