@@ -38,16 +38,16 @@ export const CHECK_OPTIONS = [
   },
 ] as const
 
-const EXAMPLES = { assumePresent: 'secret/shop-tls', assumeReady: 'widgets.example.com' }
+const FORMS = {
+  assumePresent: 'a kind and a name in lower case, such as secret/shop-tls',
+  assumeReady: 'the name of a CRD, such as widgets.example.com',
+}
 
-function declarations(input: CommandInput, name: keyof typeof EXAMPLES): string[] | undefined {
+function declarations(input: CommandInput, name: keyof typeof FORMS): string[] | undefined {
   const entries = listOption(input, name).flatMap((text) => text.split(','))
   const wrong = entries.find((entry) => !new RegExp(DECLARATION_PATTERNS[name]).test(entry))
   if (wrong !== undefined)
-    throw usageError(
-      `${flagOf(name)} does not accept ${JSON.stringify(wrong)}`,
-      `write it in lower case, like ${EXAMPLES[name]}`,
-    )
+    throw usageError(`${flagOf(name)} does not accept ${JSON.stringify(wrong)}`, `pass ${FORMS[name]}`)
   return entries.length > 0 ? entries : undefined
 }
 

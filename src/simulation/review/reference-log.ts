@@ -98,7 +98,7 @@ const intentOf = (object: KubeObject): object => ({ ...object, metadata: object.
 /** The cluster as it was just before `deleted` went. */
 function withRestored(objects: Reader, from: string, deleted: KubeObject): Reader {
   const isHome = (resource: string, namespace: string | undefined) =>
-    resource === from && namespace === deleted.metadata.namespace
+    resource === from && (namespace === undefined || namespace === deleted.metadata.namespace)
   return {
     get: (resource, namespace, name) =>
       isHome(resource, namespace) && name === deleted.metadata.name ? deleted : objects.get(resource, namespace, name),

@@ -7,8 +7,9 @@ import { INGRESSES, type Ingress } from '../../api/builtin/networking.ts'
 import type { Container, Pod } from '../../api/builtin/pod.ts'
 import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, ROLE_BINDINGS, ROLES } from '../../api/builtin/rbac.ts'
 import { VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
-import { apiVersionOf, controllerOf, type KubeObject, kindsOf, type ResourceType } from '../../api/resource.ts'
+import { controllerOf, type KubeObject, kindsOf, type ResourceType } from '../../api/resource.ts'
 import { BROKEN_REFERENCE, type Finding } from '../../api/simulation-report.ts'
+import { isBuiltinGroup } from '../../base/builtin-group.ts'
 import { unknownPort } from '../checks/container-checks.ts'
 import { type CheckOptions, containersOf, declarationOf, describeObject, isDeclared } from '../checks/obstacle.ts'
 import { referencesOf, type Source, type SourceOf, unmet, volumeReferences } from '../checks/sources.ts'
@@ -225,22 +226,31 @@ function inWebhooks({ webhooks = [] }: WebhookConfiguration, objects: Reader): B
 }
 
 function inAutoscaler({ metadata, spec }: Autoscaler, objects: Reader): Broken[] {
-  const { apiVersion, kind, name } = spec.scaleTargetRef
-  const type = POD_OWNERS.find((one) => one.kind === kind && apiVersionOf(one) === apiVersion)
-  return type === undefined ? [] : ifMissing(objects, type, metadata.namespace, name)
+  const { apiVersion = '', kind, name } = spec.scaleTargetRef
+  const group = apiVersion.split('/').at(-2) ?? ''
+  const type = POD_OWNERS.find((one) => one.kind === kind && one.group === group)
+  if (type !== undefined) return ifMissing(objects, type, metadata.namespace, name)
+  return isBuiltinGroup(group)
+    ? [{ message: `the API version "${apiVersion}" has no workload of the kind ${kind}` }]
+    : []
 }
 
-/** An account in a namespace that does not exist belongs to something else, such as the monitoring of a real cluster. */
 function inBinding({ metadata, roleRef, subjects = [] }: k8s.RoleBinding, objects: Reader): Broken[] {
   const role = roleRef.kind === 'Role' ? ROLES : CLUSTER_ROLES
   return [
     ...(roleRef.name.startsWith('system:') ? [] : ifMissing(objects, role, metadata.namespace, roleRef.name)),
-    ...subjects.flatMap(({ kind, name, namespace = metadata.namespace ?? '' }) =>
-      kind === 'ServiceAccount' &&
-      namespace !== SYSTEM_NAMESPACE &&
-      getStored(objects, NAMESPACES, undefined, namespace)
-        ? ifMissing(objects, SERVICE_ACCOUNTS, namespace, name)
-        : [],
-    ),
+    ...subjects
+      .filter(({ kind }) => kind === 'ServiceAccount')
+      .flatMap(({ name, namespace = metadata.namespace ?? '' }) => inAccount(objects, namespace, name)),
   ]
+}
+
+/** An account in a namespace that only a real cluster fills belongs to something else, unless another namespace has its name. */
+function inAccount(objects: Reader, namespace: string, name: string): Broken[] {
+  const missing = ifMissing(objects, SERVICE_ACCOUNTS, namespace, name)
+  const isOwn = namespace !== SYSTEM_NAMESPACE && getStored(objects, NAMESPACES, undefined, namespace) !== undefined
+  if (isOwn || missing.length === 0) return missing
+  return name !== 'default' && listStored(objects, SERVICE_ACCOUNTS).some(({ metadata }) => metadata.name === name)
+    ? missing
+    : []
 }

@@ -1,23 +1,37 @@
 /** Objects with one reference each. `make(name, true)` gets it wrong, and `make(name, false)` is the correct twin. */
 const RBAC = 'rbac.authorization.k8s.io/v1'
 
-export const object = (apiVersion: string, kind: string, name: string, fields: object = {}) => ({ apiVersion, kind, metadata: { name }, ...fields })
+export const object = (apiVersion: string, kind: string, name: string, fields: object = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name },
+  ...fields,
+})
 
 const template = (name: string, container: object, spec: object) => ({
   metadata: { labels: { app: name } },
-  spec: { containers: [{ name: 'main', image: 'web', ports: [{ name: 'http', containerPort: 8080 }], ...container }], ...spec },
+  spec: {
+    containers: [{ name: 'main', image: 'web', ports: [{ name: 'http', containerPort: 8080 }], ...container }],
+    ...spec,
+  },
 })
 
 export const deployment = (name: string, container = {}, spec = {}, replicas = 1) =>
-  object('apps/v1', 'Deployment', name, { spec: { replicas, selector: { matchLabels: { app: name } }, template: template(name, container, spec) } })
+  object('apps/v1', 'Deployment', name, {
+    spec: { replicas, selector: { matchLabels: { app: name } }, template: template(name, container, spec) },
+  })
 
 export const service = (name: string, port: object = {}, selector: object = { app: name }) =>
   object('v1', 'Service', name, { spec: { selector, ports: [{ port: 443, targetPort: 'http', ...port }] } })
 
-export const role = (name: string, resources: string[]) => object(RBAC, 'Role', name, { rules: [{ apiGroups: [''], resources, verbs: ['create'] }] })
+export const role = (name: string, resources: string[]) =>
+  object(RBAC, 'Role', name, { rules: [{ apiGroups: [''], resources, verbs: ['create'] }] })
 
 export const binding = (name: string, to = name, account = 'default') =>
-  object(RBAC, 'RoleBinding', name, { roleRef: { kind: 'Role', name: to }, subjects: [{ kind: 'ServiceAccount', name: account }] })
+  object(RBAC, 'RoleBinding', name, {
+    roleRef: { kind: 'Role', name: to },
+    subjects: [{ kind: 'ServiceAccount', name: account }],
+  })
 
 /** It reviews the pods of the Deployment `NAME-user`. */
 export const webhook = (name: string, to: object = {}, failurePolicy = 'Fail') =>
@@ -37,7 +51,15 @@ export const webhook = (name: string, to: object = {}, failurePolicy = 'Fail') =
 
 const ingress = (name: string, to: object) =>
   object('networking.k8s.io/v1', 'Ingress', name, {
-    spec: { rules: [{ http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 443 }, ...to } } }] } }] },
+    spec: {
+      rules: [
+        {
+          http: {
+            paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: 443 }, ...to } } }],
+          },
+        },
+      ],
+    },
   })
 
 export const CASES: Record<string, { says: string; make(name: string, isWrong: boolean): object[] }> = {
@@ -48,7 +70,11 @@ export const CASES: Record<string, { says: string; make(name: string, isWrong: b
   cron: {
     says: 'its pods will not start: secret "typo" not found (CronJob',
     make(name, isWrong) {
-      const pod = template(name, { envFrom: [{ secretRef: { name: isWrong ? 'typo' : name } }] }, { restartPolicy: 'Never' })
+      const pod = template(
+        name,
+        { envFrom: [{ secretRef: { name: isWrong ? 'typo' : name } }] },
+        { restartPolicy: 'Never' },
+      )
       const spec = { schedule: '@yearly', suspend: true, jobTemplate: { spec: { template: pod } } }
       return [object('v1', 'Secret', name), object('batch/v1', 'CronJob', name, { spec })]
     },
@@ -93,8 +119,34 @@ export const CASES: Record<string, { says: string; make(name: string, isWrong: b
     make: (name, isWrong) => [
       deployment(name),
       object('autoscaling/v2', 'HorizontalPodAutoscaler', name, {
-        spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: isWrong ? 'typo' : name } },
+        spec: {
+          maxReplicas: 2,
+          scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: isWrong ? 'typo' : name },
+        },
       }),
+    ],
+  },
+  'autoscaler-group': {
+    says: '"extensions/v1beta1" has no workload of the kind Deployment (HorizontalPodAutoscaler',
+    make: (name, isWrong) => [
+      deployment(name),
+      object('autoscaling/v2', 'HorizontalPodAutoscaler', name, {
+        spec: {
+          maxReplicas: 2,
+          scaleTargetRef: { apiVersion: isWrong ? 'extensions/v1beta1' : 'apps/v1', kind: 'Deployment', name },
+        },
+      }),
+    ],
+  },
+  misplaced: {
+    says: 'ServiceAccount absent/misplaced does not exist (RoleBinding',
+    make: (name, isWrong) => [
+      object('v1', 'ServiceAccount', name),
+      role(name, ['events']),
+      {
+        ...binding(name),
+        subjects: [{ kind: 'ServiceAccount', namespace: 'absent', name: isWrong ? name : 'monitoring' }],
+      },
     ],
   },
   role: {
@@ -103,6 +155,10 @@ export const CASES: Record<string, { says: string; make(name: string, isWrong: b
   },
   subject: {
     says: 'ServiceAccount shop/typo does not exist (RoleBinding',
-    make: (name, isWrong) => [object('v1', 'ServiceAccount', name), role(name, ['events']), binding(name, name, isWrong ? 'typo' : name)],
+    make: (name, isWrong) => [
+      object('v1', 'ServiceAccount', name),
+      role(name, ['events']),
+      binding(name, name, isWrong ? 'typo' : name),
+    ],
   },
 }
