@@ -71,6 +71,7 @@ run_kobe() {
 }
 
 trap 'exit 0' TERM INT
+mkdir /var/kobe-started 2>/dev/null || fail 'the container was restarted, which loses its cluster'
 protect_kernel
 prepare_cgroups
 prepare_network

@@ -12,7 +12,7 @@ export interface ImageArchive extends AsyncIterable<Uint8Array> {
 }
 
 const TAR_HEADER_BYTES = 512
-const FIX = 'pass an archive from `docker save`, plain or compressed with gzip'
+const FIX = 'pass an archive from `docker save`, plain or compressed with gzip, or name an image with --image'
 
 /** Reads the first bytes, so that a wrong file is refused before anything is created. The result is never compressed. */
 export async function openImageArchive(path: string, cwd: string, signal: AbortSignal): Promise<ImageArchive> {

@@ -18,8 +18,11 @@ export async function engineArchives(
     fix,
     timeoutMs: 20_000,
   })
-  return images.map((image) => save(engine, image))
+  return images.map((image) => save(engine, withTag(image)))
 }
+
+/** Docker would save every tag of a name that has none. */
+const withTag = (image: string): string => (/[:@][^/]*$|^[0-9a-f]{12,64}$/.test(image) ? image : `${image}:latest`)
 
 async function* save(engine: Engine, image: string): AsyncIterable<Buffer> {
   const child = spawn(...commandOf(engine, ['save', '--', image]), { stdio: ['ignore', 'pipe', 'pipe'] })

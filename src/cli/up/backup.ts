@@ -41,7 +41,7 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
       context.output.note(
         describeLeases(
           missing,
-          (count) => `warning: the backup lacks the clusters of ${count}, which are not on this disk`,
+          (count) => `warning: the backup lacks the clusters of ${count}, which are not in the state directory`,
         ),
       )
     const unfinished = describeOperations(

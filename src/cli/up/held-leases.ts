@@ -1,7 +1,10 @@
 /** The bound leases of a `kobe up`, so that whatever is about to end them can name them first. */
+
 import { existsSync } from 'node:fs'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { plural } from '../../base/plural.ts'
 import { processEnv } from '../../config.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
@@ -39,9 +42,15 @@ export async function listHeldLeases(client: KubeClient, namespace: string): Pro
       holder: spec.requester.identity,
       pool: spec.poolRef,
       expiresAt: status?.expiresAt ?? '',
-      storage: backend?.type === 'embedded' ? (backend.embedded?.storage ?? 'sqlite') : 'elsewhere',
+      storage: storageOf(backend),
     }
   })
+}
+
+function storageOf(backend: ClusterPool['spec']['backend'] | undefined): HeldLease['storage'] {
+  if (backend?.type !== 'embedded') return 'elsewhere'
+  const storage = backend.embedded?.storage ?? 'sqlite'
+  return storage === 'sqlite' && runsContainers(backend) ? 'container' : storage
 }
 
 export const isInMemory = ({ storage }: HeldLease): boolean => storage === 'memory'

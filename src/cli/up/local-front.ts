@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { IMAGE_PORT } from '../../api/exec-protocol.ts'
-import { toError } from '../../base/error-message.ts'
+import { errorMessage, toError } from '../../base/error-message.ts'
 import { destinationIn, type Guest } from '../../http/connect/guest.ts'
 import { routeOf } from '../../http/connect/route.ts'
 import { type RunningHttp, type ServedApp, startHttp } from '../../http/listen.ts'
@@ -42,7 +42,13 @@ export function startFront({ tls, started, start, early }: FrontOptions): Promis
     const gone = new AbortController()
     outgoing.once('close', () => outgoing.writableFinished || gone.abort())
     const signal = AbortSignal.any([gone.signal, closing.signal])
-    await forward(relayOf(guest, target, incoming, signal), outgoing)
+    await forward(relayOf(guest, target, incoming, signal), outgoing).catch((error: unknown) => {
+      if (outgoing.headersSent || signal.aborted) throw error
+      // A closed connection would mean that Kobe is down, which says nothing about the cluster.
+      outgoing
+        .writeHead(502, { 'content-type': 'text/plain' })
+        .end(`Failed to reach the leased cluster: ${errorMessage(error)}`)
+    })
   }
 
   const app: ServedApp = {

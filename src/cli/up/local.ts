@@ -172,9 +172,12 @@ async function serveOnDemand(
       onStop(clock.setTimer(delayMs, () => start().catch(report)))
       return early.view
     }
-    if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation))
-      return early.view
+    if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation)) {
+      await early.observe()
+      return early.lost() ?? early.view
+    }
     await start()
+    if (operation === 'getLease' && early?.lost()) return early.lost()
     return failOnMistake(await api.call(operation, input, options))
   }
 

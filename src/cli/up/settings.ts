@@ -9,7 +9,7 @@ export interface HeldLease {
   readonly pool: string
   readonly expiresAt: string
   /** Where its cluster is stored. `elsewhere`: not in the state directory. */
-  readonly storage: 'sqlite' | 'memory' | 'elsewhere'
+  readonly storage: 'sqlite' | 'memory' | 'container' | 'elsewhere'
 }
 
 export interface UnfinishedOperation {

@@ -11,6 +11,8 @@ import { relay, textOf } from './relay.ts'
 const LOG_PARAMETERS = /^(follow|previous|timestamps|sinceSeconds|sinceTime|tailLines|limitBytes|stream)$/
 const STREAMS = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
 const REASONS: Readonly<Record<number, string>> = { 400: 'BadRequest', 403: 'Forbidden', 404: 'NotFound' }
+/** A kubelet refuses the media types that clients ask an API server for. */
+const WITHHELD = /^(impersonate-|proxy-|accept$)/
 const LONGEST_REFUSAL = 50_000
 
 /** @throws ApiError 400, 403, 503, or what the kubelet answers */
@@ -20,7 +22,7 @@ export async function relayToKubelet(
   { host, port, ...tls }: ContainerOptions['kubelet'],
 ): Promise<undefined> {
   if (request.subresource !== 'log') requireConnection(request)
-  await relay(request, { host, port, tls, path: kubeletPath(request, pod) }, { refusalOf })
+  await relay(request, { host, port, tls, path: kubeletPath(request, pod) }, { refusalOf, withheld: WITHHELD })
   return undefined
 }
 

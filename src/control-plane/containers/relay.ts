@@ -21,7 +21,7 @@ export const unavailable = (message: string): ApiError => new ApiError(503, 'Ser
 export async function relay(
   { http, response }: Exchange,
   destination: Destination,
-  hooks: Pick<Relay, 'refusalOf' | 'rewrite'> = {},
+  hooks: Pick<Relay, 'refusalOf' | 'rewrite'> & { readonly withheld?: RegExp } = {},
 ): Promise<void> {
   // The client may have left while its request was admitted.
   if (http.socket.destroyed) return

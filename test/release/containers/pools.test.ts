@@ -79,6 +79,22 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     await untilClean()
   })
 
+  test.each(['true', 'sleep 100', 'kobe list; sleep 100'])(
+    'a job that loses its container at once, and goes on with `%s`, fails',
+    async (rest) => {
+      const output = await sh(`${LOCAL} -- sh -c '${engine} kill $(${nodes}); ${rest}' 2>&1 || echo "exit $?"`)
+      expect(output).toMatch(/is lost: its container.*exit 125$/s)
+      await untilClean()
+    },
+  )
+
+  test("the report of a failed job has its pods' logs", async () => {
+    const job =
+      'kubectl run p --image shop:dev --restart Never --command -- expr 6000 + 789; kubectl wait pod/p --for jsonpath={.status.phase}=Succeeded --timeout 2m'
+    await refusal(`${LOCAL} --load shop:dev --report-dir report -- sh -c '${job}; false'`)
+    expect(await sh('grep -rhx 6789 report')).toBe('6789')
+  })
+
   test('the next run removes a container that a killed run has never started', async () => {
     await sh(
       `${engine} create --label kobe.kunobi.ninja/state=$(dirname /tmp/kobe-*/members) --volume /var busybox:1.35`,
@@ -158,6 +174,14 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
   test('a stopped container is a lost member', async () => {
     await sh(`${engine} stop ${await containerOf('one')}`)
     await world.untilPrints(`${HOST} get clusterleases -o yaml`, 'its container was stopped')
+  })
+
+  test('a backup says that it lacks the cluster, and a restart of the container ends the lease', async () => {
+    await sh('kobe lease containers --kubeconfig again')
+    expect(await sh('kobe backup saved.tgz 2>&1')).toContain('the backup lacks the clusters of 1 lease')
+    // Podman may remove the container before it can start it again.
+    await sh(`${engine} restart ${await containerOf('again')} || true`)
+    await until('the lease has ended', async () => !(await sh('kobe list')).includes('Bound'))
   })
 
   test('a purge leaves only the foreign container', async () => {
