@@ -79,6 +79,14 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     await untilClean()
   })
 
+  test('the next run removes a container that a killed run has never started', async () => {
+    await sh(
+      `${engine} create --label kobe.kunobi.ninja/state=$(dirname /tmp/kobe-*/members) --volume /var busybox:1.35`,
+    )
+    await sh('kobe with-lease --local -- true')
+    expect(await world.inventory()).toBe(foreign)
+  })
+
   test.each(['true', 'sleep 100', 'kobe list; sleep 100'])(
     'a job that loses its container at once, and goes on with `%s`, fails',
     async (rest) => {
@@ -93,14 +101,6 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
       'kubectl run p --image shop:dev --restart Never --command -- expr 6000 + 789; kubectl wait pod/p --for jsonpath={.status.phase}=Succeeded --timeout 2m'
     await refusal(`${LOCAL} --load shop:dev --report-dir report -- sh -c '${job}; false'`)
     expect(await sh('grep -rhx 6789 report')).toBe('6789')
-  })
-
-  test('the next run removes a container that a killed run has never started', async () => {
-    await sh(
-      `${engine} create --label kobe.kunobi.ninja/state=$(dirname /tmp/kobe-*/members) --volume /var busybox:1.35`,
-    )
-    await sh('kobe with-lease --local -- true')
-    expect(await world.inventory()).toBe(foreign)
   })
 
   test('two leases run different images under one tag', async () => {
