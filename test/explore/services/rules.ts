@@ -67,6 +67,7 @@ const touched = (service: Service): Service => ({
   isRevised: false,
   inTurnover: false,
 })
+const holdsOperation = (service: Service): boolean => isShort(service) && !service.inTurnover
 const ruleOf = ({ kind }: Service): string => (kind === 'DaemonSet' ? 'N16' : 'N14')
 
 function drain(scene: Scene, node: string): Effect {
@@ -113,7 +114,7 @@ function takeDown(scene: Scene, node: string): Effect {
   return effect(next, [
     [!isDaemon && own.length > 0, `C20: ${node} goes down with a pod on it`],
     [
-      lock.batch?.surge && isShort(next) && !isOverridden(scene),
+      lock.batch?.surge && holdsOperation(next) && !isOverridden(scene),
       `${ruleOf(service)}: ${node} is terminated although web is short`,
     ],
   ])
@@ -140,7 +141,7 @@ function store(scene: Scene, next: OperationLock): Effect {
   const untouched = claimed.filter(
     (name) => isAutomatic(scene) || !service.pods.some((pod) => pod.node === name && !isReady(pod)),
   )
-  const mustWait = isShort(service) && !service.inTurnover
+  const mustWait = holdsOperation(service)
   const overridable: Breach[] = [
     [claimed.length > 0 && mustWait, `${ruleOf(service)}: a batch starts while web is short`],
     [succeeds && mustWait, `${ruleOf(service)}: Succeeded while web is short`],
