@@ -4,7 +4,8 @@ import { resolve } from 'node:path'
 import { DECLARATION_PATTERNS } from '../api/simulation-report.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type CommandContext, type CommandInput, flagOf, listOption, stringOption } from './define-command.ts'
-import type { CheckChoice, PoolChoice } from './up/up-options.ts'
+import type { CheckChoice } from './up/seed.ts'
+import type { PoolChoice } from './up/up-options.ts'
 import { usageError } from './user-error.ts'
 
 export const POOL_CHOICE_OPTIONS = [

@@ -111,5 +111,8 @@ export async function removeLease(path: string, mark: LeaseMark): Promise<Remova
 /** For the temporary file of one lease, which has a single context. */
 export function renameContext(path: string, name: string): void {
   const config: Kubeconfig = parse(readFileSync(path, 'utf8'))
-  saveFile(path, stringify({ ...config, contexts: config.contexts?.map((one) => ({ ...one, name })), 'current-context': name }))
+  saveFile(
+    path,
+    stringify({ ...config, contexts: config.contexts?.map((one) => ({ ...one, name })), 'current-context': name }),
+  )
 }

@@ -78,7 +78,8 @@ export function summarize(
   )
 }
 
-const isDefaultStatus = (status: Fields): boolean => Object.keys(status).length === 0 || Number(status['observedGeneration']) < 1
+const isDefaultStatus = (status: Fields): boolean =>
+  Object.keys(status).length === 0 || Number(status['observedGeneration']) < 1
 
 const isAbout = (event: Fields, { uid }: Fields): boolean =>
   uid !== undefined && fields(event['involvedObject'])['uid'] === uid

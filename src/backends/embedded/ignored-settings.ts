@@ -1,8 +1,8 @@
 /** Settings that the schema accepts and the embedded backend refuses or ignores. */
 
-import { checkLabelValue, checkQualifiedName } from '../../control-plane/index.ts'
 import { quantityOf } from '../../api/quantity.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { checkLabelValue, checkQualifiedName } from '../../control-plane/index.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION, gitVersion, versionNotice } from './git-version.ts'
 
@@ -19,18 +19,31 @@ export function unsupportedSettings({
   const { failOnReferences, strict, nodeLabels = {} } = backend?.embedded ?? {}
   const labels = Object.entries(nodeLabels)
     .filter(([key, value]) => [...checkQualifiedName(key), ...checkLabelValue(value)].length > 0)
-    .map((pair) => ({ path: 'spec.backend.embedded.nodeLabels', what: `${JSON.stringify(pair.join('='))}, which is not a valid label` }))
+    .map((pair) => ({
+      path: 'spec.backend.embedded.nodeLabels',
+      what: `${JSON.stringify(pair.join('='))}, which is not a valid label`,
+    }))
   const settings = [
     ...amounts,
     ...labels,
-    ...(failOnReferences && !strict ? [{ path: 'spec.backend.embedded.failOnReferences', what: 'checking references without strict mode' }] : []),
+    ...(failOnReferences && !strict
+      ? [{ path: 'spec.backend.embedded.failOnReferences', what: 'checking references without strict mode' }]
+      : []),
   ]
   if (gitVersion(version) !== undefined) return settings
   const what = `version ${JSON.stringify(version)}, which is not a Kubernetes version such as ${EMBEDDED_VERSION}`
   return [{ path: 'spec.cluster.version', what }, ...settings]
 }
 
-const OF_SIMULATION = ['nodeResources', 'nodeLabels', 'strict', 'assumePresent', 'assumeReady', 'declaredOnly', 'failOnReferences'] as const
+const OF_SIMULATION = [
+  'nodeResources',
+  'nodeLabels',
+  'strict',
+  'assumePresent',
+  'assumeReady',
+  'declaredOnly',
+  'failOnReferences',
+] as const
 
 export const NOT_ALLOWED = 'this Kobe was not started with `kobe up --containers`'
 

@@ -14,8 +14,8 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { UserError } from '../user-error.ts'
 import { fieldPathOf, readManifests, validateManifest } from './manifest-file.ts'
+import type { CheckChoice } from './seed.ts'
 import { firstPoolName } from './seed.ts'
-import type { CheckChoice } from './up-options.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -15,7 +15,6 @@ import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { createIfMissing } from '../../kube/get-if-present.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
-import type { CheckChoice } from './up-options.ts'
 
 export const ADMIN = LOCAL_ADMIN
 const ADMIN_SECRET = 'kobe-local-admin'
@@ -96,6 +95,14 @@ async function grantNewPermissions(client: KubeClient, namespace: string): Promi
   const rules: AccessRule[] = [omitUndefined({ ...first, clusters, quarantine, leases }), ...others]
   const patch = fencedPatch(policy, { spec: { ...policy.spec, rules } })
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
+}
+
+/** The fields of `spec.backend.embedded` with these names. */
+export interface CheckChoice {
+  readonly assumePresent?: string[]
+  readonly assumeReady?: string[]
+  readonly declaredOnly?: true
+  readonly failOnReferences?: true
 }
 
 interface FirstPoolOptions {

@@ -13,14 +13,7 @@ import type { TlsSource } from '../../operator/tls/tls-refresh.ts'
 import { type CommandContext, flagOf } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
 import type { Demo } from './screen.ts'
-
-/** The fields of `spec.backend.embedded` with these names. */
-export interface CheckChoice {
-  readonly assumePresent?: string[]
-  readonly assumeReady?: string[]
-  readonly declaredOnly?: true
-  readonly failOnReferences?: true
-}
+import type { CheckChoice } from './seed.ts'
 
 export interface PoolChoice {
   /** The path of a ClusterPool's manifest. */

@@ -44,7 +44,10 @@ class KindSize {
   addEvent(type: WatchEvent<unknown>['type'], object: KubeObject): void {
     const { count, bytes } = this.cached
     if (type === 'ADDED')
-      this.cached = { count: count + 1, bytes: bytes + Math.max(this.#listedAverage, BYTES.entry + sizeOf(object, Object.isFrozen)) }
+      this.cached = {
+        count: count + 1,
+        bytes: bytes + Math.max(this.#listedAverage, BYTES.entry + sizeOf(object, Object.isFrozen)),
+      }
     if (type === 'DELETED' && count > 0) this.cached = { count: count - 1, bytes: bytes - bytes / count }
   }
 }

@@ -186,7 +186,16 @@ function release(scene: Scene): Effect {
   const damage = !isCleared && isBelow(service, owed) ? owed : undefined
   const isReported = operation.status?.message?.includes(`Without a Ready pod: ${service.kind} default/web`)
   return effect(
-    { ...service, damage, before: undefined, isRevised: false, inTurnover: false, hadGap: false, drains: [], restarted: false },
+    {
+      ...service,
+      damage,
+      before: undefined,
+      isRevised: false,
+      inTurnover: false,
+      hadGap: false,
+      drains: [],
+      restarted: false,
+    },
     [[service.hadGap && service.kind !== 'DaemonSet' && !isReported, 'N15: the result does not report the gap']],
   )
 }

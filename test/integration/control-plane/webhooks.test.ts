@@ -183,7 +183,9 @@ describe('a webhook behind a Service', () => {
   it('is passed over with a warning if no pod serves it', async () => {
     const { status, headers } = await create()
     expect(status).toBe(201)
-    expect(headers.warning).toContain('was not called: no running pod serves its Service default/hook (this cluster runs no')
+    expect(headers.warning).toContain(
+      'was not called: no running pod serves its Service default/hook (this cluster runs no',
+    )
     expect((await server.get('/logs/audit.log')).text).toContain('skipped.webhook.admission.k8s.io/')
   })
 

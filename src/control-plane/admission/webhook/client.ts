@@ -85,7 +85,8 @@ export class WebhookClient {
       (error: unknown) => {
         if (!(error instanceof CallError) || error.code !== 'Unserved') return undefined
         // The Service may well have endpoints, which lead to simulated pods.
-        const runsNoPods = this.#access.options.reachService === undefined && error.message === noEndpoints(service.name)
+        const runsNoPods =
+          this.#access.options.reachService === undefined && error.message === noEndpoints(service.name)
         return runsNoPods ? 'this cluster runs no containers' : error.message
       },
     )
