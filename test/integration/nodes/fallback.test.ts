@@ -14,7 +14,8 @@ import { EMBEDDED_HOST, type HostUnderTest } from '../../support/harness/host-un
 import { eventually } from '../../support/run.ts'
 
 const NAMESPACE = 'kobe-system'
-const DEADLINE_MS = 30_000
+/** A request that began while its server hung ends after 30 s, and its cache may then back off for as long. */
+const DEADLINE_MS = 75_000
 
 /** One API server behind two addresses, as two control nodes are. */
 describe('a cluster with two API servers', () => {
