@@ -1,12 +1,17 @@
 /** Logs, exec, attach and port forwarding of a pod that really runs, in the routes of a kubelet `[k8s registry/core/pod]`. */
+
 import type { IncomingMessage } from 'node:http'
+import { pipeline } from 'node:stream/promises'
+import { errorMessage } from '../../base/error-message.ts'
+import { type Destination, fetchFrom } from '../../net/relay.ts'
 import { requireAllowed } from '../auth/authorize.ts'
 import { listAt, textAt } from '../builtin/fields.ts'
 import { ApiError, badRequest } from '../errors.ts'
 import { type ApiRequest, isTrue } from '../handlers/api-request.ts'
 import type { ContainerOptions } from '../options.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
-import { relay, textOf } from './relay.ts'
+import { acceptWebSocket, isWebSocketRequest } from '../server/websocket.ts'
+import { relay, textOf, unavailable } from './relay.ts'
 
 const LOG_PARAMETERS = /^(follow|previous|timestamps|sinceSeconds|sinceTime|tailLines|limitBytes|stream)$/
 const STREAMS = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
@@ -22,8 +27,27 @@ export async function relayToKubelet(
   { host, port, ...tls }: ContainerOptions['kubelet'],
 ): Promise<undefined> {
   if (request.subresource !== 'log') requireConnection(request)
-  await relay(request, { host, port, tls, path: kubeletPath(request, pod) }, { refusalOf, withheld: WITHHELD })
+  const destination = { host, port, tls, path: kubeletPath(request, pod) }
+  // A real kubelet has no WebSocket for logs.
+  if (request.subresource === 'log' && request.core.containers?.hasOwnNode && isWebSocketRequest(request.http))
+    await sendLog(request.http, destination)
+  else await relay(request, destination, { refusalOf, withheld: WITHHELD })
   return undefined
+}
+
+async function sendLog(http: IncomingMessage, destination: Destination): Promise<void> {
+  if (http.socket.destroyed) return
+  const gone = new AbortController()
+  http.socket.once('close', () => gone.abort())
+  const log = await fetchFrom(destination, gone.signal).catch((cause: unknown) => {
+    throw unavailable(`error trying to reach service: ${errorMessage(cause)}`)
+  })
+  if (log.statusCode !== 200) throw await refusalOf(log)
+  const isBase64 = /(base64\.)?binary\.k8s\.io/.exec(http.headers['sec-websocket-protocol'] ?? '')?.[1] !== undefined
+  const output = await acceptWebSocket(http, !isBase64)
+  // If either side breaks off, the other is cut, and that is all the reporting it needs.
+  if (output)
+    await Promise.allSettled([pipeline(isBase64 ? log.map((part: Buffer) => part.toString('base64')) : log, output)])
 }
 
 /** A WebSocket begins with a GET, but the right to read must not be enough to run commands. */

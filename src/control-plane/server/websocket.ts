@@ -1,4 +1,4 @@
-/** WebSockets, over which Java clients and browsers watch. The library is loaded with the first one. */
+/** WebSockets, over which Java clients and browsers watch and read logs. The library is loaded with the first one. */
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
@@ -40,8 +40,8 @@ export function webSocketToken(http: IncomingMessage): string | undefined {
   return isWebSocketRequest(http) ? subprotocolToken(http.headers['sec-websocket-protocol']) : undefined
 }
 
-/** Each write becomes one text message. Returns undefined for an invalid handshake, after sending the client the reason. */
-export function acceptWebSocket(http: IncomingMessage): Promise<Writable | undefined> {
+/** Each write becomes one message. Returns undefined for an invalid handshake, after sending the client the reason. */
+export function acceptWebSocket(http: IncomingMessage, binary = false): Promise<Writable | undefined> {
   const { WebSocketServer } = createRequire(import.meta.url)('ws') as Library
   const server = new WebSocketServer({
     noServer: true,
@@ -51,15 +51,17 @@ export function acceptWebSocket(http: IncomingMessage): Promise<Writable | undef
   })
   return new Promise((resolve) => {
     http.socket.once('close', () => resolve(undefined))
-    server.handleUpgrade(http, http.socket, Buffer.alloc(0), (peer) => resolve(messageStream(peer, http.socket)))
+    server.handleUpgrade(http, http.socket, Buffer.alloc(0), (peer) =>
+      resolve(messageStream(peer, http.socket, binary)),
+    )
   })
 }
 
-function messageStream(peer: Peer, socket: Duplex): Writable {
+function messageStream(peer: Peer, socket: Duplex, binary: boolean): Writable {
   const stream = new Writable({
     writev(chunks, done) {
       const sent = (error?: Error) => (error ? stream.destroy() : done())
-      for (const part of chunks) peer.send(part.chunk, { binary: false }, part === chunks.at(-1) ? sent : undefined)
+      for (const part of chunks) peer.send(part.chunk, { binary }, part === chunks.at(-1) ? sent : undefined)
     },
     final(done) {
       peer.once('close', () => done()).close(NORMAL_CLOSURE)

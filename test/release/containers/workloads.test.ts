@@ -20,6 +20,13 @@ const WEBHOOK = `require('https').createServer({ cert: process.env.CERT, key: pr
   response.end(JSON.stringify({ apiVersion, kind, response: { uid, allowed: false, status: { message: 'the pod says no' } } }))
 }).listen(8443)`
 
+const logOverWebSocket = (protocol: string): string =>
+  `config() { kubectl config view --raw -o jsonpath="{..$1}"; }
+  curl -sk --http1.1 -m3 -H "Authorization: Bearer $(config token)" -H 'Connection: Upgrade' -H 'Upgrade: websocket' \\
+    -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: ${btoa('0123456789abcdef')}' -H 'Sec-WebSocket-Protocol: ${protocol}' \\
+    -D headers "$(config server)/api/v1/namespaces/default/pods/client/log?container=main" > frames || true
+  grep '^HTTP/1.1 101' headers && cat frames`
+
 describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => {
   let world: EngineWorld
   let settings: string[]
@@ -58,6 +65,8 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test.each([
     ['a sidecar serves before the main container starts', 'kubectl logs client -c main', 'first'],
+    ['logs come over a WebSocket', logOverWebSocket('binary.k8s.io'), 'first'],
+    ['a WebSocket may ask for logs in base64', logOverWebSocket('base64.binary.k8s.io'), btoa('fir')],
     ['exec sees projected volumes', inClient('cat /settings/colour /settings/word'), 'greensesame'],
     ['cp copies both ways', 'echo parcel > a; kubectl cp a client:/a; kubectl cp client:/a b; cat b', 'parcel'],
     ['a Service answers by name', inClient('wget -qO- http://shop'), 'first'],
