@@ -26,6 +26,7 @@ export class RunLock {
   readonly #lease: LeaseLock
   readonly #released = new AbortController()
   #renewals: Promise<void> | undefined
+  #nextRenewal: Promise<void> | undefined
 
   constructor(client: KubeClient, identity: string, clock: Clock) {
     this.identity = identity
@@ -57,6 +58,11 @@ export class RunLock {
     return undefined
   }
 
+  /** If the term has lapsed, as after a pause of this process, waits for attempts to renew it. The first may predate the pause. */
+  async renewIfLapsed(): Promise<void> {
+    for (let left = 2; left > 0 && !this.isHeld; left -= 1) await this.#nextRenewal
+  }
+
   /** @throws KubeError, after which the Lease expires by itself */
   async release(): Promise<void> {
     this.#released.abort()
@@ -80,10 +86,11 @@ export class RunLock {
 
   async #keepRenewing(): Promise<void> {
     const { signal } = this.#released
-    while (this.lost === undefined) {
-      await this.#clock.after(RENEW_MS, signal)
-      if (signal.aborted) return
-      this.trouble = await this.#renew().then(() => NO_ANSWER, errorMessage)
+    while (this.lost === undefined && !signal.aborted) {
+      this.#nextRenewal = this.#clock.after(RENEW_MS, signal).then(async () => {
+        if (!signal.aborted) this.trouble = await this.#renew().then(() => NO_ANSWER, errorMessage)
+      })
+      await this.#nextRenewal
     }
   }
 

@@ -62,6 +62,9 @@ export class RunStore {
   }
 
   async #write(): Promise<void> {
+    // The controller repeats later writes, but a failure of the first one ends the run.
+    const isFirst = this.#saved === undefined
+    if (isFirst) await this.#lock.renewIfLapsed()
     this.#requireLock()
     const { record } = this
     if (record === this.#saved) return
@@ -77,6 +80,7 @@ export class RunStore {
       throw error
     }
     this.#saved = record
+    if (isFirst) await this.#lock.renewIfLapsed()
     this.#requireLock()
   }
 
