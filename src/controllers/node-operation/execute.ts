@@ -10,7 +10,7 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/cluster/plan-node-operation.ts'
-import { freshnessFor, freshnessOfEnd } from '../../core/nodes/run/freshness.ts'
+import { Freshness, freshnessFor, freshnessOfEnd } from '../../core/nodes/run/freshness.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { isMachineAction, isProviderAction, requestKey, takesNodeDown } from '../../core/nodes/state/action.ts'
 import { renderFreeze } from '../../core/nodes/state/freeze.ts'
@@ -52,7 +52,7 @@ export const AT_ONCE_MS = 10
 /** After the fresh plan differed from the cached one: the caches need a moment to catch up. */
 const CATCH_UP_MS = 500
 
-/** Undefined if the operation or its cluster is gone. */
+/** Undefined if the pass has to start again, as when the operation or its cluster is gone. */
 export async function executeOperation(
   executor: Executor,
   view: OperationView,
@@ -110,16 +110,53 @@ async function guarded(
   const reread = rereadFor(due, subject)
   const fresh = await freshSubject(deps, subject)
   if (fresh === undefined) return undefined
-  const view = await observeOperation(deps, executor, fresh, reread)
-  const plan = planNodeOperation(view.observed, deps.clock.now())
+  const first = withPlan(executor, await observeOperation(deps, executor, fresh, reread))
+  const isCostly = reread.goingDown.size > 0 && first.view.observed.members.length > MANY_NODES
+  const current = isCostly ? await afterBookkeeping(executor, first) : first
+  if (current === undefined) return undefined
+  const { view, plan } = current
+  const { cluster, operation } = view.observed
   const planned = new Set(due.map(nameOf))
   const confirmed = plan.actions.filter(
-    (action) => planned.has(nameOf(action)) && freshnessFor(action, fresh.cluster) <= reread.freshness,
+    (action) => planned.has(nameOf(action)) && freshnessFor(action, cluster) <= reread.freshness,
   )
   // The reads may have outlasted the leadership, and provider calls carry no fence.
   executor.signal.throwIfAborted()
   await actAll(executor, view, confirmed)
-  return { plan, operation: fresh.operation, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
+  return { plan, operation, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
+}
+
+interface PlannedView {
+  readonly view: OperationView
+  readonly plan: NodeOperationPlan
+}
+
+const withPlan = ({ deps }: Executor, view: OperationView): PlannedView => ({
+  view,
+  plan: planNodeOperation(view.observed, deps.clock.now()),
+})
+
+/** Up to this size, another list is a single request. */
+const MANY_NODES = 500
+/** A read of the nodes may wait this long for one write to the host. */
+const BOOKKEEPING_MS = 500
+
+/**
+ * Evicted pods often recover while a large cluster's nodes are listed, and the planner stores that first. Unless that write is slow, the
+ * same list serves for the stop that follows it.
+ */
+async function afterBookkeeping(executor: Executor, { view, plan }: PlannedView): Promise<PlannedView | undefined> {
+  const { deps, signal } = executor
+  const [action, ...others] = plan.actions
+  const isBookkeeping =
+    action?.kind === 'SetCluster' && freshnessFor(action, view.observed.cluster) === Freshness.Machines
+  if (!isBookkeeping || others.length > 0) return { view, plan }
+  const deadline = deps.clock.monotonic() + BOOKKEEPING_MS
+  signal.throwIfAborted()
+  await actAll(executor, view, [action])
+  const stored = await freshSubject(deps, view.observed)
+  if (stored === undefined || deps.clock.monotonic() > deadline) return undefined
+  return withPlan(executor, { ...view, observed: { ...view.observed, ...stored } })
 }
 
 function rereadFor(actions: readonly NodeAction[], { cluster, operation }: OperationSubject): Reread {

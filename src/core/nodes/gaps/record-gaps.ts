@@ -12,7 +12,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { bounded } from '../availability/records.ts'
 import { disturbedWorkloads } from '../availability/workload-health.ts'
-import { isEndpoint, isNodeDown, nodeNameOf, podsOn } from '../availability/workloads.ts'
+import { isEndpoint, isNodeDown, nodeNameOf } from '../availability/workloads.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { longestFirst, secondsOf } from './report-gaps.ts'
 import { isDismissed, type Subject, subjectOfGap, subjectsOfPod, subjectsOfWorkload } from './subjects.ts'
@@ -130,8 +130,12 @@ function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger
 
 /** Pods that go down with their node send no event for a while. */
 function cutOffSubjects(facts: RunFacts, scheduling: SchedulingFacts): Subject[] {
-  const subjects = [...facts.entries.keys()]
-    .flatMap((node) => (isNodeDown(facts, node) ? podsOn(facts, node).filter(isEndpoint) : []))
+  const down = [...facts.entries.keys()].filter((node) => facts.byName.get(node)?.node && isNodeDown(facts, node))
+  if (down.length === 0) return []
+  // While nodes are down, nothing else needs the far costlier snapshot behind `podsOn`.
+  const names = new Set(down)
+  const subjects = scheduling.pods
+    .filter((pod) => names.has(nodeNameOf(pod)) && isEndpoint(pod))
     .flatMap((pod) => subjectsOfPod(facts, scheduling, pod))
   return [...new Map(subjects.map((one) => [keyOf(one), one])).values()].filter(
     ({ pods, majority = 1 }) => pods.filter(isEndpoint).length >= majority,
