@@ -40,7 +40,6 @@ export function createNodeLifecycleController(deps: KubeletDeps): ManagedControl
         return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs: deps.timings.nodeGraceMs }
       },
       plan: planNodeLifecycle,
-      dependents: [pods],
       sources: [
         onChange(nodeLeases, ({ metadata }) => [metadata.name]),
         // A new pod on a node in trouble: its tolerations decide how long it stays.
@@ -48,7 +47,7 @@ export function createNodeLifecycleController(deps: KubeletDeps): ManagedControl
       ],
       forget: (name) => heard.delete(name),
     },
-    [nodeLeases],
+    [nodeLeases, pods],
   )
 }
 

@@ -41,7 +41,7 @@ export function planNodeLifecycle({ node, pods, heardAt, graceMs }: ObservedNode
   const lost = silentInMs <= 0 && conditionOf(node.status?.conditions, 'Ready')?.status !== 'Unknown'
   const conditions = lost ? unknownConditions(node, now) : (node.status?.conditions ?? [])
   const ready = conditionOf(conditions, 'Ready')?.status
-  const taints = taintsFor(node, ready, now).map((taint) => withStart(taint, pods, now))
+  const taints = taintsFor(node, ready, now)
   const evictions = planTaintEvictions(taints, pods, now)
   const going = new Set(evictions.going)
   const unready = ready === 'True' ? [] : pods.filter((pod) => isReady(pod) && !going.has(pod))
@@ -119,12 +119,6 @@ function taintsFor({ spec }: Node, ready: string | undefined, now: number): Tain
   const kept = present.filter((taint) => !isOurs(taint) || isWanted(taint))
   const added = wanted.filter((taint) => !present.some((one) => same(one, taint)))
   return [...kept, ...added.map((taint) => ({ ...taint, timeAdded: formatTimestamp(now) }))]
-}
-
-/** `kubectl taint` sets no time, and a toleration could then never run out. */
-function withStart(taint: Taint, pods: readonly Pod[], now: number): Taint {
-  const isTimed = taint.effect === NO_EXECUTE && !taint.timeAdded && pods.some((pod) => evictedInMs(pod, [taint], now))
-  return isTimed ? { ...taint, timeAdded: formatTimestamp(now) } : taint
 }
 
 function troubleTaints(ready: string | undefined): Taint[] {
