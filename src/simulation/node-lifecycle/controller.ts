@@ -40,6 +40,7 @@ export function createNodeLifecycleController(deps: KubeletDeps): ManagedControl
         return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs: deps.timings.nodeGraceMs }
       },
       plan: planNodeLifecycle,
+      dependents: [pods],
       sources: [
         onChange(nodeLeases, ({ metadata }) => [metadata.name]),
         // A new pod on a node in trouble: its tolerations decide how long it stays.
@@ -47,7 +48,7 @@ export function createNodeLifecycleController(deps: KubeletDeps): ManagedControl
       ],
       forget: (name) => heard.delete(name),
     },
-    [nodeLeases, pods],
+    [nodeLeases],
   )
 }
 

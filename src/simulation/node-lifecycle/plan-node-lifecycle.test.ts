@@ -93,4 +93,10 @@ describe('a node', () => {
     expect(summary(seen).filter((line) => line.startsWith('delete'))).toEqual(lines)
     expect(seen.requeueAfterMs).toBe(waitMs)
   })
+
+  it('that has long been unreachable gives a new pod all of its seconds', () => {
+    const old = pod('a', { spec: tolerating(30), ready: false })
+    const young = { ...old, metadata: { ...old.metadata, creationTimestamp: at(-10_000) } }
+    expect(plan(unreachable(at(-60_000)), [young], 50_000)).toMatchObject({ actions: [], requeueAfterMs: 20_000 })
+  })
 })

@@ -41,7 +41,7 @@ export function planNodeLifecycle({ node, pods, heardAt, graceMs }: ObservedNode
   const lost = silentInMs <= 0 && conditionOf(node.status?.conditions, 'Ready')?.status !== 'Unknown'
   const conditions = lost ? unknownConditions(node, now) : (node.status?.conditions ?? [])
   const ready = conditionOf(conditions, 'Ready')?.status
-  const taints = taintsFor(node, ready, now)
+  const taints = taintsFor(node, ready, now).map((taint) => withStart(taint, pods, now))
   const evictions = planTaintEvictions(taints, pods, now)
   const going = new Set(evictions.going)
   const unready = ready === 'True' ? [] : pods.filter((pod) => isReady(pod) && !going.has(pod))
@@ -121,6 +121,12 @@ function taintsFor({ spec }: Node, ready: string | undefined, now: number): Tain
   return [...kept, ...added.map((taint) => ({ ...taint, timeAdded: formatTimestamp(now) }))]
 }
 
+/** `kubectl taint` sets no time, and a toleration could then never run out. */
+function withStart(taint: Taint, pods: readonly Pod[], now: number): Taint {
+  const isTimed = taint.effect === NO_EXECUTE && !taint.timeAdded && pods.some((pod) => evictedInMs(pod, [taint], now))
+  return isTimed ? { ...taint, timeAdded: formatTimestamp(now) } : taint
+}
+
 function troubleTaints(ready: string | undefined): Taint[] {
   if (ready === 'True') return []
   const key = ready === 'Unknown' ? UNREACHABLE_TAINT : NOT_READY_TAINT
@@ -146,13 +152,15 @@ function planTaintEvictions(taints: readonly Taint[], pods: readonly Pod[], now:
 }
 
 /** Returns undefined if the pod may stay. */
-function evictedInMs({ spec }: Pod, taints: readonly Taint[], now: number): number | undefined {
+function evictedInMs({ metadata, spec }: Pod, taints: readonly Taint[], now: number): number | undefined {
   const waits = taints.flatMap((taint) => {
     const matching = (spec.tolerations ?? []).filter((toleration) => tolerates(toleration, taint))
     if (matching.length === 0) return [0]
     const seconds = matching.flatMap(({ tolerationSeconds }) => tolerationSeconds ?? [])
     if (seconds.length === 0) return []
-    return [(parseTimestamp(taint.timeAdded) ?? now) + Math.min(...seconds) * 1000 - now]
+    // A successor on the same node gets the whole time too. Otherwise its controller would recreate it without a pause.
+    const since = Math.max(parseTimestamp(taint.timeAdded) ?? now, parseTimestamp(metadata.creationTimestamp) ?? 0)
+    return [since + Math.min(...seconds) * 1000 - now]
   })
   return earliest(...waits)
 }

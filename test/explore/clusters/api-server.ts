@@ -25,12 +25,22 @@ function addJobSelector({ metadata: { name, uid }, spec }: Stored): void {
   spec.template.metadata = { ...spec.template.metadata, labels }
 }
 
+/** Follows the admission plugin DefaultTolerationSeconds of Kubernetes. */
+export function tolerateNodeTrouble(pod: Stored, tolerationSeconds: number): void {
+  const own: Stored[] = pod.spec.tolerations ?? []
+  const added = ['not-ready', 'unreachable']
+    .map((name) => ({ key: `node.kubernetes.io/${name}`, operator: 'Exists', effect: 'NoExecute', tolerationSeconds }))
+    .filter(({ key, effect }) => !own.some((one) => (one.key ?? key) === key && (one.effect ?? effect) === effect))
+  pod.spec = { ...pod.spec, tolerations: [...own, ...added] }
+}
+
 export class FakeApiServer extends MemoryApiServer {
   /** May change a new pod, or refuse it by throwing. */
   admit: (pod: Stored) => void = () => undefined
 
   protected override prepare(type: ResourceType, object: Stored): void {
     if (type.plural === 'pods') this.admit(Object.assign(object, { status: { phase: 'Pending' } }))
+    if (type.plural === 'pods') tolerateNodeTrouble(object, 300)
     if (type.plural === 'jobs') addJobSelector(object)
   }
 

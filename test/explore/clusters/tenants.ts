@@ -10,7 +10,7 @@ import { kindsOf } from '../../../src/api/resource.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { isKubeError, KubeError } from '../../../src/kube/errors.ts'
 import { admit, installAdmission, REFUSED_SPECS } from './admission.ts'
-import type { FakeApiServer, Stored } from './api-server.ts'
+import { type FakeApiServer, type Stored, tolerateNodeTrouble } from './api-server.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
 
 const namespace = 'default'
@@ -142,6 +142,9 @@ export class Tenants {
     this.#checkQuota(app)
     if (app?.brokenPod === pod.metadata.name) script('never-ready', 'true')
     place(app, pod, this.#phase === 'setup')
+    // The pods of a dead node are still there when Kobe comes to it.
+    if (this.#scenario.ingredients.some(({ dead }) => pod.spec.nodeName === `worker-${dead}`))
+      tolerateNodeTrouble(pod, 86_400)
     if (this.#phase === 'setup') return
     admit(this.#api, app, pod)
     if (this.#phase === 'mended') return

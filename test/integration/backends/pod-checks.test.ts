@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { DEPLOYMENTS, REPLICA_SETS } from '../../../src/api/builtin/apps.ts'
 import { NAMESPACES, SECRETS, SERVICE_ACCOUNTS } from '../../../src/api/builtin/core.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../src/api/builtin/extensions.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { ROLE_BINDINGS, ROLES } from '../../../src/api/builtin/rbac.ts'
 import { VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
@@ -266,4 +267,18 @@ test('by default, pods start and claims are bound, each with a warning', { timeo
     'Pod shop/web: WouldNotStart: CreateContainerConfigError: secret "tls" not found',
     'Pod shop/web: WouldNotStart: FailedCreate: error looking up service account shop/absent: serviceaccount "absent" not found',
   ])
+})
+
+test('a NoExecute taint evicts the pods that do not tolerate it, or only for a time', async () => {
+  const { client, start } = await startCluster(true)
+  const taint = { key: 'closed', effect: 'NoExecute' }
+  for (const [name, tolerations] of Object.entries({
+    never: [],
+    briefly: [{ ...taint, tolerationSeconds: 1 }],
+    always: [taint],
+  }))
+    await start(name, { containers: [{ name, image: 'web' }], tolerations })
+  await client.patch(NODES, { name: 'sim-1' }, { type: 'merge', body: { spec: { taints: [taint] } } })
+  const names = async () => (await client.list(PODS, { namespace })).items.map(({ metadata }) => metadata.name)
+  await expect.poll(names, { timeout: 60_000 }).toEqual(['always'])
 })
