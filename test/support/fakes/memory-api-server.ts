@@ -66,6 +66,8 @@ export class MemoryApiServer {
   #version = 0
   /** Called after each write, and for an eviction before it. */
   readonly listeners: ((change: Change | Eviction) => void)[] = []
+  /** A client's request waits for the result. */
+  latency: (type: ResourceType | undefined, isList: boolean) => unknown = () => undefined
 
   constructor(clock: Clock) {
     this.clock = clock
@@ -195,15 +197,19 @@ export class MemoryApiServer {
 
   /** `before` runs before each request. It may throw, for a process that has died or a permission that is missing. */
   client(before: (type?: ResourceType) => void = () => undefined): KubeClient {
-    const call = async (type: ResourceType | undefined, respond: () => unknown): Promise<Stored> => {
-      await Promise.resolve()
+    const call = async (type: ResourceType | undefined, respond: () => unknown, isList = false): Promise<Stored> => {
+      await this.latency(type, isList)
       before(type)
       return respond()
     }
     return {
       get: (type, ref) => call(type, () => this.get(type, ref)),
       list: (type, options = {}) =>
-        call(type, () => ({ items: this.all(type).filter(matcher(options)), resourceVersion: String(this.#version) })),
+        call(
+          type,
+          () => ({ items: this.all(type).filter(matcher(options)), resourceVersion: String(this.#version) }),
+          true,
+        ),
       watch: (type, options) => this.#watch(type, options),
       create: (type, object) => call(type, () => this.create(type, object)),
       replace: (type, object, options) => call(type, () => this.#update(type, copy(object), options)),
