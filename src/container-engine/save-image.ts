@@ -11,6 +11,9 @@ export async function engineArchives(
   known?: Engine,
 ): Promise<AsyncIterable<Buffer>[]> {
   if (images.length === 0) return []
+  const id = images.find((image) => /^(sha256:)?[0-9a-f]{12,64}$/.test(image))
+  if (id !== undefined)
+    throw new EngineError(`${id} is the ID of an image, and pods need a name`, 'pass its name and tag, such as app:dev')
   const engine = known ?? (await findEngine())
   const fix = `build or pull the image first; \`${engine.name} images\` must list it`
   await callEngine(engine, ['image', 'inspect', '--format', '{{.Id}}', '--', ...images], {
@@ -22,7 +25,7 @@ export async function engineArchives(
 }
 
 /** Docker would save every tag of a name that has none. */
-const withTag = (image: string): string => (/[:@][^/]*$|^[0-9a-f]{12,64}$/.test(image) ? image : `${image}:latest`)
+const withTag = (image: string): string => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)
 
 async function* save(engine: Engine, image: string): AsyncIterable<Buffer> {
   const child = spawn(...commandOf(engine, ['save', '--', image]), { stdio: ['ignore', 'pipe', 'pipe'] })
