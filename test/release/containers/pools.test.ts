@@ -41,6 +41,9 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     const remote = 'DOCKER_HOST=tcp://127.0.0.1:1 CONTAINER_HOST=tcp://127.0.0.1:1'
     expect(await refusal(`${remote} ${UP} --containers`)).toContain('uses a remote engine')
     expect(await refusal(`${LOCAL} --load typo:dev -- true`)).toContain('build or pull the image first')
+    expect(await refusal(`${LOCAL} --load $(${engine} images --quiet busybox) -- true`)).toContain(
+      'is the ID of an image',
+    )
     expect(await refusal(`HOME=/home/ada setpriv --reuid 1000 --regid 1000 --clear-groups ${LOCAL} -- true`)).toMatch(
       engine === 'podman' ? 'podman is rootless' : 'permission denied',
     )
@@ -87,14 +90,16 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     expect(await world.inventory()).toBe(foreign)
   })
 
-  test.each(['true', 'sleep 100', 'kobe list; sleep 100'])(
-    'a job that loses its container at once, and goes on with `%s`, fails',
-    async (rest) => {
-      const output = await sh(`${LOCAL} -- sh -c '${engine} kill $(${nodes}); ${rest}' 2>&1 || echo "exit $?"`)
-      expect(output).toMatch(/is lost: its container.*exit 125$/s)
-      await untilClean()
-    },
-  )
+  test.each([
+    ['kill', 'true'],
+    ['rm --force', 'true'],
+    ['rm --force', 'sleep 100'],
+    ['kill', 'kobe list; sleep 100'],
+  ])('a job that loses its container at once by `%s`, and goes on with `%s`, fails', async (how, rest) => {
+    const output = await sh(`${LOCAL} -- sh -c '${engine} ${how} $(${nodes}); ${rest}' 2>&1 || echo "exit $?"`)
+    expect(output).toMatch(/is lost: its container.*exit 125$/s)
+    await untilClean()
+  })
 
   test("the report of a failed job has its pods' logs", async () => {
     const job =

@@ -16,7 +16,15 @@ import { livingProcess } from '../processes/process-runner.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
 import { memberFile, NODE_CONTAINER, type ReadyRecord } from '../records/member-record.ts'
-import { containerName, labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
+import {
+  containerName,
+  labelsOf,
+  nodeOf,
+  recordVolume,
+  removeContainers,
+  removeRecordedVolume,
+  runArguments,
+} from './node-container.ts'
 
 interface RunnerOptions {
   readonly processes: DetachedProcesses
@@ -81,7 +89,10 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
       stopPolling(record.launch.id)
       // A client that still runs may create its container after the removal, so it is looked up first.
       const client = await livingProcess(started, folder, record)
-      const problem = await removeContainers(nodeOf(record).engine, labelsOf(record)).catch(pauseAfter)
+      const { engine } = nodeOf(record)
+      const problem = await removeContainers(engine, labelsOf(record))
+        .then(() => removeRecordedVolume(engine, folder.path))
+        .catch(pauseAfter)
       if (client !== undefined && force) await signalProcess(client, 'SIGKILL')
       if (problem instanceof EngineError) return [`container ${containerName(record)} (${problem.message})`]
       if (client === undefined) return []
@@ -131,7 +142,9 @@ async function recordReady(
 ): Promise<ReadyRecord | undefined> {
   if (!(await hasAnnounced(folder))) return undefined
   const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
-  const address = await callEngine(nodeOf(record).engine, args).catch(pauseAfter)
+  const address = await recordVolume(folder.path, record)
+    .then(() => callEngine(nodeOf(record).engine, args))
+    .catch(pauseAfter)
   // If the container or the engine has just ended, the client follows, and its log has the cause.
   if (address instanceof EngineError) return undefined
   const ready = { launch: record.launch.id, process: client, port: Number(address.split(':').at(-1)) }

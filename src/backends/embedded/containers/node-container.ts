@@ -6,7 +6,14 @@ import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { callEngine, type Engine, EngineError } from '../../../container-engine/engine.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { isBuildCurrent } from '../processes/clone-build.ts'
-import { CorruptRecordError, type MemberRecord, NODE_CONTAINER, type NodeSettings } from '../records/member-record.ts'
+import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
+import {
+  CorruptRecordError,
+  type MemberRecord,
+  memberFile,
+  NODE_CONTAINER,
+  type NodeSettings,
+} from '../records/member-record.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..', '..', '..')
 const REMOVAL_TIMEOUT_MS = 20_000
@@ -38,8 +45,7 @@ export function runArguments(folder: string, record: LaunchedRecord, isAttached:
     ...['run', '--rm', '--pull=never', `--name=${containerName(record)}`, `--hostname=${record.name}`],
     ...labelsOf(record).map((label) => `--label=${label}`),
     ...['--privileged', '--cgroupns=private', '--userns=host', '--init=false', '--pids-limit=-1', '--log-driver=none'],
-    // The layers of images cannot be stored on the container's own overlay.
-    ...['--tmpfs=/run:exec', '--volume=/var', `--publish=127.0.0.1::${NODE_CONTAINER.apiPort}`],
+    ...['--tmpfs=/run:exec', volume(record), `--publish=127.0.0.1::${NODE_CONTAINER.apiPort}`],
     ...PROXY_VARIABLES.map((name) => `--env=${name}`),
     ...code.map((name) => mount(join(ROOT, name), `/kobe/${name}`)),
     mount(folder, NODE_CONTAINER.folder),
@@ -50,17 +56,52 @@ export function runArguments(folder: string, record: LaunchedRecord, isAttached:
   ]
 }
 
-/** The value is a line of CSV, and a path may have commas. */
-const mount = (source: string, target: string): string =>
-  `--mount=type=bind,"source=${realpathSync(source).replaceAll('"', '""')}",target=${target},readonly`
+/** The value of `--mount` is a line of CSV, and a path may have commas. */
+const field = (name: string, value: string): string => `"${name}=${value.replaceAll('"', '""')}"`
 
-/** Resolves when no container has all these labels. Their volumes go with them. @throws EngineError */
+const mount = (source: string, target: string): string =>
+  `--mount=type=bind,${field('source', realpathSync(source))},target=${target},readonly`
+
+/** The layers of images cannot be stored on the container's own overlay. `docker rm` leaves a volume, so labels must find it. */
+function volume(record: LaunchedRecord): string {
+  if (nodeOf(record).engine.name === 'podman') return '--volume=/var'
+  return `--mount=type=volume,target=/var,${labelsOf(record)
+    .map((label) => field('volume-label', label))
+    .join()}`
+}
+
+/** Resolves when no container or volume has all these labels. @throws EngineError */
 export async function removeContainers(engine: Engine, labels: readonly string[]): Promise<void> {
-  const list = ['ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`)]
+  const filters = ['--quiet', ...labels.map((label) => `--filter=label=${label}`)]
+  await removeAll(engine, ['ps', '--all', ...filters], ['rm', '--force', '--volumes'])
+  if (engine.name === 'docker') await removeAll(engine, ['volume', 'ls', ...filters], ['volume', 'rm'])
+}
+
+/** Podman cannot label a volume that ends with its container, so its name is kept in case `podman rm` leaves it. @throws EngineError */
+export async function recordVolume(folder: string, record: LaunchedRecord): Promise<void> {
+  const { engine } = nodeOf(record)
+  if (engine.name !== 'podman') return
+  const name = await callEngine(engine, [
+    'inspect',
+    '--format={{range .Mounts}}{{.Name}}{{end}}',
+    containerName(record),
+  ])
+  await writeFileAtomically(join(folder, memberFile.volume), name)
+}
+
+/** Call it once the container is gone. @throws EngineError */
+export async function removeRecordedVolume(engine: Engine, folder: string): Promise<void> {
+  const name = (await readTextIfThere(join(folder, memberFile.volume))) ?? ''
+  // The filter is a pattern, so a damaged name could match the volumes of others.
+  if (/^[0-9a-f]{64}$/.test(name))
+    await removeAll(engine, ['volume', 'ls', '--quiet', `--filter=name=^${name}$`], ['volume', 'rm'])
+}
+
+async function removeAll(engine: Engine, list: readonly string[], remove: readonly string[]): Promise<void> {
   const deadline = performance.now() + REMOVAL_TIMEOUT_MS
   for (let ids = await callEngine(engine, list); ids !== ''; ids = await callEngine(engine, list)) {
     try {
-      await callEngine(engine, ['rm', '--force', '--volumes', ...ids.split('\n')])
+      await callEngine(engine, [...remove, ...ids.split('\n')])
     } catch (error) {
       // The engine refuses while it is removing the container itself.
       if (!(error instanceof EngineError) || performance.now() > deadline) throw error

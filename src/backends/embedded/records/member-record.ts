@@ -128,6 +128,8 @@ export const memberFile = {
   data: 'data.sqlite',
   copy: 'copy.txt',
   announcement: 'announcement.txt',
+  /** The name of a Podman container's volume. */
+  volume: 'volume',
   log: 'log.txt',
   previousLog: 'log.1.txt',
   pki: 'pki',
