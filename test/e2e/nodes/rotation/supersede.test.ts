@@ -15,10 +15,11 @@ test('edits of a trigger supersede each other exactly once, although the operato
       const death = Promise.withResolvers<void>()
       const operator = await world.startOperator((client) => {
         const dying = dyingClient(client, { writes: 1, fate: 'applied', died: death.resolve })
-        // Each new operator begins with status writes and dry-run evictions: dying of those, none would get any further.
+        // Each new operator begins with status writes, a timeline and dry-run evictions: dying of those, none would get any further.
         return {
           ...dying,
           raw: client.raw,
+          replace: (...args) => (args[0].plural === 'configmaps' ? client : dying).replace(...args),
           patch: (...args) => (args[3]?.subresource === 'status' ? client : dying).patch(...args),
         }
       })
