@@ -7,6 +7,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Cancellation, ConnectionFailure, ResponseTooLarge } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
+import type { SecureContextOf } from './secure-context.ts'
 
 /** Shorter than the idle timeout of servers and load balancers, which close silently. */
 const IDLE_CONNECTION_MS = 30_000
@@ -23,6 +24,7 @@ interface KeptConnections {
 interface KeptConnectionsOptions {
   readonly connection: Connection
   readonly userAgent: string
+  readonly secureContextOf: SecureContextOf
   /** For opening a connection. Milliseconds. */
   readonly connectTimeoutMs: number
   readonly maxResponseBytes: number
@@ -107,9 +109,10 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
   const poolFor = (credentials: Credentials): Pool => {
     const { cert } = credentials
     if (current !== undefined && current.cert === cert) return current.pool
+    const pool = createPool(options, credentials)
     if (current !== undefined) ended(current.pool.close())
-    current = { cert, pool: createPool(options, credentials) }
-    return current.pool
+    current = { cert, pool }
+    return pool
   }
   return {
     send(request, credentials, cancellation) {
@@ -139,8 +142,12 @@ function ended(end: Promise<void>): void {
   end.catch(() => undefined)
 }
 
-function createPool({ connection, connectTimeoutMs }: KeptConnectionsOptions, { cert, key }: Credentials): Pool {
-  return new Pool(new URL(connection.server).origin, {
+function createPool(
+  { connection, connectTimeoutMs, secureContextOf }: KeptConnectionsOptions,
+  credentials: Credentials,
+): Pool {
+  const server = new URL(connection.server)
+  return new Pool(server.origin, {
     connections: MAX_CONNECTIONS,
     pipelining: 1,
     allowH2: false,
@@ -151,10 +158,8 @@ function createPool({ connection, connectTimeoutMs }: KeptConnectionsOptions, { 
     bodyTimeout: 0,
     connectTimeout: connectTimeoutMs,
     connect: omitUndefined({
-      minVersion: 'TLSv1.2',
       ...connection.trust,
-      cert,
-      key,
+      secureContext: server.protocol === 'https:' ? secureContextOf(credentials) : undefined,
       keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
     }),
     factory: (origin, clientOptions) => new KeptClient(origin, clientOptions),

@@ -2,13 +2,14 @@
 
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
-import { createSecureContext, type SecureContext } from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import { unbracketed } from '../../base/unbracketed.ts'
 import { nodeHttp } from '../../net/node-http.ts'
 import { throughProxy } from '../../net/proxy-agent.ts'
 import { type Cancellation, ConnectionFailure, ResponseTooLarge } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
+import { MIN_TLS_VERSION, type SecureContextOf } from './secure-context.ts'
 
 interface OwnConnections {
   /** Resolves at the response headers, with a streaming body. @throws ConnectionFailure if there was no response. */
@@ -16,29 +17,24 @@ interface OwnConnections {
   disconnect(): void
 }
 
-interface Identity {
-  readonly cert: string | undefined
-  readonly key: string | undefined
-  readonly secureContext?: SecureContext
-}
-
-export function createOwnConnections(connection: Connection, userAgent: string): OwnConnections {
+export function createOwnConnections(
+  connection: Connection,
+  userAgent: string,
+  secureContextOf: SecureContextOf,
+): OwnConnections {
   const base = new URL(connection.server)
   const module = base.protocol === 'http:' ? nodeHttp : https
   const prefix = pathPrefix(connection.server)
-  const tls = { minVersion: 'TLSv1.2' as const, ...connection.trust }
+  const tls = { minVersion: MIN_TLS_VERSION, ...connection.trust } as const
   const agent = connection.proxy
     ? throughProxy(new module.Agent({ keepAlive: true, timeout: 30_000 }), () => connection.proxy)
     : new module.Agent({ keepAlive: false })
-  // Parsing the certificates takes longer than the handshake, and every watch has a connection of its own.
-  let last: Identity | undefined
-  const identityOf = ({ cert, key, agent: given }: Credentials): Identity => {
-    // A context would override the TLS options of that agent.
-    if (given !== undefined) return { cert, key }
-    if (last === undefined || last.cert !== cert || last.key !== key)
-      last = { cert, key, secureContext: createSecureContext({ ...tls, cert, key }) }
-    return last
-  }
+  const identityOf = (credentials: Credentials): ConnectionOptions => ({
+    cert: credentials.cert,
+    key: credentials.key,
+    // A context would override the TLS options of a given agent.
+    ...(credentials.agent === undefined && { secureContext: secureContextOf(credentials) }),
+  })
   return {
     open: (request, credentials, cancellation) =>
       new Promise((resolve, reject) => {

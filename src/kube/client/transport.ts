@@ -5,6 +5,7 @@ import type { Connection, Credentials } from './connection.ts'
 import { type HttpAnswer, type HttpRequest, requestName } from './http-request.ts'
 import { createKeptConnections } from './pooled-transport.ts'
 import { unreachable } from './response-error.ts'
+import { shareSecureContext } from './secure-context.ts'
 import { createOwnConnections, readAnswer } from './stream-transport.ts'
 
 export interface Transport {
@@ -30,8 +31,15 @@ interface TransportOptions extends Pick<Transport, 'readAttempts'> {
 
 export function createTransport(options: TransportOptions): Transport {
   const { connection, userAgent, requestTimeoutMs: timeoutMs, maxResponseBytes } = options
-  const kept = createKeptConnections({ connection, userAgent, connectTimeoutMs: timeoutMs, maxResponseBytes })
-  const own = createOwnConnections(connection, userAgent)
+  const secureContextOf = shareSecureContext(connection)
+  const kept = createKeptConnections({
+    connection,
+    userAgent,
+    secureContextOf,
+    connectTimeoutMs: timeoutMs,
+    maxResponseBytes,
+  })
+  const own = createOwnConnections(connection, userAgent, secureContextOf)
   let isClosed = false
   const disconnect = (): void => {
     kept.disconnect()
