@@ -92,6 +92,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test.each([
     ['kill', 'true'],
+    ['kill', 'sleep 100'],
     ['rm --force', 'true'],
     ['rm --force', 'sleep 100'],
     ['kill', 'kobe list; sleep 100'],
