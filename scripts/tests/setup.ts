@@ -1,6 +1,6 @@
 /** Runs before each test file. With the compile cache, only the first worker strips the types of a source file. */
 import { readFileSync } from 'node:fs'
-import { enableCompileCache, flushCompileCache } from 'node:module'
+import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
 import { ROOT } from './tiers.ts'
@@ -21,6 +21,17 @@ function cpuSeconds(): number {
 }
 
 enableCompileCache(join(ROOT, 'node_modules', '.cache', 'kobe-tests'))
+
+// vitest sends a message to its main process for every import, which only its watch mode needs. This hook runs before that of vitest.
+if (process.env['VITEST_MODE'] !== 'WATCH')
+  registerHooks({
+    resolve(specifier, context, nextResolve) {
+      if (specifier.startsWith('node:')) return { url: specifier, format: 'builtin', shortCircuit: true }
+      if (!/^\.\.?\/.*\.ts$/.test(specifier)) return nextResolve(specifier, context)
+      return { url: new URL(specifier, context.parentURL).href, format: 'module-typescript', shortCircuit: true }
+    },
+  })
+
 const before = cpuSeconds()
 
 // biome-ignore lint/correctness/noEmptyPattern: vitest requires a destructuring pattern as the first parameter.
