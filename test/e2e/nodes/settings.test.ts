@@ -99,9 +99,15 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
   test('a node that never comes back stays cordoned, and the cluster goes to Alert', async () => {
     await open()
     await world.script({ [CLOUD_ANNOTATIONS.neverReturns]: 'worker-1' })
-    await world.patchCluster({ nodeTimeout: '15s' })
     await world.want('workers', { offering: 'large' })
-    await world.begin('lost')
+    await world.begin('lost', { maxUnavailable: 1 })
+    // On a busy machine, a short timeout from the start could end another step.
+    await world.until('worker-1 is awaited', async () =>
+      (await world.operation('lost')).status?.nodes?.some(
+        ({ name, step }) => name === 'worker-1' && step === 'Verifying',
+      ),
+    )
+    await world.patchCluster({ nodeTimeout: '1s' })
     const { status } = await world.ended('lost')
     expect(status?.phase).toBe('Failed')
     const { status: cluster } = await world.cluster()
