@@ -1,7 +1,16 @@
 import { relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { patternsOf, QUEUE_TIERS, QUICK_TIERS, ROOT, TIER_NAMES, TIERS, type Tier } from './scripts/tests/tiers.ts'
+import {
+  COMPILE_CACHE,
+  patternsOf,
+  QUEUE_TIERS,
+  QUICK_TIERS,
+  ROOT,
+  TIER_NAMES,
+  TIERS,
+  type Tier,
+} from './scripts/tests/tiers.ts'
 import { longestFirst, RECORD, readTimes } from './scripts/tests/times.ts'
 
 /** vitest knows the times of files only from an earlier run in the same folder, which a fresh clone lacks. */
@@ -36,7 +45,7 @@ export default defineConfig({
           // The default of one second is too short when several files share two cores.
           expect: { poll: { timeout: 15_000, interval: QUEUE_TIERS.includes(name) ? 200 : 50 } },
           // kubectl, Helm, etcd and kube-apiserver need about a third less processor time with a larger heap.
-          env: ['cluster', 'release'].includes(name) ? {} : { GOGC: '600' },
+          env: ['cluster', 'release'].includes(name) ? {} : { GOGC: '600', NODE_COMPILE_CACHE: COMPILE_CACHE },
         },
       }
     }),

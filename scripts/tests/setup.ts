@@ -1,9 +1,9 @@
-/** Runs before each test file. With the compile cache, only the first worker strips the types of a source file. */
+/** Runs before each test file. */
+
 import { readFileSync } from 'node:fs'
 import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module'
-import { join } from 'node:path'
 import { afterAll } from 'vitest'
-import { ROOT } from './tiers.ts'
+import { COMPILE_CACHE } from './tiers.ts'
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -20,7 +20,7 @@ function cpuSeconds(): number {
   return (user + system) / 1e6 + (Number(fields[13]) + Number(fields[14])) / 100
 }
 
-enableCompileCache(join(ROOT, 'node_modules', '.cache', 'kobe-tests'))
+enableCompileCache(COMPILE_CACHE)
 
 // vitest sends a message to its main process for every import, which only its watch mode needs. This hook runs before that of vitest.
 if (process.env['VITEST_MODE'] !== 'WATCH')

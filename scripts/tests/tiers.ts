@@ -4,6 +4,9 @@ import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '..', '..')
 
+/** With it, only the first process strips the types of a source file. */
+export const COMPILE_CACHE = join(ROOT, 'node_modules', '.cache', 'kobe-tests')
+
 export interface Tier {
   readonly folders: readonly string[]
   readonly exclude?: string[]

@@ -1,10 +1,11 @@
 /** An API server in a process of its own, seen from its parent. */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { COMPILE_CACHE } from '../../scripts/tests/tiers.ts'
 import type { ControlPlaneOptions, Pki } from '../../src/control-plane/index.ts'
-import { compileCacheDir } from '../contract/compile-cache.ts'
 import type { Defect } from './defects.ts'
 import type { Answer, Order } from './server-orders.ts'
 
@@ -51,7 +52,7 @@ export class ServerProcess {
 
   constructor() {
     this.#child = fork(join(import.meta.dirname, 'server-process.ts'), {
-      env: { ...process.env, NODE_COMPILE_CACHE: compileCacheDir },
+      env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE },
       execArgv: ['--disable-warning=ExperimentalWarning', '--expose-gc'],
     })
     this.#exited = once(this.#child, 'exit')

@@ -2,11 +2,13 @@
  * A Kobe with in-memory members, for tests and benchmarks that need hundreds of them. It consists of an API server and any number of
  * operators, each in its own process.
  */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { COMPILE_CACHE } from '../../../scripts/tests/tiers.ts'
 import { NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
 import type { AccessPolicy } from '../../../src/api/v1alpha1/access-policy.ts'
 import type { ClusterPoolInput } from '../../../src/api/v1alpha1/cluster-pool.ts'
@@ -17,7 +19,7 @@ import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/cli
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
 import { checkAnswer, committedCheck } from '../checks/answer-check.ts'
-import { eventually, NODE, ROOT } from '../run.ts'
+import { eventually, NODE } from '../run.ts'
 import { NAMESPACE, type OperatorFigures } from './figures.ts'
 
 export interface Answer {
@@ -62,8 +64,7 @@ export async function createFakeKobe(options: { readonly execArgv?: readonly str
   const dir = mkdtempSync(join(tmpdir(), 'kobe-fake-'))
   const kubeconfig = join(dir, 'host.kubeconfig')
   const children = new Set<ChildProcess>()
-  // Otherwise every process strips the types of a thousand sources again.
-  const env = { ...process.env, NODE_COMPILE_CACHE: join(ROOT, 'node_modules', '.cache', 'kobe-tests') }
+  const env = { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE }
   const launch = async (program: string, args: readonly string[], execArgv: readonly string[] = []) => {
     const child = fork(join(import.meta.dirname, program), [...args], { execPath: NODE, execArgv: [...execArgv], env })
     children.add(child)

@@ -2,7 +2,9 @@
  * Runs an in-memory API server in its own process, so that it outlives the operators. The argument is the path to write the kubeconfig to.
  * It replies to any message with the CPU time it has used.
  */
+
 import { writeFileSync } from 'node:fs'
+import { flushCompileCache } from 'node:module'
 import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'
 
 const [kubeconfigPath = ''] = process.argv.slice(2)
@@ -22,4 +24,6 @@ process.on('message', () => {
   process.send?.({ cpuMs: (user + system) / 1000 })
 })
 process.on('disconnect', () => process.exit(0))
+// Tests kill this process, so Node would not write the cache at exit.
+flushCompileCache()
 process.send?.({ ready: true })

@@ -4,6 +4,7 @@
  * It adopts the members of an earlier process, as a real backend would. On the message `figures`, it
  * reports its writes and its event loop delay since the previous such message.
  */
+import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
@@ -108,5 +109,7 @@ function figures(): OperatorFigures {
 process.on('message', () => process.send?.({ figures: figures() }))
 process.on('disconnect', () => process.exit(0))
 process.on('SIGTERM', () => process.exit(0))
+// Tests kill this process, so Node would not write the cache at exit.
+flushCompileCache()
 process.send?.({ ready: true, httpUrl: operator.httpUrl, httpsUrl: operator.httpsUrl })
 await operator.done
