@@ -72,6 +72,14 @@ describe('a simulated machine', () => {
     expect(plan(machine('booting', -3_000)).actions.map(({ kind }) => kind)).toEqual(['PatchStatus', 'Patch'])
   })
 
+  it('renews an expired Lease before it reports a boot', () => {
+    expect(summary(plan(machine('booting', -3_000), lease(-60_000)))).toEqual([
+      'patch Lease sim-1',
+      'status Node sim-1',
+      'patch Node sim-1',
+    ])
+  })
+
   const renewals: Array<[string, CoordinationLease | undefined, string[]]> = [
     ['makes its Lease', undefined, ['create Lease sim-1', 'status Node sim-1']],
     ['renews it in time', lease(-10_000), ['patch Lease sim-1', 'status Node sim-1']],

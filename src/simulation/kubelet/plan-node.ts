@@ -88,8 +88,10 @@ function boot(observed: ObservedMachine, reason: string, now: number): Plan {
     reason === 'Rebooted'
       ? `Node ${node.metadata.name} has been rebooted, boot id: ${freshBootId}`
       : 'Starting kubelet.'
+  // With an expired Lease, the node would be marked Unknown between those writes, and each conflict would start another boot.
+  const renewal = observed.lease === undefined ? [] : renewLease(observed, now).actions
   return {
-    actions: [{ kind: 'PatchStatus', type: NODES, object: node, status }, setMachine(node, 'running', now)],
+    actions: [...renewal, { kind: 'PatchStatus', type: NODES, object: node, status }, setMachine(node, 'running', now)],
     notes: [{ type: reason === 'Rebooted' ? 'Warning' : 'Normal', reason, message }],
     requeueAfterMs: timings.nodeReadyDelayMs,
   }
