@@ -51,14 +51,11 @@ async function runFiles(
   tiers: readonly TierName[],
   files: readonly string[],
   { hasNames, testNamePattern, update }: Request,
-  hasLowPriority = false,
+  priority: readonly string[] = [],
 ): Promise<Result[]> {
   const args = [hasNames ? '--reporter=verbose' : '--reporter=default']
   if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
   if (update) args.push('--update=all')
-  // `nice` has no effect across cgroups, so a second worker would slow down the nodes of a cluster.
-  if (hasLowPriority) args.push('--maxWorkers=1')
-  const priority = hasLowPriority ? LOW_PRIORITY : []
   const equipped = files.filter((file) => toolsOf(file).every((tool) => missingTools[tool] === undefined))
   const sharing = equipped.filter(sharesCluster)
   const apart = equipped.filter((file) => toolsOf(file).some((tool) => ['cluster-api', 'own-network'].includes(tool)))
@@ -94,7 +91,7 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
   const isWhole = files.length === stage.files.length && testNamePattern === undefined
   const recordPass = isWhole && stage.isReleasePart ? beginReleasePart(stage.name) : undefined
   const results = await Promise.all([
-    runFiles(stage.tiers, files, request, stage.hasLowPriority),
+    runFiles(stage.tiers, files, request, stage.hasLowPriority ? LOW_PRIORITY : []),
     runStaticChecks(Object.fromEntries(checks)),
   ]).then((both) => both.flat())
   if (results.every(isClean)) recordPass?.()

@@ -29,7 +29,8 @@ export const TIERS = {
   },
   integration: { folders: ['test/integration'], workers: 3, timeoutMs: 90_000, sharesProcess: true },
   smoke: { folders: ['test/smoke'], workers: 3, timeoutMs: 180_000 },
-  explorations: { folders: ['test/proofs/explore'], workers: 2, timeoutMs: 600_000 },
+  // They run beside a cluster. `nice` has no effect across cgroups, so a second worker would slow down its nodes.
+  explorations: { folders: ['test/proofs/explore'], workers: 1, timeoutMs: 600_000 },
   proofs: { folders: ['test/proofs'], exclude: ['test/proofs/explore/**'], workers: QUEUE_WORKERS, timeoutMs: 240_000 },
   e2e: { folders: ['test/e2e'], workers: QUEUE_WORKERS, timeoutMs: 240_000 },
   serial: { folders: ['test/serial'], workers: 1, timeoutMs: 180_000 },
