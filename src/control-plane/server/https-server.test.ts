@@ -1,11 +1,12 @@
 import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { expect, it, onTestFinished } from 'vitest'
+import { clientCurves } from '../../net/loopback-curves.ts'
 import { createPki } from '../../pki/index.ts'
 import { listenHttps } from './https-server.ts'
 
 it.each([
-  ['X25519:P-256:P-384:P-521', 'X25519'],
+  [clientCurves(new URL('https://127.0.0.1')).ecdhCurve!, 'X25519'],
   ['P-384:P-256', 'prime256v1'],
 ])('on loopback, a client that offers %s gets the cheap key exchange %s', async (ecdhCurve, name) => {
   const host = '127.0.0.1'

@@ -6,6 +6,7 @@ import { createServer, type Server } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { readThroughStream } from '../../base/read-through-stream.ts'
+import { serverCurves } from '../../net/loopback-curves.ts'
 import { nodeHttp } from '../../net/node-http.ts'
 import { trackSockets } from '../../net/track-sockets.ts'
 import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
@@ -29,11 +30,6 @@ interface RunningServer {
 /** Go clients keep idle connections for 90 s, and the server must not close them first. */
 const KEEP_ALIVE_MS = 120_000
 const CLOSE_TIMEOUT_MS = 2000
-/**
- * By default, Node.js 24 chooses P-384 for a client that offers no post-quantum key, which triples the cost of a handshake. Nobody can record
- * traffic on loopback, so the post-quantum key is left out too.
- */
-const LOOPBACK_CURVES = 'X25519:P-256'
 
 /** @throws the error of `listen` (`EADDRINUSE`, `EACCES`) or of unusable certificates */
 export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Promise<RunningServer> {
@@ -52,7 +48,7 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
       // A client without a certificate may use a token. An invalid certificate is rejected during authentication.
       rejectUnauthorized: false,
       minVersion: 'TLSv1.2',
-      ...(options.host === '127.0.0.1' && { ecdhCurve: LOOPBACK_CURVES }),
+      ...serverCurves(options.host),
       ALPNProtocols: ['http/1.1'],
       keepAliveTimeout: KEEP_ALIVE_MS,
       requestTimeout: 120_000,

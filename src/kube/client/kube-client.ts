@@ -2,7 +2,8 @@
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { isLoopback, ProxyError, proxyFor } from '../../net/proxy.ts'
+import { clientCurves } from '../../net/loopback-curves.ts'
+import { ProxyError, proxyFor } from '../../net/proxy.ts'
 import { systemCertificates } from '../../net/system-ca.ts'
 import { systemClock } from '../clock.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
@@ -103,9 +104,6 @@ export function createGuestClient(
   return createKubeClient({ kubeconfig, requestTimeoutMs, maxResponseBytes: GUEST_RESPONSE_BYTES[stage] })
 }
 
-/** The default adds a post-quantum key, which makes a connection several times dearer and guards only against recorded traffic. */
-const LOOPBACK_CURVES = 'X25519:P-256:P-384:P-521'
-
 function withEnvironment(
   connection: Connection,
   { server = connection.server, env = {}, inCluster }: KubeClientOptions,
@@ -116,7 +114,7 @@ function withEnvironment(
   const trust = {
     ...connection.trust,
     ...(needsSystemCas && { ca: systemCertificates().join('\n') }),
-    ...(isLoopback(url) && { ecdhCurve: LOOPBACK_CURVES }),
+    ...clientCurves(url),
   }
   try {
     // A pod's proxy is for the outside, and NO_PROXY rarely lists the address of its own API.
