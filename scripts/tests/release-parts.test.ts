@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ok } from '../../test/support/run.ts'
 import { partsFor, RELEASE_PARTS, releaseAdvice } from './release-parts.ts'
+import { parseRequest } from './request.ts'
 import { filesOf, ROOT } from './tiers.ts'
 
 test('every release file is in one part, and every part has a file', () => {
@@ -27,4 +28,9 @@ test('the advice follows the changed paths', async () => {
   expect(releaseAdvice(undefined, dir.path)).toBe('The changes since HEAD~1 call for no release tests.')
   expect(releaseAdvice('HEAD~3', dir.path)).toContain('`npm run test:release -- k3s capi`')
   expect(releaseAdvice('no-such-commit', dir.path)).toContain('cannot compare with no-such-commit')
+})
+
+test.each(Object.keys(RELEASE_PARTS))('the name %s chooses that whole part and no file of another', (part) => {
+  const { phases, isChosen } = parseRequest(['release', part])
+  for (const { name, files } of phases.flat()) expect(files.filter(isChosen)).toEqual(name === part ? files : [])
 })

@@ -114,7 +114,9 @@ function named(files: readonly string[], names: readonly string[], command: stri
     ? isInSuite
     : (file: string, name: string) => file.includes(name)
   return names.flatMap((name) => {
-    const found = files.filter((file) => matches(file, name))
+    // A part's name stands for its folder, because files of other parts begin with the same word.
+    const pattern = command === 'release' && Object.hasOwn(RELEASE_PARTS, name) ? `${name}/` : name
+    const found = files.filter((file) => matches(file, pattern))
     if (found.length > 0) return found
     const elsewhere = TIER_NAMES.flatMap(filesOf).find((file) => file.includes(name))
     const hint =
