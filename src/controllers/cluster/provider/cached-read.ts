@@ -87,8 +87,11 @@ export class CachedRead<T> {
     this.#inFlight = this.#calls.run(this.#policy.name, load).then((result) => {
       const { since = startedAt, attempts = 0 } = this.#failing ?? {}
       this.#failing = result.error === undefined ? undefined : { since, attempts: attempts + 1 }
+      const hasRecovered = this.#last?.result.error !== undefined && result.error === undefined
       this.#last = { result, startedAt, finishedAt: clock.monotonic() }
       this.#inFlight = undefined
+      // If another caller started this read, a reconcile may have reported the old failure meanwhile.
+      if (hasRecovered) this.#calls.notify()
       return result
     })
     return this.#inFlight

@@ -21,15 +21,16 @@ export const retryDelayMs = (attempts: number, maxMs: number): number => backoff
 
 export class ProviderCalls {
   readonly clock: Clock
+  /** Has the cluster reconciled again, for a result that a reconcile may have missed. */
+  readonly notify: () => void
   readonly #log: Log
-  readonly #onLateResult: () => void
   readonly #abandon = new Set<() => void>()
   #throttled: { readonly until: number; readonly error: ProviderError } | undefined
 
-  constructor(clock: Clock, log: Log, onLateResult: () => void) {
+  constructor(clock: Clock, log: Log, notify: () => void) {
     this.clock = clock
     this.#log = log
-    this.#onLateResult = onLateResult
+    this.notify = notify
   }
 
   /** Throttling applies to the whole account, so no call is sent before this time (monotonic). */
@@ -52,7 +53,7 @@ export class ProviderCalls {
         isProviderError(cause) ? cause : new ProviderError('Transient', String(cause), { cause }),
       )
     } finally {
-      if (this.clock.monotonic() - startedAt >= BRIEF_WAIT_MS) this.#onLateResult()
+      if (this.clock.monotonic() - startedAt >= BRIEF_WAIT_MS) this.notify()
     }
   }
 

@@ -186,7 +186,7 @@ interface ProviderLinksOptions {
   readonly providers: readonly Provider[]
   readonly clock: Clock
   readonly log: Log
-  /** Called with the key of a cluster whose provider answered late. */
+  /** Called with the key of a cluster whose provider answered late, or has recovered. */
   readonly notify: (clusterKey: string) => void
 }
 
