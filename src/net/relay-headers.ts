@@ -40,16 +40,14 @@ export function responseHeaders(raw: RawHeaders, requestId: string | undefined):
 /** Leaves out what is about the connection, and each header for which `passed` returns undefined. */
 function endToEnd(raw: RawHeaders, passed: (name: string, value: string) => string | undefined): string[] {
   // `Connection` lists more hop-by-hop headers, but a handshake cannot do without those of WebSocket.
-  const listed = raw
-    .filter((_, index) => index % 2 === 1 && raw[index - 1]?.toLowerCase() === 'connection')
-    .flatMap((value) => itemsOf(value.toLowerCase()))
-    .filter((name) => !name.startsWith('sec-websocket-'))
-  const named = new Set(listed)
+  const lists = raw.filter((_, index) => index % 2 === 1 && raw[index - 1]?.toLowerCase() === 'connection')
+  const listed = new Set(itemsOf(lists.join(',').toLowerCase()))
+  const isListed = (name: string): boolean => listed.has(name) && !name.startsWith('sec-websocket-')
   const kept: string[] = []
   for (let index = 0; index < raw.length; index += 2) {
     const written = raw[index] ?? ''
     const name = written.toLowerCase()
-    const value = HOP_BY_HOP.test(name) || named.has(name) ? undefined : passed(name, raw[index + 1] ?? '')
+    const value = HOP_BY_HOP.test(name) || isListed(name) ? undefined : passed(name, raw[index + 1] ?? '')
     if (value !== undefined) kept.push(written, value)
   }
   return kept
