@@ -20,7 +20,8 @@ function namesOf(path: string): readonly string[] {
 
 /** Returns the value at a dotted path such as `spec.template.spec`, or undefined. `path` must not come from a client. */
 export function at(value: unknown, path: string): unknown {
-  let current = value
+  if (!isFields(value)) return undefined
+  let current: unknown = value
   for (const name of namesOf(path)) {
     if (!isFields(current) || !Object.hasOwn(current, name)) return undefined
     current = current[name]

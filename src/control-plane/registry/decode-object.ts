@@ -8,7 +8,7 @@ import { invalidError } from '../schema/field-error.ts'
 import { fieldIn, isObject, type JsonObject, setOwn, sortedKeys } from '../schema/json.ts'
 import { pruneInSteps, RESOURCE_FIELDS } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
-import { validateInSteps } from '../schema/validate.ts'
+import { validateBuiltinInSteps } from '../schema/validate.ts'
 import { decodeProblem } from './decode-problem.ts'
 import { type FieldFindings, MAX_FINDINGS } from './field-findings.ts'
 import { type DraftMeta, readMeta } from './object-meta.ts'
@@ -124,7 +124,7 @@ function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps
   // Defaulting adds an empty `metadata`. The real metadata is read separately.
   delete fields['metadata']
   yield
-  const found = yield* validateInSteps(definition.schema(), fields, definition.resolve)
+  const found = yield* validateBuiltinInSteps(definition.schema(), fields, definition.resolve)
   const wrong = found.find((error) => error.reason === 'FieldValueTypeInvalid')
   if (wrong !== undefined) {
     throw new ApiError(
@@ -133,8 +133,7 @@ function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps
       `${cannotBeHandled(definition)}${decodeProblem(definition, wrong.field, fields)}`,
     )
   }
-  // Each strategy checks for duplicate keys itself. The list types in the schema are only for merging patches.
-  const asked = found.filter(({ field, reason }) => field !== 'metadata' && reason !== 'FieldValueDuplicate')
+  const asked = found.filter(({ field }) => field !== 'metadata')
   // Schemas default an absent status to an empty one. Its writer fills in missing fields; clients need not supply them.
   return asked.filter(({ field }) => definition.subresources.status !== true || !/^status(\.|$)/.test(field))
 }

@@ -28,10 +28,8 @@ function dropNulls(schema: Schema, value: unknown, walk: Walk): void {
   const here = resolveSchema(schema, walk.resolve)
   if (isObject(value)) {
     for (const key of Object.keys(value)) {
-      const field = fieldSchema(here, key)
-      if (field !== undefined && value[key] === null && !isNullable(field, walk) && field.default === undefined) {
-        delete value[key]
-      }
+      const field = value[key] === null ? fieldSchema(here, key) : undefined
+      if (field !== undefined && !isNullable(field, walk) && field.default === undefined) delete value[key]
     }
   }
   descend(here, value, walk, dropNulls)

@@ -4,6 +4,7 @@
  * uniqueness of sets and maps. CEL rules are evaluated elsewhere.
  */
 
+import { memoize } from '../../base/memoize.ts'
 import { type Steps, step } from '../../base/steps.ts'
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from './correlate.ts'
 import { checkEmbeddedResources } from './embedded-resource.ts'
@@ -27,17 +28,25 @@ import { ValidationResult } from './validation-result.ts'
 
 /** Returns every error in `value`, a whole resource or the part of one at `path`. */
 export function* validateInSteps(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): Steps<FieldError[]> {
-  if (yield* step(isDeeperThan(value, MAX_DEPTH)))
-    return [forbiddenError(path, `must not be nested deeper than ${MAX_DEPTH} levels`)]
-  const { errors } = yield* step(validateNode(schema, value, { resolve, depth: 0 }, path))
-  // A reference is the schema of a built-in kind, and those have no embedded resources.
-  const mayEmbed = resolveSchema(schema, resolve) === schema
+  if (yield* step(isDeeperThan(value, MAX_DEPTH))) return [tooDeep(path)]
   return [
-    ...errors,
-    ...(mayEmbed ? yield* step(checkEmbeddedResources(schema, value, resolve, path)) : []),
+    ...(yield* step(validateNode(schema, value, { resolve, depth: 0 }, path))).errors,
+    ...(yield* step(checkEmbeddedResources(schema, value, resolve, path))),
     ...(yield* step(checkListTypes(schema, value, resolve, path))),
   ]
 }
+
+/** A built-in kind has no embedded resources. Its list types are only for merging patches, and its strategy checks for duplicates. */
+export function* validateBuiltinInSteps(
+  schema: Schema,
+  value: unknown,
+  resolve: ResolveRef,
+): Steps<readonly FieldError[]> {
+  if (yield* step(isDeeperThan(value, MAX_DEPTH))) return [tooDeep('')]
+  return (yield* step(validateNode(schema, value, { resolve, depth: 0 }, ''))).errors
+}
+
+const tooDeep = (path: string): FieldError => forbiddenError(path, `must not be nested deeper than ${MAX_DEPTH} levels`)
 
 interface ValidationContext {
   readonly resolve: ResolveRef
@@ -158,14 +167,17 @@ function checkList(result: ValidationResult, value: readonly unknown[], node: No
   if (maxItems !== undefined && value.length > maxItems) result.add(tooManyError(field, value.length, maxItems))
 }
 
+const propertiesOf = memoize(({ properties = {} }: Schema) =>
+  Object.entries(properties).map(([key, property]) => ({ key, property })),
+)
+
 function checkObject(result: ValidationResult, node: ObjectNode): void {
   const { schema, value, context, name } = node
   result.add(...checkSize(schema, value, name))
   checkAdditional(result, node)
   // In the order of the schema, whatever the order of the value's fields.
-  for (const key in schema.properties) {
-    const property = Object.hasOwn(value, key) && own(schema.properties, key)
-    if (!property) continue
+  for (const { key, property } of propertiesOf(schema)) {
+    if (!Object.hasOwn(value, key)) continue
     const inner = fieldContext(context, key, name)
     result.merge(validateNode(property, value[key], inner, name === '' ? key : `${name}.${key}`))
   }

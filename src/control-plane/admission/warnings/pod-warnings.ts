@@ -13,6 +13,14 @@ import {
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
 const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
+const NODE_AFFINITY = {
+  required: `spec.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms`,
+  preferred: `spec.affinity.nodeAffinity.${PREFERRED}`,
+}
+const POD_AFFINITIES = ['podAffinity', 'podAntiAffinity'].map((kind) => ({
+  required: `spec.affinity.${kind}.${REQUIRED}`,
+  preferred: `spec.affinity.${kind}.${PREFERRED}`,
+}))
 const BYTES = ['memory', 'ephemeral-storage']
 const NO_SECCOMP = 'non-functional in v1.27+; use the "seccompProfile" field instead'
 const OLD_ANNOTATIONS = {
@@ -62,9 +70,9 @@ export function podWarnings(pod: unknown, path: string): string[] {
       numberAt(pod, 'spec.terminationGracePeriodSeconds') < 0,
       `${path}spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
     ),
-    ...['podAffinity', 'podAntiAffinity'].flatMap((kind) => [
-      ...eachAt(pod, [path, `spec.affinity.${kind}.${REQUIRED}`], noSelector),
-      ...eachAt(pod, [path, `spec.affinity.${kind}.${PREFERRED}`], (one, where) =>
+    ...POD_AFFINITIES.flatMap(({ required, preferred }) => [
+      ...eachAt(pod, [path, required], noSelector),
+      ...eachAt(pod, [path, preferred], (one, where) =>
         noSelector(at(one, 'podAffinityTerm'), `${where}.podAffinityTerm`),
       ),
     ]),
@@ -78,8 +86,8 @@ const nodeWarnings = (pod: unknown, path: string): string[] => [
   ...Object.keys(fieldsAt(pod, 'spec.nodeSelector')).flatMap((key) =>
     oldLabel(key, `${path}spec.nodeSelector[${key}]:`),
   ),
-  ...eachAt(pod, [path, `spec.affinity.nodeAffinity.${REQUIRED}.nodeSelectorTerms`], oldLabelsInTerm),
-  ...eachAt(pod, [path, `spec.affinity.nodeAffinity.${PREFERRED}`], (one, where) =>
+  ...eachAt(pod, [path, NODE_AFFINITY.required], oldLabelsInTerm),
+  ...eachAt(pod, [path, NODE_AFFINITY.preferred], (one, where) =>
     oldLabelsInTerm(at(one, 'preference'), `${where}.preference`),
   ),
   ...eachAt(pod, [path, 'spec.topologySpreadConstraints'], (one, where) => [
@@ -100,6 +108,7 @@ function repeats(items: readonly Located[], field: string): (Located & { value: 
 }
 
 function profileAnnotations(pod: unknown, path: string, container: unknown): Record<string, string> {
+  if (at(pod, 'metadata.annotations') === undefined) return {}
   const name = textAt(container, 'name')
   const hasAppArmor =
     at(container, 'securityContext.appArmorProfile') ?? at(pod, 'spec.securityContext.appArmorProfile')

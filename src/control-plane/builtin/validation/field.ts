@@ -18,7 +18,7 @@ import {
 } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
-import { at, isFields } from '../fields.ts'
+import { at, isFields, listAt } from '../fields.ts'
 
 /** Returns the syntax errors of a string, or an empty list if it is valid. */
 export type Syntax = (text: string) => readonly string[]
@@ -103,14 +103,21 @@ export class Field {
 
   /** Returns the fields at these paths that are set. */
   present(...paths: readonly string[]): Field[] {
-    return paths.filter((path) => at(this.value, path) !== undefined).map((path) => this.get(path))
+    const found: Field[] = []
+    for (const path of paths) {
+      const value = at(this.value, path)
+      if (value !== undefined) found.push(new Field(value, childPath(this.path, path), this.#findings))
+    }
+    return found
   }
 
   /** The items of the lists at these paths. */
   items(...paths: readonly string[]): Field[] {
-    return this.present(...paths).flatMap(({ value, path }) =>
-      Array.isArray(value) ? value.map((item, index) => new Field(item, indexPath(path, index), this.#findings)) : [],
-    )
+    const found: Field[] = []
+    for (const path of paths)
+      for (const [index, item] of listAt(this.value, path).entries())
+        found.push(new Field(item, indexPath(childPath(this.path, path), index), this.#findings))
+    return found
   }
 
   texts(path: string): string[] {
