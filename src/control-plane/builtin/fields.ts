@@ -20,6 +20,7 @@ function namesOf(path: string): readonly string[] {
 
 /** Returns the value at a dotted path such as `spec.template.spec`, or undefined. `path` must not come from a client. */
 export function at(value: unknown, path: string): unknown {
+  // Most optional parents are absent, which spares the lookup of the path.
   if (!isFields(value)) return undefined
   let current: unknown = value
   for (const name of namesOf(path)) {

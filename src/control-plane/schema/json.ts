@@ -75,20 +75,20 @@ export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
   if (left === right) return true
   if (typeof left !== 'object') return Object.is(left, right)
   if (depth > MAX_DEPTH) return false
-  if (Array.isArray(left)) {
-    return (
-      Array.isArray(right) &&
-      left.length === right.length &&
-      left.every((item, index) => equalJson(item, right[index], depth + 1))
-    )
-  }
-  if (!isObject(left) || !isObject(right))
-    return left instanceof ExactInteger && right instanceof ExactInteger && String(left) === String(right)
+  if (Array.isArray(left)) return Array.isArray(right) && equalItems(left, right, depth + 1)
+  if (isObject(left) && isObject(right)) return equalFields(left, right, depth + 1)
+  return left instanceof ExactInteger && right instanceof ExactInteger && String(left) === String(right)
+}
+
+function equalItems(left: readonly unknown[], right: readonly unknown[], depth: number): boolean {
+  return left.length === right.length && left.every((item, index) => equalJson(item, right[index], depth))
+}
+
+function equalFields(left: JsonObject, right: JsonObject, depth: number): boolean {
   const keys = Object.keys(left)
-  return (
-    keys.length === Object.keys(right).length &&
-    keys.every((key) => Object.hasOwn(right, key) && equalJson(left[key], right[key], depth + 1))
-  )
+  if (keys.length !== Object.keys(right).length) return false
+  for (const key of keys) if (!Object.hasOwn(right, key) || !equalJson(left[key], right[key], depth)) return false
+  return true
 }
 
 /** Whether the value nests deeper than `limit` containers. Never recurses deeper than that, so it is safe on any input. */

@@ -12,6 +12,7 @@ export const NO_FIELD = '<nil>'
 export function checkString(schema: Schema, value: string, name: string, field: string): FieldError[] {
   const length = checkLength(schema, value, name, field) ?? checkPattern(schema, value, name, field)
   const format = checkFormat(schema, value, name, field)
+  if (length === undefined && format === undefined) return []
   return [length, format].filter((error) => error !== undefined)
 }
 

@@ -69,18 +69,24 @@ export function validateNode(
   const field = fieldOf(name)
   addChecked(result, checkType(here, rounded(value), name, field))
   if (value !== null) {
-    if (hasJunctors(here)) {
-      // Junctors are validated without ratcheting, which could invert the result of `not` and `oneOf`.
-      const branch: ValidationContext = { resolve: inner.resolve, depth: inner.depth }
-      result.merge(checkJunctors(here, (schemaOfBranch) => validateNode(schemaOfBranch, value, branch, name), name))
-    }
+    if (hasJunctors(here)) result.merge(validateBranches(here, value, inner, name))
     checkKind(result, { schema: here, value: rounded(value), context: inner, name, field })
   }
-  addChecked(result, checkEnum(here, value, field))
+  addChecked(result, here.enum ? checkEnum(here.enum, value, field) : undefined)
   if (isObject(value)) checkObject(result, { schema: here, value, context: inner, name, field })
   result.matchCount++
   if (!result.isValid && context.old !== undefined && isUnchanged(value, context.old)) result.forget()
   return result
+}
+
+/** Junctors are validated without ratcheting, which could invert the result of `not` and `oneOf`. */
+function validateBranches(
+  schema: Schema,
+  value: unknown,
+  { resolve, depth }: ValidationContext,
+  name: string,
+): ValidationResult {
+  return checkJunctors(schema, (branch) => validateNode(branch, value, { resolve, depth }, name), name)
 }
 
 /**
@@ -140,8 +146,7 @@ function checkKind(result: ValidationResult, node: Node): void {
   result.matchCount++
 }
 
-function checkEnum(schema: Schema, value: unknown, field: string): FieldError | undefined {
-  const allowed = schema.enum ?? []
+function checkEnum(allowed: readonly unknown[], value: unknown, field: string): FieldError | undefined {
   if (allowed.length === 0 || allowed.some((item) => equalsEnum(item, value))) return undefined
   return notSupportedError(field, value, allowed)
 }

@@ -1,7 +1,7 @@
 /** Warnings that several kinds share. Each function takes the path of the field that it judges. */
 
 import { quantityInBillionths } from '../../../base/quantity.ts'
-import { at, listAt, textAt } from '../../builtin/fields.ts'
+import { at, isFields, listAt, textAt } from '../../builtin/fields.ts'
 
 export const when = (condition: unknown, text: string): string[] => (condition ? [text] : [])
 
@@ -49,14 +49,16 @@ export const oldVolumeTypes = (volume: unknown, path: string): string[] =>
   )
 
 export function oldAnnotations(object: unknown, path: string, texts: Readonly<Record<string, string>>): string[] {
-  const annotations = Object(at(object, 'metadata.annotations'))
+  const annotations = at(object, 'metadata.annotations')
+  if (!isFields(annotations)) return []
   return Object.entries(texts).flatMap(([key, text]) =>
     when(Object.hasOwn(annotations, key), `${path}metadata.annotations[${key}]: ${text}`),
   )
 }
 
 export function fractionalBytes(amounts: unknown, path: string, resource: string): string[] {
-  const text = textAt(amounts, resource, '0')
+  const text = textAt(amounts, resource)
+  if (text === '') return []
   const isFraction = (quantityInBillionths(text) ?? 0n) % 1_000_000_000n !== 0n
   return when(isFraction, `${path}[${resource}]: fractional byte value "${text}" is invalid, must be an integer`)
 }

@@ -98,6 +98,7 @@ const nodeWarnings = (pod: unknown, path: string): string[] => [
 
 /** Returns the items whose field has the value of an earlier one, with the place of the first. */
 function repeats(items: readonly Located[], field: string): (Located & { value: string; first: string })[] {
+  if (items.length < 2) return []
   const seen = new Map<string, string>()
   return items.flatMap((one) => {
     const value = textAt(one.item, field)
@@ -108,6 +109,7 @@ function repeats(items: readonly Located[], field: string): (Located & { value: 
 }
 
 function profileAnnotations(pod: unknown, path: string, container: unknown): Record<string, string> {
+  // Objects with computed keys are slow to build, and most pods have nothing to compare them with.
   if (at(pod, 'metadata.annotations') === undefined) return {}
   const name = textAt(container, 'name')
   const hasAppArmor =

@@ -18,7 +18,7 @@ import {
 } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
-import { at, isFields, listAt } from '../fields.ts'
+import { at, isFields } from '../fields.ts'
 
 /** Returns the syntax errors of a string, or an empty list if it is valid. */
 export type Syntax = (text: string) => readonly string[]
@@ -114,9 +114,13 @@ export class Field {
   /** The items of the lists at these paths. */
   items(...paths: readonly string[]): Field[] {
     const found: Field[] = []
-    for (const path of paths)
-      for (const [index, item] of listAt(this.value, path).entries())
-        found.push(new Field(item, indexPath(childPath(this.path, path), index), this.#findings))
+    for (const path of paths) {
+      const list = at(this.value, path)
+      if (!Array.isArray(list)) continue
+      const listPath = childPath(this.path, path)
+      for (let index = 0; index < list.length; index += 1)
+        found.push(new Field(list[index], indexPath(listPath, index), this.#findings))
+    }
     return found
   }
 
@@ -263,6 +267,7 @@ export class Field {
 
 /** Reports each repeated value as a duplicate, or as invalid if `detail` is given. */
 export function unique(fields: readonly Field[], detail?: string): void {
+  if (fields.length < 2) return
   const seen = new Set<string>()
   for (const field of fields.filter(({ isEmpty }) => !isEmpty)) {
     const key = JSON.stringify(field.value)
