@@ -17,6 +17,7 @@ import { addKobe, PATIENCE_MS } from '../test/support/harness/real-nodes/world.t
 import { eventually, NODE, ok, ROOT } from '../test/support/run.ts'
 import { openBaseline } from './support/baseline.ts'
 import { compare } from './support/beside-baseline.ts'
+import { requireTools } from './support/tools.ts'
 
 const MOST_TIME = { ratio: 1.15 }
 const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds: 0 }))
@@ -26,6 +27,7 @@ const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, 
 const { values } = parseArgs({
   options: { baseline: { type: 'string', default: '66ec31b0' }, rounds: { type: 'string', default: '3' } },
 })
+requireTools('kubectl', 'cluster')
 await using cleanup = new AsyncDisposableStack()
 const baseline = cleanup.adopt(openBaseline(values.baseline), (it) => it.remove())
 const bare = await startServiceNodes(cleanup)

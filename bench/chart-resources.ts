@@ -11,7 +11,6 @@ import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parse } from 'yaml'
-import { ensureKubectl } from '../scripts/assets/kubectl.ts'
 import { SECRETS } from '../src/api/builtin/core.ts'
 import { PODS } from '../src/api/builtin/pod.ts'
 import { CLUSTER_POOLS } from '../src/api/v1alpha1/resources.ts'
@@ -21,15 +20,16 @@ import { callApi } from '../test/e2e/install/support.ts'
 import { CHART, deployChart, NAMESPACE } from '../test/support/harness/helm.ts'
 import { ctr, ensureImages } from '../test/support/harness/images.ts'
 import { machineAddress, startRealCluster } from '../test/support/harness/real-cluster.ts'
-import { eventually, kubectl, ROOT } from '../test/support/run.ts'
+import { eventually, kubectl } from '../test/support/run.ts'
 import { startFakeMembers } from './support/fake-members.ts'
+import { requireTools } from './support/tools.ts'
 
 const MEMBERS = Number(process.argv[2] ?? 100)
 const ROUNDS = Number(process.argv[3] ?? 5)
 const LEASES_PER_ROUND = 100
 const POOL = { namespace: NAMESPACE, name: 'bench' }
 
-ensureKubectl(ROOT)
+requireTools('kubectl')
 const [image] = ensureImages()
 await using cleanup = new AsyncDisposableStack()
 const host = cleanup.adopt(await startRealCluster(), (cluster) => cluster.dispose())

@@ -8,11 +8,11 @@ import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { clusterDir, endCluster, kubeconfigOf } from '../scripts/cluster/clusters.ts'
-import { ensureEngine } from '../scripts/engine/engines.ts'
 import { NODE_IMAGE_FILE } from '../src/container-engine/node-image.ts'
 import { startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
 import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
+import { requireTools } from './support/tools.ts'
 
 const LARGEST_RATIOS = { cpuSeconds: 0.45, wallSeconds: 0.6, idleMiB: 0.5 }
 type Figures = typeof LARGEST_RATIOS
@@ -115,7 +115,7 @@ const each = (figureOf: (name: keyof Figures) => number): Figures => ({
   idleMiB: figureOf('idleMiB'),
 })
 
-ensureEngine('docker')
+requireTools('kubectl', 'docker')
 await using world = await startEngineWorld('docker')
 await world.build('shop:dev', ANSWER)
 world.write('job.sh', JOB)

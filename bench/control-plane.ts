@@ -17,10 +17,10 @@ import { createPki } from '../src/control-plane/index.ts'
 import { identify } from '../test/conformance/record.ts'
 import { type ServerProcess, TOKEN } from '../test/storm/server.ts'
 import { startRealPair } from '../test/support/harness/real-pair.ts'
-import { needs } from '../test/support/needs.ts'
 import { type Cost, LOAD, measureVerbs, type Subject, VERBS, type Verb } from './support/api-load.ts'
 import { openBaseline } from './support/baseline.ts'
 import { summarize } from './support/statistics.ts'
+import { requireTools } from './support/tools.ts'
 
 const MAX_CPU_RATIO = 0.5
 const MAX_WRITE_RATIO = 1.05
@@ -104,6 +104,7 @@ async function besideTheBaseline(name: string) {
 }
 
 async function main(): Promise<number> {
+  requireTools('kubernetes')
   const baseline = values.baseline === undefined ? undefined : await besideTheBaseline(values.baseline)
   const { kubernetes, verbs } = await besideTheRealPair()
   const ok = verbs.every(({ cpuRatio }) => cpuRatio <= MAX_CPU_RATIO) && (baseline?.writeRatio ?? 0) <= MAX_WRITE_RATIO
@@ -113,13 +114,8 @@ async function main(): Promise<number> {
   return ok ? 0 : 1
 }
 
-if (needs('kubernetes') && [count, rounds].every((number) => Number.isInteger(number) && number > 0))
-  process.exitCode = await main()
+if ([count, rounds].every((number) => Number.isInteger(number) && number > 0)) process.exitCode = await main()
 else {
-  console.error(
-    needs('kubernetes')
-      ? '--count and --rounds take a whole number above 0'
-      : 'There is no kube-apiserver and etcd to compare with: run `npm run assets` first.',
-  )
+  console.error('--count and --rounds take a whole number above 0')
   process.exitCode = 2
 }

@@ -9,9 +9,11 @@ import { ensureLocalAdmin } from '../src/cli/up/seed.ts'
 import { k3sImage, NAMESPACE, startK3sWorld } from '../test/support/harness/k3s-world.ts'
 import { kubectl } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
+import { requireTools } from './support/tools.ts'
 
 const RUNS = Number(process.argv[2] ?? 3)
 const series: Record<string, number[]> = {}
+requireTools('kubectl', 'k3s')
 const world = await startK3sWorld()
 
 try {

@@ -14,6 +14,7 @@ import { KUBECTL, kubectl, ROOT } from '../test/support/run.ts'
 import { bundle, openBaseline } from './support/baseline.ts'
 import { compare } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
+import { requireTools } from './support/tools.ts'
 
 const LARGEST_RATIO = 0.2
 const MAX_LIST_RATIO = 1.2
@@ -55,6 +56,7 @@ async function timeRealPair(): Promise<number> {
   }
 }
 
+requireTools('kubectl', 'kubernetes')
 using cleanup = new DisposableStack()
 const baseline =
   values.baseline === undefined ? undefined : cleanup.adopt(openBaseline(values.baseline), (it) => it.remove())

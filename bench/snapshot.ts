@@ -27,11 +27,13 @@ import { createTestKobe } from '../test/support/harness/kobe.ts'
 import { eventually, KUBECTL } from '../test/support/run.ts'
 import { compareWithBaseline } from './support/beside-baseline.ts'
 import { type Summary, summarize } from './support/statistics.ts'
+import { requireTools } from './support/tools.ts'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { baseline: { type: 'string' }, rounds: { type: 'string', default: '3' } },
 })
+requireTools('kubectl')
 if (values.baseline !== undefined) {
   const isBeforeFiles = values.baseline.startsWith('c80f35c')
   process.exit(

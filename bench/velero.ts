@@ -9,12 +9,12 @@
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { provideTool } from '../scripts/assets/tools.ts'
 import { poolOf } from '../test/release/backends/velero/template.ts'
 import type { VeleroWorld } from '../test/release/backends/velero/world.ts'
 import { ROOT } from '../test/support/run.ts'
 import { compareWithBaseline } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
+import { requireTools } from './support/tools.ts'
 
 const MOST_PERCENT = 50
 
@@ -78,10 +78,7 @@ async function measurePool(world: VeleroWorld, pool: string, manifest: object): 
 }
 
 async function measure(): Promise<Record<string, number>> {
-  for (const tool of ['kubectl', 'k3s', 'control-plane-images', 'velero'] as const) {
-    const problem = provideTool(tool)
-    if (problem !== undefined) throw new Error(`the tool ${tool} is missing: ${problem}`)
-  }
+  requireTools('kubectl', 'k3s', 'control-plane-images', 'velero')
   const { startVeleroWorld, BOOTSTRAP_CONFIGS, k3sTemplate } = await openSuite()
   await using cleanup = new AsyncDisposableStack()
   const world = cleanup.adopt(await startVeleroWorld(), (started) => started.dispose())
