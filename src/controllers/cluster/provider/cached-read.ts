@@ -28,6 +28,7 @@ export class CachedRead<T> {
   readonly #policy: ReadPolicy
   #last: { readonly result: CallResult<T>; readonly startedAt: number; readonly finishedAt: number } | undefined
   #inFlight: Promise<CallResult<T>> | undefined
+  #slowFrom = 0
   #isOutdated = true
   #changingSince: number | undefined
   #failing: { readonly since: number; readonly attempts: number } | undefined
@@ -46,9 +47,13 @@ export class CachedRead<T> {
     return this.#failing?.since
   }
 
-  /** When the next read is due; undefined while one is in flight. */
+  /** When to call `get` again. Undefined while a slow read is in flight, because only a slow read notifies when it ends. */
   get dueAt(): number | undefined {
-    if (this.#inFlight !== undefined) return undefined
+    if (this.#inFlight === undefined) return this.#nextReadAt()
+    return this.#calls.clock.monotonic() < this.#slowFrom ? this.#slowFrom : undefined
+  }
+
+  #nextReadAt(): number {
     return Math.max((this.#last?.finishedAt ?? 0) + this.#intervalMs(), this.#calls.throttledUntil)
   }
 
@@ -73,8 +78,8 @@ export class CachedRead<T> {
       return (await calls.within(freshWithinMs, fresh)) ?? { error: noAnswer(freshWithinMs) }
     }
     // A provider that is failing is tried again for a fresh read, but not waited for.
-    const { dueAt } = this
-    const isDue = dueAt !== undefined && (freshWithinMs !== undefined || calls.clock.monotonic() >= dueAt)
+    const isDue =
+      this.#inFlight === undefined && (freshWithinMs !== undefined || calls.clock.monotonic() >= this.#nextReadAt())
     const awaited = isDue ? this.#start(load) : this.#last === undefined ? this.#inFlight : undefined
     if (awaited !== undefined) await calls.within(BRIEF_WAIT_MS, awaited)
     return this.#last?.result ?? { error: new ProviderError('Transient', 'the provider has not answered yet') }
@@ -83,6 +88,7 @@ export class CachedRead<T> {
   #start(load: () => Promise<T>): Promise<CallResult<T>> {
     const { clock } = this.#calls
     const startedAt = clock.monotonic()
+    this.#slowFrom = startedAt + BRIEF_WAIT_MS
     this.#isOutdated = false
     this.#inFlight = this.#calls.run(this.#policy.name, load).then((result) => {
       const { since = startedAt, attempts = 0 } = this.#failing ?? {}
