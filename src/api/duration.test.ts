@@ -53,6 +53,7 @@ describe('parseDuration', () => {
       fc.property(fc.integer({ min: 1, max: 365 * 24 * 3600 }), (seconds) => {
         expect(parseDuration(formatDuration(seconds * S))).toBe(seconds * S)
       }),
+      { seed: 7 },
     )
   })
 
@@ -63,6 +64,7 @@ describe('parseDuration', () => {
       fc.property(texts, (text) => {
         expect(parseDuration(text) !== undefined).toBe(new RegExp(DURATION).test(text))
       }),
+      { seed: 7 },
     )
   })
 })

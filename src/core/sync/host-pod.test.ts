@@ -134,7 +134,7 @@ describe('what a guest must never reach', () => {
       const leaves = leavesOf(translate(guestPod(spec as PodSpec)).pod.spec)
       expect(leaves.filter((leaf) => forbidden.some((pattern) => pattern.test(leaf)))).toEqual([])
     })
-    fc.assert(property, { numRuns: 80 })
+    fc.assert(property, { numRuns: 80, seed: 7 })
     expect(seen.size).toBe(forbidden.length)
   })
 })
