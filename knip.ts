@@ -22,7 +22,7 @@ export default {
     'scripts/**/index.ts!',
     'bench/*.ts',
     // Vitest loads these by their paths.
-    'scripts/tests/{reporter,setup}.ts',
+    'scripts/tests/{reporter,progress-reporter,setup}.ts',
     // These run as processes of their own.
     '{scripts,test}/**/{record,record-*,*.fixture,dies-at-write,server-process}.ts',
     'scripts/{cluster/balancer,image/fetch-helm}.ts',

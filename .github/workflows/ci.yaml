@@ -4,12 +4,16 @@ on:
   push:
     branches: [main]
   pull_request:
+  # These two run `.ci/run --all` in place of the gate.
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -64,7 +68,9 @@ jobs:
           cache: shard-${{ matrix.shard }}
       # Ubuntu's package of Chromium only installs a snap, so the tests get the runner's own browser.
       - run: test -x /usr/bin/chromium || sudo ln -s /usr/bin/google-chrome /usr/bin/chromium
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: >-
+          sudo --preserve-env env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+          ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--all' || '' }}
       - if: always()
         run: sudo chown -R "$USER" "$HOME/.cache"
 

@@ -11,15 +11,16 @@ import { ensureNode } from '../assets/node.ts'
 import { provideTool, type ToolName } from '../assets/tools.ts'
 import { readLastRun, saveFailed, saveFinished, saveLastRun, saveUnfinished } from './history.ts'
 import { LOOPBACK_ONLY } from './loopback-only.ts'
-import { beginReleasePart } from './release-parts.ts'
+import { filesAndChecksIn, type Stage } from './phases.ts'
+import { beginReleasePart, fullRunPart } from './release-parts.ts'
 import type { Result } from './reporter.ts'
-import { parseRequest, type Request, type Stage } from './request.ts'
+import { parseRequest, type Request } from './request.ts'
 import { giveSecondChance } from './second-chance.ts'
 import { onSharedCluster, sharesCluster } from './shared-cluster.ts'
 import { type ToolReasons, toolsOf } from './skips.ts'
 import { runStaticChecks, runVitest } from './steps.ts'
 import { summarise } from './summary.ts'
-import { filesOf, ROOT, TIER_NAMES, type TierName } from './tiers.ts'
+import { filesOf, QUICK_TIERS, ROOT, TIER_NAMES, type TierName } from './tiers.ts'
 import { addTimes, MEASURED, noTimes, RECORD, readTimes } from './times.ts'
 
 const LOW_PRIORITY = ['nice', '-n', '5']
@@ -46,6 +47,12 @@ function provide(tools: readonly ToolName[]): void {
   }
 }
 
+function reportersFor(tiers: readonly TierName[], hasNames: boolean): string[] {
+  if (hasNames) return ['verbose']
+  const isQuick = tiers.every((tier) => QUICK_TIERS.includes(tier))
+  return isQuick ? ['minimal', join(import.meta.dirname, 'progress-reporter.ts')] : ['default']
+}
+
 /** Files that share a cluster get a run of their own. So do those that need Cluster API, in a network namespace. */
 async function runFiles(
   tiers: readonly TierName[],
@@ -53,7 +60,7 @@ async function runFiles(
   { hasNames, testNamePattern, update }: Request,
   priority: readonly string[] = [],
 ): Promise<Result[]> {
-  const args = [hasNames ? '--reporter=verbose' : '--reporter=default']
+  const args = reportersFor(tiers, hasNames).map((reporter) => `--reporter=${reporter}`)
   if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
   if (update) args.push('--update=all')
   const equipped = files.filter((file) => toolsOf(file).every((tool) => missingTools[tool] === undefined))
@@ -106,7 +113,7 @@ async function runStage(stage: Stage, request: Request): Promise<Result[]> {
 
 async function runPhases(request: Request): Promise<Result[]> {
   const results: Result[] = []
-  const names = request.phases.flat().flatMap(({ files, checks = {} }) => [...files, ...Object.keys(checks)])
+  const names = filesAndChecksIn(request.phases)
   if (request.testNamePattern === undefined) saveUnfinished(names.filter(request.isChosen))
   for (const phase of request.phases) {
     results.push(...(await Promise.all(phase.map((stage) => runStage(stage, request)))).flat())
@@ -139,6 +146,13 @@ function prepare(request: Request): void {
   if (request.lag) process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${preload}`
 }
 
+/** Returns the function that records the pass, if the request is for the whole of a full run or of its shard. */
+function beginFullRun(request: Request): (() => void) | undefined {
+  const isPartial = request.hasNames || request.failed || request.testNamePattern !== undefined
+  if (!request.all || isPartial || request.phases.length === 0) return undefined
+  return beginReleasePart(fullRunPart(request.shard))
+}
+
 async function main(args: string[]): Promise<number> {
   let request: Request
   try {
@@ -150,7 +164,9 @@ async function main(args: string[]): Promise<number> {
     return 2
   }
   const before = request['after-npm-test'] ? readLastRun() : { results: [], missingTools: {}, seconds: 0 }
+  const recordPass = beginFullRun(request)
   const results = [...before.results, ...(await runRepeatedly(request))]
+  if (results.every(isClean)) recordPass?.()
   const seconds = before.seconds + performance.now() / 1000
   const run = { results, missingTools: { ...before.missingTools, ...missingTools }, seconds }
   saveLastRun(run)

@@ -4,6 +4,7 @@ import { join, matchesGlob } from 'node:path'
 import { plural } from '../../src/base/plural.ts'
 import { changesSince, git } from './git.ts'
 import { isInSuite, ROOT } from './tiers.ts'
+import { RECORD } from './times.ts'
 
 const MEMBERS = 'src/{core,controllers}/instance/**'
 const MEMBER_PODS = 'src/backend-parts/{pods,render}/**'
@@ -85,8 +86,25 @@ const PASSES = join(import.meta.dirname, 'release-passes.json')
 
 const readPasses = (): Record<string, string> => JSON.parse(readFileSync(PASSES, 'utf8'))
 
+const FULL_RUN = 'all'
+
+/** The name under which a pass of `.ci/run --all`, or of one of its shards, is recorded. */
+export const fullRunPart = (shard?: string): string => (shard === undefined ? FULL_RUN : `${FULL_RUN} ${shard}`)
+
+function concerns(part: string, path: string): boolean {
+  if (Object.hasOwn(RELEASE_PARTS, part)) return partsFor([path]).includes(part)
+  // The recorded times decide which files a shard has.
+  return join(ROOT, path) === RECORD ? part !== FULL_RUN : join(ROOT, path) !== PASSES
+}
+
 const changesOfPart = (part: string, commit: string): string[] | undefined =>
-  changesSince(commit)?.filter((path) => partsFor([path]).includes(part))
+  changesSince(commit)?.filter((path) => concerns(part, path))
+
+/** Returns the parts of all shards of the run that a shard's part belongs to. Other parts have none. */
+function shardsBeside(part: string): string[] {
+  const count = Number(part.split('/')[1] ?? 0)
+  return Array.from({ length: count }, (_, index) => fullRunPart(`${index + 1}/${count}`))
+}
 
 /** A part is current if it has passed, and none of its paths has changed since. */
 export function standingOf(part: string): { readonly isCurrent: boolean; readonly text: string } {
@@ -103,20 +121,21 @@ export function standingOf(part: string): { readonly isCurrent: boolean; readonl
 }
 
 export const releaseStandings = (): string =>
-  Object.keys(RELEASE_PARTS)
-    .map((part) => `${part.padEnd(11)} ${standingOf(part).text}`)
-    .join('\n')
+  [...Object.keys(RELEASE_PARTS), FULL_RUN].map((part) => `${part.padEnd(11)} ${standingOf(part).text}`).join('\n')
 
 /** Forgets a pass that this run could disprove, and returns the function that records the new one. */
 export function beginReleasePart(part: string): () => void {
-  const record = (commit: string | undefined): void =>
-    writeFileSync(PASSES, `${JSON.stringify({ ...readPasses(), [part]: commit }, null, 2)}\n`)
+  const record = (name: string, commit: string | undefined): void =>
+    writeFileSync(PASSES, `${JSON.stringify({ ...readPasses(), [name]: commit }, null, 2)}\n`)
   const [head = 'HEAD'] = git(['rev-parse', 'HEAD']) ?? []
   const isCommitted = (): boolean => changesOfPart(part, head)?.length === 0
   const wasCommitted = isCommitted()
-  if (standingOf(part).isCurrent) record(undefined)
+  const shards = shardsBeside(part)
+  for (const name of shards.length > 0 ? [part, FULL_RUN] : [part])
+    if (standingOf(name).isCurrent) record(name, undefined)
   return () => {
-    if (wasCommitted && isCommitted()) record(head)
+    if (wasCommitted && isCommitted()) record(part, head)
     else console.log(`The pass of ${part} is not recorded, because its paths have uncommitted changes.`)
+    if (shards.length > 0 && shards.every((shard) => standingOf(shard).isCurrent)) record(FULL_RUN, head)
   }
 }

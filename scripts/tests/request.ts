@@ -1,72 +1,22 @@
-/** The test commands, and what their arguments choose. */
+/** What the arguments of a test command choose. */
 import { parseArgs } from 'node:util'
-import { type Checks, DECLARATIONS_CHECK, STATIC_CHECKS } from './checks.ts'
 import { readFailed } from './history.ts'
-import { RELEASE_PARTS, standingOf } from './release-parts.ts'
-import { filesOf, isInSuite, QUEUE_TIERS, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
+import { COMMANDS, filesAndChecksIn, filesIn, filesOutsideGate, type Phase } from './phases.ts'
+import { fullRunPart, RELEASE_PARTS, standingOf } from './release-parts.ts'
+import { filesOf, isInSuite, TIER_NAMES } from './tiers.ts'
 import { RECORD, readTimes, splitIntoShards } from './times.ts'
-
-export interface Stage {
-  readonly name: string
-  readonly tiers: readonly TierName[]
-  readonly files: readonly string[]
-  /** They run beside the files. */
-  readonly checks?: Checks
-  readonly hasLowPriority?: boolean
-  readonly isReleasePart?: boolean
-}
-
-/** Stages that run at the same time. */
-export type Phase = readonly Stage[]
-
-function stage(tiers: readonly TierName[], more: Partial<Stage> = {}): Stage {
-  return { name: tiers.join(', '), tiers, files: tiers.flatMap(filesOf), ...more }
-}
-
-/** It counts requests that fail within a deadline, so nothing runs beside it. */
-const QUIET_CLUSTER_FILE = 'test/cluster/nodes/availability.test.ts'
-
-const quickPhase = (): Phase => [stage(QUICK_TIERS, { checks: STATIC_CHECKS })]
-
-function slowPhases(): Phase[] {
-  const { quiet = [], others = [] } = Object.groupBy(filesOf('cluster'), (file) =>
-    file === QUIET_CLUSTER_FILE ? 'quiet' : 'others',
-  )
-  return [
-    [stage(QUEUE_TIERS)],
-    // A cluster takes about one core, and at times both. Beside it, e2e tests time out, but explorations read no clock.
-    [stage(['explorations'], { hasLowPriority: true }), stage(['cluster'], { files: others })],
-    [stage(['serial'])],
-    [stage(['cluster'], { name: 'cluster, alone', files: quiet })],
-  ]
-}
-
-const releasePhases = (): Phase[] =>
-  Object.keys(RELEASE_PARTS).map((name) => {
-    const files = filesOf('release').filter((file) => isInSuite(file, `${name}/`))
-    return [stage(['release'], { name, files, isReleasePart: true })]
-  })
-
-const COMMANDS: Readonly<Record<string, () => readonly Phase[]>> = {
-  ...Object.fromEntries(TIER_NAMES.map((tier) => [tier, () => [[stage([tier])]]])),
-  check: () => [[stage(['unit'], { checks: { ...STATIC_CHECKS, ...DECLARATIONS_CHECK } })]],
-  test: () => [quickPhase()],
-  proofs: () => [[stage(['explorations'])], [stage(['proofs'])]],
-  ci: () => [quickPhase(), ...slowPhases()],
-  release: releasePhases,
-  suites: () => SUITE_TIERS.map((tier) => [stage([tier])]),
-}
 
 const OPTIONS = {
   testNamePattern: { type: 'string', short: 't' },
   update: { type: 'boolean', short: 'u' },
   failed: { type: 'boolean' },
   repeat: { type: 'string', default: '1' },
+  all: { type: 'boolean' },
   resume: { type: 'boolean' },
   shard: { type: 'string' },
   lag: { type: 'boolean' },
   'no-skips': { type: 'boolean' },
-  /** `.ci/run` sets this. The quick tiers do not run again, and the summary includes their results. */
+  /** `.ci/run` sets this. `npm test` does not run again, and the summary includes its results. */
   'after-npm-test': { type: 'boolean' },
   'oldest-node': { type: 'boolean' },
   since: { type: 'string' },
@@ -75,38 +25,46 @@ const OPTIONS = {
 
 export type Request = ReturnType<typeof parseRequest>
 
-const filesIn = (phases: readonly Phase[]): string[] => phases.flat().flatMap(({ files }) => files)
+type Options = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values']
 
-function checkOptions(
-  command: string,
-  { host, repeat, resume }: { host: string; repeat: string; resume?: boolean },
-): void {
+function checkOptions(command: string, { host, repeat, resume, all }: Options): void {
   if (!['embedded', 'real'].includes(host)) throw new Error(`--host ${host}: use embedded or real.`)
   if (!/^[1-9]\d*$/.test(repeat)) throw new Error(`--repeat ${repeat}: use a number of runs, such as 5.`)
-  if (resume && command !== 'release') throw new Error('--resume is for `npm run test:release`.')
+  if (all && command !== 'ci') throw new Error('--all is for `.ci/run`.')
+  if (resume && !all && command !== 'release')
+    throw new Error('--resume is for `npm run test:release` and `.ci/run --all`.')
+}
+
+function phasesLeft(phases: readonly Phase[], command: string, options: Options): readonly Phase[] {
+  const { all, shard, resume } = options
+  // The shards of a full run include `npm test`, so that their passes add up to a pass of everything.
+  const leavesNpmTest = command === 'ci' && (options['after-npm-test'] || (shard !== undefined && !all))
+  return phases
+    .slice(leavesNpmTest ? 1 : 0)
+    .filter(([first]) => !resume || !standingOf(all ? fullRunPart(shard) : (first?.name ?? '')).isCurrent)
 }
 
 /** @throws Error if the arguments are wrong */
 export function parseRequest(args: string[]) {
   const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true })
   const [word = '', ...names] = positionals
+  const hasNames = names.length > 0
+  const choosesFiles = hasNames || values.failed === true
   // Without a name, `npm run e2e` is the tier of that name.
-  const command = word === 'suites' && names.length === 0 && !values.failed ? 'e2e' : word
-  const all = COMMANDS[command]?.()
-  if (all === undefined) throw new Error(`Unknown command "${word}". Use ${Object.keys(COMMANDS).join(', ')}.`)
+  const command = word === 'suites' && !choosesFiles ? 'e2e' : word
+  const allPhases = COMMANDS[command]?.(choosesFiles)
+  if (allPhases === undefined) throw new Error(`Unknown command "${word}". Use ${Object.keys(COMMANDS).join(', ')}.`)
   checkOptions(command, values)
-  const leavesQuickTiers = command === 'ci' && (values['after-npm-test'] || values.shard !== undefined)
-  const phases = all
-    .slice(leavesQuickTiers ? 1 : 0)
-    .filter(([first]) => !values.resume || !standingOf(first?.name ?? '').isCurrent)
-  const failed = values.failed ? readFailed() : undefined
+  const phases = phasesLeft(allPhases, command, values)
+  const leftToFullRun = command === 'ci' && !values.all && !choosesFiles ? filesOutsideGate() : []
+  const offered = filesAndChecksIn(phases).filter((name) => !leftToFullRun.includes(name))
   const choices = [
-    names.length > 0 ? named(filesIn(all), names, command) : undefined,
-    values.shard === undefined ? undefined : shardOf(filesIn(phases), values.shard),
-    failed,
-  ].filter((choice) => choice !== undefined)
+    shardOf(offered, values.shard),
+    hasNames ? named(filesIn(allPhases), names, command) : offered,
+    values.failed ? readFailed() : offered,
+  ]
   const isChosen = (name: string): boolean => choices.every((choice) => choice.includes(name))
-  return { ...values, command, phases, isChosen, repeat: Number(values.repeat), hasNames: names.length > 0 }
+  return { ...values, command, phases, isChosen, leftToFullRun, repeat: Number(values.repeat), hasNames }
 }
 
 function named(files: readonly string[], names: readonly string[], command: string): string[] {
@@ -125,7 +83,7 @@ function named(files: readonly string[], names: readonly string[], command: stri
   })
 }
 
-function shardOf(files: readonly string[], shard: string): string[] {
+function shardOf(files: readonly string[], shard = '1/1'): string[] {
   const [, index = 0, count = 0] = /^([1-9]\d?)\/([1-9]\d?)$/.exec(shard)?.map(Number) ?? []
   const chosen = index <= count && count > 0 && splitIntoShards(files, count, readTimes(RECORD))[index - 1]
   if (!chosen) throw new Error(`--shard ${shard}: use the form 2/4, for the second of four shards.`)

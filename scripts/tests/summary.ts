@@ -1,7 +1,8 @@
 /** The end of a run's log. */
 
+import { plural } from '../../src/base/plural.ts'
 import type { Run } from './history.ts'
-import { releaseAdvice, releaseStandings } from './release-parts.ts'
+import { fullRunPart, releaseAdvice, releaseStandings, standingOf } from './release-parts.ts'
 import type { Result } from './reporter.ts'
 import type { Request } from './request.ts'
 import { flakyNotices } from './second-chance.ts'
@@ -29,7 +30,10 @@ function printSlowest(results: readonly Result[]): void {
     console.log(`${column(seconds)}${column(cpuSeconds)}  ${name}`)
 }
 
-function printNotices({ command, since }: Request): void {
+function printNotices({ command, since, leftToFullRun }: Request): void {
+  if (leftToFullRun.length > 0)
+    console.log(`The gate left ${plural(leftToFullRun.length, 'file')} to \`.ci/run --all\`.`)
+  if (command === 'ci') console.log(`The full run ${standingOf(fullRunPart()).text}.`)
   if (command === 'ci') console.log(releaseAdvice(since))
   if (command === 'release') console.log(releaseStandings())
   for (const notice of flakyNotices()) console.log(`\n${notice}`)

@@ -1,6 +1,9 @@
 import { globSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { NODE, run } from '../../test/support/run.ts'
+import { GATE_CHECKS, QUICK_CHECKS } from './checks.ts'
+import { LEFT_TO_THE_GATE, SLOW_GATE_FILES } from './gate.ts'
+import { filesAndChecksIn } from './phases.ts'
 import { parseRequest } from './request.ts'
 import { explainSkip, toolsOf } from './skips.ts'
 import { filesOf, isInSuite, QUICK_TIERS, ROOT, TIER_NAMES } from './tiers.ts'
@@ -12,18 +15,31 @@ describe('tiers', () => {
     expect(TIER_NAMES.flatMap(filesOf).sort()).toEqual(all.sort())
   })
 
-  test('CI runs every file once, except the release tier, also in shards beside npm test', () => {
-    const chosen = (...args: string[]) => {
-      const { phases, isChosen } = parseRequest(args)
-      return phases.flat().flatMap(({ files }) => files.filter(isChosen))
-    }
-    const all = TIER_NAMES.filter((tier) => tier !== 'release')
-      .flatMap(filesOf)
+  const chosen = (...commands: string[]) =>
+    commands
+      .map((command) => parseRequest(command.split(' ')))
+      .flatMap(({ phases, isChosen }) => filesAndChecksIn(phases).filter(isChosen))
       .sort()
-    expect([...chosen('test'), ...chosen('ci', '--after-npm-test')].sort()).toEqual(all)
-    expect([...chosen('test'), ...chosen('ci', '--shard=1/2'), ...chosen('ci', '--shard=2/2')].sort()).toEqual(all)
-    expect(chosen('release').sort()).toEqual(filesOf('release'))
-    expect(() => chosen('ci', '--shard=3/2')).toThrow('use the form 2/4')
+  const checks = Object.keys({ ...QUICK_CHECKS, ...GATE_CHECKS })
+
+  test('the full run has every check and file once, except the release tier, also in shards', () => {
+    const all = [...checks, ...TIER_NAMES.filter((tier) => tier !== 'release').flatMap(filesOf)].sort()
+    expect(chosen('ci --all')).toEqual(all)
+    expect(chosen('ci --all --shard=1/2', 'ci --all --shard=2/2')).toEqual(all)
+    expect(chosen('release')).toEqual(filesOf('release'))
+    expect(() => chosen('ci --shard=3/2')).toThrow('use the form 2/4')
+  })
+
+  test('the gate has every check, the quick tiers and the listed files once, also in shards beside npm test', () => {
+    const gate = [...checks, ...QUICK_TIERS.flatMap(filesOf), ...SLOW_GATE_FILES].sort()
+    expect(chosen('test', 'ci --after-npm-test')).toEqual(gate)
+    expect(chosen('test', 'ci --shard=1/2', 'ci --shard=2/2')).toEqual(gate)
+    expect(gate).toEqual(expect.arrayContaining(filesOf('e2e').filter((file) => isInSuite(file, 'upgrading/'))))
+  })
+
+  test('a name finds a file that its command leaves out otherwise', () => {
+    expect(chosen(`test ${LEFT_TO_THE_GATE.join(' ')}`)).toEqual(LEFT_TO_THE_GATE.toSorted())
+    expect(chosen('ci serial/fairness')).toEqual(['test/serial/fairness.test.ts'])
   })
 
   test('npm test needs no tool but kubectl', () => {

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { addTimes, longestFirst, noTimes, readTimes, splitIntoShards } from './times.ts'
+import { addTimes, longestFirst, noTimes, readTimes, scaleTimes, splitIntoShards } from './times.ts'
 
 test('a run replaces its own times, keeps the others, and drops files that are gone', () => {
   using dir = mkdtempDisposableSync(join(tmpdir(), 'kobe-times-'))
@@ -14,6 +14,12 @@ test('a run replaces its own times, keeps the others, and drops files that are g
     tools: { image: 60 },
     files: { LICENSE: [1, 2], NOTICE: [4.7, 0.5] },
   })
+})
+
+test('a slow and a fast machine record the same times', () => {
+  const slow = scaleTimes({ stages: { e2e: 80 }, tools: {}, files: { a: [40, 8] } }, 0.5)
+  expect(slow).toEqual({ stages: { e2e: 40 }, tools: {}, files: { a: [20, 4] } })
+  expect(scaleTimes({ stages: { e2e: 20 }, tools: {}, files: { a: [10, 2] } }, 2)).toEqual(slow)
 })
 
 test('long files start first, and new ones before short ones', () => {

@@ -1,4 +1,4 @@
-/** How long tests take. Every run writes its times, and `npm run test:record` copies them into the record that orders the files. */
+/** How long tests take. Every run writes its times, and `npm run test:record` scales them into the record for the order and the budget. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ROOT } from './tiers.ts'
@@ -37,6 +37,17 @@ export function addTimes(path: string, times: Times): void {
   mkdirSync(dirname(path), { recursive: true })
   // One line for each file, as the formatter writes it.
   writeFileSync(path, `${text.replace(/\[\s+([^\]]*?)\s+\]/g, (_, list) => `[${list.replace(/\s+/g, ' ')}]`)}\n`)
+}
+
+/** Converts times to those of the reference machine. Downloads do not depend on the processor, so the tools keep theirs. */
+export function scaleTimes({ stages, tools, files }: Times, speed: number): Times {
+  return {
+    stages: Object.fromEntries(Object.entries(stages).map(([name, seconds]) => [name, seconds * speed])),
+    tools,
+    files: Object.fromEntries(
+      Object.entries(files).map(([name, [wall, cpu = 0]]) => [name, [wall * speed, cpu * speed]]),
+    ),
+  }
 }
 
 const secondsOf = ({ files }: Times, file: string): number => files[file]?.[0] ?? UNKNOWN_SECONDS

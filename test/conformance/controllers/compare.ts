@@ -10,7 +10,7 @@ import type { Scenario } from './scenario.ts'
 import { seeded } from './seeded.ts'
 
 const ALL = [...NAMED, ...seeded(26)]
-/** `npm test` compares these with their recordings. */
+/** The gate compares these with their recordings. */
 export const RECORDED = [...NAMED, ...seeded(2).filter(({ name }) => /job|service/.test(name))]
 
 const FILE = new URL('./recorded/transcripts.json', import.meta.url)

@@ -37,7 +37,7 @@ const WAITS = `test('t', () => { console.log('run', runs); return until('it is s
 const PASSES = `test('t', () => {})`
 
 /** Each file has a name and its tests. They can read `runs` and `isFirst`. */
-async function createRepository(files: Record<string, string>) {
+async function createRepository(files: Record<string, string>, inGate = Object.keys(files)) {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-gate-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
   const write = (path: string, text: string) => {
@@ -53,7 +53,9 @@ async function createRepository(files: Record<string, string>) {
   write('scripts/tests/release-passes.json', '{}')
   write('src/linted.ts', 'export const one = 1\n')
   const lint = `{ lint: ['biome', 'lint', 'src/linted.ts'] }`
-  write('scripts/tests/checks.ts', `export const STATIC_CHECKS = ${lint}, DECLARATIONS_CHECK = {}`)
+  write('scripts/tests/checks.ts', `export const QUICK_CHECKS = ${lint}, GATE_CHECKS = {}, DECLARATIONS_CHECK = {}`)
+  const gate = JSON.stringify(inGate.map((name) => `test/${name}.test.ts`))
+  write('scripts/tests/gate.ts', `export const SLOW_GATE_FILES = ${gate}, LEFT_TO_THE_GATE = []`)
   const counter = (name: string) => join(dir, '.cache', name.replaceAll('/', '-'))
   for (const [name, tests] of Object.entries(files))
     write(
@@ -185,6 +187,32 @@ test('the release tier resumes with the parts that failed or changed', async () 
   const next = await commit()
   expect((await command('release', '--resume')).log).toContain(`k3s         last passed at ${next}`)
   expect(runs()).toEqual([2, 2])
+})
+
+test('the gate counts what it leaves out, and a full run is recorded once all of its shards have passed', async () => {
+  const { ci, runs, head, write } = await createRepository({ 'e2e/a': PASSES, 'e2e/b': WRONG }, ['e2e/a'])
+  expect((await ci()).log).toContain('The gate left 1 file to `.ci/run --all`.\nThe full run has no recorded pass.')
+  expect(runs()).toEqual([1, 0])
+  const unrecorded = expect.stringContaining('has no recorded pass')
+  expect(await ci('--all')).toMatchObject({ code: 1, log: unrecorded })
+  expect(await ci('--all', '--failed')).toMatchObject({ code: 0, log: unrecorded })
+  expect(await ci('--all', '--shard=1/2')).toMatchObject({ code: 0, log: unrecorded })
+  expect((await ci('--all', '--shard=2/2')).log).toContain(`The full run last passed at ${head}, and is unchanged.`)
+  expect((await ci('--all', '--resume')).code).toBe(0)
+  expect(runs()).toEqual([3, 3])
+  write('anything.txt', '')
+  expect((await ci('--all', '--resume')).log).toContain('is not recorded, because its paths have uncommitted changes')
+})
+
+test('npm test prints progress and failures but no passed test, and the time of one file can be renewed', async () => {
+  const passes = `test('passes quietly', () => console.log('chatter'))`
+  const { dir, command } = await createRepository({ 'smoke/a': passes, 'smoke/b': passes, 'smoke/c': WRONG })
+  const { log } = await command('test')
+  expect(log).toMatch(/3 of 3 files finished.*FAILED test\/smoke\/c.*expected true to be false/s)
+  expect(log).not.toMatch(/passes quietly|chatter/)
+  await ok(NODE, ['scripts/record-times.ts', 'smoke/a'], { cwd: dir })
+  const { files } = JSON.parse(readFileSync(join(dir, 'scripts/tests/times.json'), 'utf8'))
+  expect(Object.keys(files)).toEqual(['test/smoke/a.test.ts'])
 })
 
 test.runIf(needs('actionlint'))('actionlint accepts the workflow', async () => {
