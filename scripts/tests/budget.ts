@@ -5,7 +5,7 @@ import { TIERS } from './tiers.ts'
 import { RECORD, readTimes, type Times } from './times.ts'
 
 /** In seconds of the reference machine. The budget does not grow with the tests: a new file has to fit, or displace another. */
-const BUDGET_SECONDS = 2400
+const BUDGET_SECONDS = 2377
 const CORES = 2
 
 /** A file that was recorded alone has a shorter wall time than in the queue, so its processor time is a lower bound. */
