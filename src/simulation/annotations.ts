@@ -17,6 +17,8 @@ export const NODE_ANNOTATIONS = {
   readyDelay: `${PREFIX}/ready-delay`,
   /** `true`: the kubelet runs, and the node never becomes Ready. */
   neverReady: `${PREFIX}/never-ready`,
+  /** `true`: the node cannot pull images, so its new pods wait in `ImagePullBackOff`. */
+  noImage: `${PREFIX}/no-image`,
   /** Names, separated by commas. Each gets a mirror pod in kube-system. */
   staticPods: `${PREFIX}/static-pods`,
   /** Written by the simulation: `running`, `stopped` or `booting`. */

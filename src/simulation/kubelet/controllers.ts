@@ -13,6 +13,7 @@ import {
   type ManagedController,
   onChange,
 } from '../../workload-controllers/engine/planned-controller.ts'
+import { isSet, NODE_ANNOTATIONS } from '../annotations.ts'
 import { createInspector } from '../checks/inspector.ts'
 import type { Checked, Obstacle } from '../checks/obstacle.ts'
 import type { Timings } from '../timings.ts'
@@ -93,6 +94,7 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
       pod,
       nodeIp: nodeAddress(node),
       bootedAt,
+      cannotPull: isSet(node, NODE_ANNOTATIONS.noImage),
       since: sinceOf(pod),
       timings,
       strict: checks?.strict === true,
@@ -124,7 +126,8 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
       sources: [
         (controller) =>
           nodes.on(({ object, old }) => {
-            if (!isWorking(object) || (old !== undefined && isWorking(old))) return
+            const couldStartPods = old !== undefined && isWorking(old) && !isSet(old, NODE_ANNOTATIONS.noImage)
+            if (!isWorking(object) || couldStartPods) return
             for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
           }),
       ],

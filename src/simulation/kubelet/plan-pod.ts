@@ -30,6 +30,8 @@ export interface ObservedPod {
   readonly nodeIp: string
   /** When the node booted, epoch milliseconds. */
   readonly bootedAt: number
+  /** Whether the node cannot pull any image. */
+  readonly cannotPull?: boolean
   /** When the pod came into its present stage, epoch milliseconds. */
   readonly since: number
   readonly timings: Timings
@@ -152,7 +154,7 @@ function hold(situation: Situation, index?: number): Plan | undefined {
 /** Undefined if the image is there. */
 function pull(situation: Situation): Plan | undefined {
   const { pod, script } = situation
-  if (!script.noImage) return undefined
+  if (!script.noImage && !situation.cannotPull) return undefined
   const waiting = { reason: 'ImagePullBackOff', message: `Back-off pulling image "${pod.spec.containers[0]?.image}"` }
   const isReported = pod.status?.containerStatuses?.[0]?.state?.waiting?.reason === waiting.reason
   return {

@@ -15,6 +15,9 @@ export const isReady = ({ metadata, status }: Stored): boolean =>
   metadata.deletionTimestamp === undefined &&
   status?.conditions?.some((one: Stored) => one.type === 'Ready' && one.status === 'True') === true
 
+export const isPoweredOff = ({ metadata }: Stored): boolean =>
+  metadata.annotations?.['sim.kobe.kunobi.ninja/power'] === 'off'
+
 export const podsOfApp = (api: FakeApiServer, app: string): Stored[] =>
   api.all(PODS).filter(({ metadata }) => metadata.labels?.app === app)
 

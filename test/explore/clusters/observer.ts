@@ -10,7 +10,8 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { isPrimary } from './activity.ts'
 import { closedGate } from './admission.ts'
-import { type FakeApiServer, isReady, podsOfApp, type Stored } from './api-server.ts'
+import { type FakeApiServer, isPoweredOff, isReady, podsOfApp, type Stored } from './api-server.ts'
+import { BadChange } from './bad-change.ts'
 import { hasMembers } from './outages.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
 import { TYPES } from './tenants.ts'
@@ -32,6 +33,7 @@ export class Observer {
   readonly verdicts: Verdict[] = []
   /** Called whenever an app has all its evicted pods back. */
   onRecovery: (app: App) => void = () => undefined
+  readonly badChange: BadChange
   readonly #api: FakeApiServer
   readonly #clock: Clock
   readonly #scenario: Scenario
@@ -58,6 +60,7 @@ export class Observer {
     this.#clock = clock
     this.#scenario = scenario
     this.#apps = appsOf(scenario)
+    this.badChange = new BadChange(api, clock, scenario, (verdict) => this.verdicts.push(verdict))
     api.listeners.push(({ type, object, old }) => {
       if (type === 'EVICTED') this.#evicted(object)
       else if (object.kind === 'Pod') this.#podChanged(object, old)
@@ -128,12 +131,21 @@ export class Observer {
       return 'takes a last pod that cannot be recreated'
     if (app.isPinned && owed > 0 && [...this.#evictedFrom.get(app)!].every((node) => node === pod.spec.nodeName))
       return undefined
-    if (ready === 1 && (owed > 0 || app.turnsOver)) return 'takes the last Ready pod'
+    if (ready === 1 && (owed > 0 || app.turnsOver || this.#hasSickSibling(app, pod))) return 'takes the last Ready pod'
     const peers = this.#apps.filter(({ name, service = name }) => service === (app.service ?? app.name))
     if (ready === 1 && peers.every((one) => one === app || this.#ready(one) === 0) && peers.some(this.#owed))
       return 'takes the last endpoint of its Service'
     return harmWithoutBudget(app, { ready, owed, wanted })
   }
+
+  #hasSickSibling(app: App, last: Stored): boolean {
+    const pods = this.#podsOf(app).filter(({ metadata }) => !metadata.deletionTimestamp)
+    if (this.#wanted(app) < 2 || (app.isPinned && pods.every(({ spec }) => spec.nodeName === last.spec.nodeName)))
+      return false
+    return pods.some((pod) => !isReady(pod) && this.#works(pod.spec.nodeName))
+  }
+
+  #works = (node: string): boolean => this.#api.all(NODES).some((one) => one.metadata.name === node && isReady(one))
 
   #podChanged(pod: Stored, old: Stored): void {
     const app = this.#appOf(pod)
@@ -162,10 +174,9 @@ export class Observer {
   }
 
   #nodeChanged(node: Stored, old: Stored, isDeleted: boolean): void {
-    const { name, annotations } = node.metadata
+    const { name } = node.metadata
     const pods = this.#api.all(PODS).filter(({ spec }) => spec.nodeName === name)
-    const power = 'sim.kobe.kunobi.ninja/power'
-    const goesDown = isDeleted || (annotations?.[power] === 'off' && old.metadata.annotations?.[power] !== 'off')
+    const goesDown = isDeleted || (isPoweredOff(node) && !isPoweredOff(old))
     const running = pods.find((pod) => isReady(pod) && (this.#appOf(pod)?.kind ?? 'DaemonSet') !== 'DaemonSet')
     if (goesDown && running) this.#report('Harm', `${name} goes down with ${running.metadata.name} on it`)
     if (isDeleted) this.#changedInBatch.clear()
@@ -195,7 +206,7 @@ export class Observer {
   foresaw({ gaps, jobs, blocked, warnings }: Stored, { phase, message }: { phase: string; message: string }): void {
     const isForeseeable = ({ trouble, later, flaps, blocks }: App): boolean =>
       !trouble && !later && (!flaps || !!blocks)
-    if (!this.#apps.every(isForeseeable) || this.#failedHooks.size > 0) return
+    if (!this.#apps.every(isForeseeable) || this.#failedHooks.size > 0 || this.badChange.hasStruck) return
     for (const { name } of this.#interrupted)
       if (!JSON.stringify([gaps, jobs]).includes(`default/${name}"`))
         this.#report('Untruth', `${name}: the check did not name its interruption`)
@@ -212,12 +223,13 @@ export class Observer {
         this.#report('Untruth', `${name}: its interruption is not named in: ${message}`)
     this.#interrupted.clear()
     this.#failovers = 0
+    this.badChange.ended(message)
     const owed = [...this.#short().map(({ name }) => name), ...[...this.#failedHooks].map((node) => `hook of ${node}`)]
     if (phase === 'Succeeded') for (const name of owed) this.#report('Untruth', `${name}: Succeeded while it is short`)
     const free = undone.filter((node) => !this.#isBlocked(node))
     const isAllOrNothing = this.#scenario.operation === 'scale-down' && free.length < undone.length
     if (owed.length > 0 || this.#isEntangled || isAllOrNothing || this.#isHeldByDeadNode()) return
-    if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen)) return
+    if (this.#isHeldByDaemon(frozen || message) || this.#hasLostReplacement(frozen) || this.badChange.hasStruck) return
     // A dead node may boot and still not return.
     const hasNoCause = undone.length === 0 && this.#api.all(NODES).every(isReady)
     if (free.length > 0 || (hasNoCause && phase !== 'Succeeded'))
@@ -241,11 +253,9 @@ export class Observer {
     const { operation, ingredients } = this.#scenario
     if (operation === 'scale-down') return undefined
     if (closedGate(this.#api) && ingredients.some(({ hook }) => hook)) return 'the pod of its hook would be refused'
-    const works = (name: string): boolean =>
-      this.#api.all(NODES).some((one) => one.metadata.name === name && isReady(one))
     const isStuck = (pods: Stored[]): boolean =>
       pods.some((pod) => pod.spec.nodeName === node && isReady(pod)) &&
-      pods.some(({ spec, status }) => /ImagePull/.test(JSON.stringify(status)) && works(spec.nodeName))
+      pods.some(({ spec, status }) => /ImagePull/.test(JSON.stringify(status)) && this.#works(spec.nodeName))
     const daemons = this.#apps.filter(({ kind }) => kind === 'DaemonSet')
     return daemons.map(this.#podsOf).some(isStuck) ? 'it would get the failing revision of a DaemonSet' : undefined
   }

@@ -4,6 +4,7 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { type FakeApiServer, isReady, type Stored } from './api-server.ts'
 import type { App } from './scenario.ts'
+import type { Silence } from './silence.ts'
 import { TYPES } from './tenants.ts'
 
 interface Outage {
@@ -12,6 +13,8 @@ interface Outage {
   readonly loses: 'EveryPod' | 'Majority'
   readonly since: number
   until?: number
+  /** Whether it began while the operator's watch was silent. */
+  isUnseen: boolean
 }
 
 interface Level extends Pick<Outage, 'name' | 'loses'> {
@@ -28,11 +31,13 @@ export class Outages {
   readonly #api: FakeApiServer
   readonly #clock: Clock
   readonly #apps: readonly App[]
+  readonly #silence: Silence
   readonly #kills: number[] = []
   #seen: Outage[] = []
   #up = new Set<string>()
 
-  constructor(api: FakeApiServer, clock: Clock, apps: readonly App[]) {
+  constructor(api: FakeApiServer, clock: Clock, apps: readonly App[], silence: Silence) {
+    this.#silence = silence
     this.#api = api
     this.#clock = clock
     this.#apps = apps.filter(({ kind }) => kind !== 'Job')
@@ -71,26 +76,32 @@ export class Outages {
   #look(): void {
     const levels = new Map(this.#levels().map((level) => [level.name + level.loses, level]))
     const now = this.#clock.now()
+    const isUnseen = this.#silence.since !== undefined
     for (const outage of this.#seen) if (levels.get(outage.name + outage.loses)?.isUp !== false) outage.until ??= now
     for (const [key, { name, loses, isUp }] of levels)
-      if (!isUp && this.#up.has(key)) this.#seen.push({ name, loses, since: now })
+      if (!isUp && this.#up.has(key)) this.#seen.push({ name, loses, since: now, isUnseen })
     this.#up = new Set([...levels].flatMap(([key, { isUp }]) => (isUp ? key : [])))
   }
 
   /** Compares the record with the status of an operation that has ended, in both directions. */
-  untruths({ startedAt, finishedAt, gaps: { items = [], omitted = 0 } = {} }: Stored): string[] {
+  untruths({ startedAt, finishedAt, gaps: { items = [], omitted = 0, unwatched = [] } = {} }: Stored): string[] {
     const [start, end] = [Date.parse(startedAt), Date.parse(finishedAt)]
     const lengthOf = ({ since, until = end }: Outage): number => Math.min(until, end) - since
     const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= TOLERANCE_MS
+    const isAdmitted = ({ isUnseen, since }: Outage): boolean =>
+      isUnseen && unwatched.some((one: Stored) => Date.parse(one.since) <= since && since <= Date.parse(one.until))
     const isSame = (outage: Outage, { name, loses, since }: Stored): boolean =>
       outage.name === name &&
       outage.loses === loses &&
-      (isNear(outage.since, Date.parse(since)) || this.#kills.some((at) => isNear(at, outage.since)))
+      (isNear(outage.since, Date.parse(since)) ||
+        isAdmitted(outage) ||
+        this.#kills.some((at) => isNear(at, outage.since)))
     const shortest = omitted > 0 ? Math.min(...items.map(({ seconds }: Stored) => seconds * 1000)) : 0
     const missing = this.#seen
       .filter(
         (one) =>
           one.since > start &&
+          !isAdmitted(one) &&
           lengthOf(one) >= shortest + TOLERANCE_MS &&
           !this.#kills.some((at) => isNear(at, one.since)),
       )

@@ -23,6 +23,7 @@ import { FakeApiServer, type Stored } from './api-server.ts'
 import { Observer, type Verdict } from './observer.ts'
 import { Outages } from './outages.ts'
 import { type App, appsOf, type Scenario } from './scenario.ts'
+import { Silence } from './silence.ts'
 import { DATABASES, Tenants } from './tenants.ts'
 
 const namespace = 'kobe-system'
@@ -62,19 +63,21 @@ interface World {
   readonly api: FakeApiServer
   readonly clock: FakeClock
   readonly log: Log
+  readonly silence?: Silence
 }
 
 /** Returns a function that kills it. `others` holds the APIs of further clusters, by name. */
 export function startOperator(
-  { scenario, api, clock, log }: World,
+  { scenario, api, clock, log, silence = new Silence(clock) }: World,
   others: Record<string, FakeApiServer> = {},
 ): () => void {
   const life = new AbortController()
-  const client = api.client((type) => {
+  const direct = api.client((type) => {
     if (life.signal.aborted) throw new KubeError('Unreachable', 'the process is dead')
     if (type?.plural === DATABASES.plural && !scenario.readsOwners)
       throw new KubeError('Forbidden', 'databases is forbidden', { status: 403 })
   })
+  const client = silence.around(direct)
   const caches = createCaches({ client, namespace, clock, log })
   const clientOf = ({ metadata }: Stored) => others[metadata.name]?.client()
   const deps = createControllerDeps({ client, clientOf, caches, identity: 'judge', backends: [], clock, log })
@@ -173,14 +176,15 @@ function scheduleTenants({ scenario, api, clock }: World, tenants: Tenants, obse
   })
 }
 
-async function startWorld(world: World) {
-  const { scenario, api, clock } = world
+async function startWorld(world: Required<World>) {
+  const { scenario, api, clock, silence } = world
   const tenants = await startCluster(world)
   let kill = startOperator(world)
   await clock.advance(5_000)
   const observer = new Observer(api, clock, scenario)
-  const outages = new Outages(api, clock, appsOf(scenario))
+  const outages = new Outages(api, clock, appsOf(scenario), silence)
   scheduleTenants(world, tenants, observer)
+  for (const { silences } of scenario.ingredients) if (silences) silence.schedule(api, silences)
   for (const seconds of scenario.ingredients.flatMap(({ killOperatorAt = [] }) => killOperatorAt))
     clock.setTimer(seconds * 1000, () => {
       kill()
@@ -193,6 +197,7 @@ async function startWorld(world: World) {
   const status = (): Stored => api.get(NODE_OPERATIONS, { name: `attempt-${attempts}`, namespace }).status
   return {
     ...{ api, clock, tenants, status, verdicts: observer.verdicts },
+    badChange: observer.badChange,
     check: () => checkWorkers(api.client(), clock),
     /** Runs the scenario's operation to its end, and has it judged. */
     async operate(spec: object = {}, check?: ClusterCheck) {
@@ -228,7 +233,7 @@ export async function inWorld<T>(
   const { random } = Math
   Math.random = seededRandom(scenario.seed)
   try {
-    const result = await act(await startWorld({ scenario, api, clock, log }))
+    const result = await act(await startWorld({ scenario, api, clock, log, silence: new Silence(clock) }))
     if (bugs.length > 0) throw new Error(`seed ${scenario.seed}: a controller has thrown`, { cause: bugs[0] })
     return result
   } finally {
@@ -238,9 +243,9 @@ export async function inWorld<T>(
 
 export function runScenario(scenario: Scenario, trace?: Trace): Promise<Verdict[]> {
   const { repeats, mends } = scenario
-  const run = async ({ check, operate, tenants, verdicts }: MessyWorld): Promise<Verdict[]> => {
+  const run = async ({ check, operate, tenants, badChange, verdicts }: MessyWorld): Promise<Verdict[]> => {
     for (let repeat = 0; repeat <= repeats && verdicts.length === 0; repeat++) {
-      if (repeat > 0 && repeat === repeats && mends) tenants.mend()
+      if (repeat > 0 && repeat === repeats && mends) for (const part of [tenants, badChange]) part.mend()
       const isChecked = repeat === 0 && scenario.operation === 'restart'
       if ((await operate({}, isChecked ? await check() : undefined)).phase === 'Succeeded') break
     }

@@ -22,8 +22,10 @@ export interface App {
   readonly brokenPod?: string
   /** It is a fail-closed webhook for all pods, including its own. */
   readonly isWebhook?: true
-  /** Its successors are refused, or never become Ready, until somebody mends it. That may stop an operation. */
-  readonly trouble?: 'quota' | 'unready'
+  /** Its successors are refused, never become Ready, or crash on every node, until somebody mends it. That may stop an operation. */
+  readonly trouble?: 'quota' | 'unready' | 'crash'
+  /** Only its first pod works. All later ones crash on every node, as after a bad ConfigMap. */
+  readonly isSick?: true
   /** A quota leaves it one pod from the start. A full quota admits the successor of that pod, and an overdrawn one does not. */
   readonly quota?: 'full' | 'overdrawn'
   /** Its pods fit only one node, so it may have a gap. */
@@ -56,6 +58,10 @@ export interface Ingredient {
   readonly dead?: number
   /** A failing hook may stop an operation until somebody mends it. */
   readonly hook?: 'passes' | 'fails'
+  /** How pods fail on a node that was restarted or upgraded: those of the app `only`, or else all but daemons. */
+  readonly breaksNodes?: { readonly how: keyof typeof FAILURES; readonly only?: string }
+  /** When the first node goes down, the operator's watch of pods falls silent, and a pod of this app turns unready for a while. */
+  readonly silences?: string
   /** Seconds after the start of the first operation. */
   readonly killOperatorAt?: readonly number[]
 }
@@ -73,6 +79,13 @@ export interface Scenario {
   readonly readsOwners: boolean
   readonly ingredients: readonly Ingredient[]
 }
+
+/** Annotations of the simulated kubelet, without their prefix. */
+export const FAILURES = {
+  image: { 'no-image': 'true' },
+  crash: { 'crash-after': '1s', 'never-ready': 'true' },
+  unready: { 'never-ready': 'true' },
+} as const
 
 const MIN_WORKERS = 5
 
@@ -257,6 +270,23 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   kills: (_, { between }) => ({ killOperatorAt: [between(1, 20), between(21, 200)] }),
 }
 
+const BAD_CHANGES: Readonly<Record<string, Recipe>> = {
+  'bad-change': (name, { pick }) => ({
+    apps: [{ name, kind: 'Deployment', replicas: MIN_WORKERS }],
+    breaksNodes: { how: pick('image', 'crash', 'unready'), ...pick({}, { only: name }) },
+  }),
+  sick: (name, { app, pick }) => ({
+    apps: [app(name, { replicas: 2, ...pick<Partial<App>>({ isSick: true, blocks: 'ready' }, { trouble: 'crash' }) })],
+  }),
+  silence: (name) => ({ apps: [{ name, kind: 'Deployment', replicas: 2, on: 2 }], silences: name }),
+}
+
+/** These are drawn after everything else, so that a seed which once found a fault keeps its other ingredients. */
+function badChanges(dice: ReturnType<typeof diceOf>): Ingredient[] {
+  const name = dice.pick('bad-change', 'bad-change', 'sick', 'silence')
+  return dice.random() < 0.35 ? [{ name, ...BAD_CHANGES[name]!(name, dice) }] : []
+}
+
 /** Most clusters are small, because they show nearly everything at a fraction of the cost. */
 export function generateScenario(seed: number): Scenario {
   const dice = diceOf(seed)
@@ -270,7 +300,7 @@ export function generateScenario(seed: number): Scenario {
     repeats: pick(0, 1, 2),
     mends: random() < 0.5,
     readsOwners: random() < 0.5,
-    ingredients: [...names].map((name) => ({ name, ...RECIPES[name]!(name, dice) })),
+    ingredients: [...names].map((name) => ({ name, ...RECIPES[name]!(name, dice) })).concat(badChanges(dice)),
   }
 }
 

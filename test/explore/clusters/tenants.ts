@@ -10,8 +10,8 @@ import { kindsOf } from '../../../src/api/resource.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
 import { isKubeError, KubeError } from '../../../src/kube/errors.ts'
 import { admit, installAdmission, REFUSED_SPECS } from './admission.ts'
-import { type FakeApiServer, type Stored, tolerateNodeTrouble } from './api-server.ts'
-import { type App, appsOf, type Scenario } from './scenario.ts'
+import { type FakeApiServer, podsOfApp, type Stored, tolerateNodeTrouble } from './api-server.ts'
+import { type App, appsOf, FAILURES, type Scenario } from './scenario.ts'
 
 const namespace = 'default'
 const SIM = 'sim.kobe.kunobi.ninja'
@@ -27,6 +27,14 @@ export const TYPES: Readonly<Record<App['kind'], ResourceType>> = {
 }
 
 const CROWDED = { 'example.com/pool': 'crowded' }
+
+/** Returns the annotations that script a simulated pod. */
+export const scripted = (script: Readonly<Record<string, string | null>>) =>
+  Object.fromEntries(Object.entries(script).map(([key, value]) => [`${SIM}/${key}`, value]))
+
+export const REPAIRED = {
+  metadata: { annotations: scripted({ 'no-image': null, 'crash-after': null, 'never-ready': null }) },
+}
 
 const rolling = (rollingUpdate: object) => ({ type: 'RollingUpdate', rollingUpdate })
 const DEFAULTS: Partial<Record<App['kind'], object>> = {
@@ -49,7 +57,7 @@ function renderApp({
 }: App): object {
   const metadata = {
     labels: { app: name, service, ...(budget && { budget: budget.name }) },
-    annotations: Object.fromEntries(Object.entries(script).map(([key, value]) => [`${SIM}/${key}`, value])),
+    annotations: scripted(script),
   }
   const restartPolicy = kind === 'Job' ? 'Never' : 'Always'
   const template = {
@@ -122,8 +130,7 @@ export class Tenants {
   mend(): void {
     this.#phase = 'mended'
     for (const { metadata } of this.#api.all(PODS))
-      if (this.#apps.get(metadata.labels?.app)?.trouble === 'unready')
-        this.#api.patch(PODS, metadata, { metadata: { annotations: { [`${SIM}/never-ready`]: null } } })
+      if (this.#apps.get(metadata.labels?.app)?.trouble) this.#api.patch(PODS, metadata, REPAIRED)
   }
 
   change({ name, kind, later }: App): void {
@@ -141,6 +148,7 @@ export class Tenants {
     }
     this.#checkQuota(app)
     if (app?.brokenPod === pod.metadata.name) script('never-ready', 'true')
+    if (this.#crashes(app)) Object.assign(pod.metadata.annotations, scripted(FAILURES.crash))
     place(app, pod, this.#phase === 'setup')
     // The pods of a dead node are still there when Kobe comes to it.
     if (this.#scenario.ingredients.some(({ dead }) => pod.spec.nodeName === `worker-${dead}`))
@@ -152,6 +160,11 @@ export class Tenants {
     if (app?.trouble === 'unready') script('never-ready', 'true')
     if (app === undefined && this.#scenario.ingredients.some(({ hook }) => hook === 'fails'))
       if (pod.metadata.name.includes('hook')) script('exit-code', '1')
+  }
+
+  #crashes(app: App | undefined): boolean {
+    if (app?.isSick) return this.#phase !== 'setup' || podsOfApp(this.#api, app.name).length > 0
+    return app?.trouble === 'crash' && this.#phase === 'troubled'
   }
 
   #checkQuota(app: App | undefined): void {
