@@ -1155,7 +1155,7 @@ spec:
                         - One
                         - OnePerZone
                         - "Off"
-                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch."
+                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also removes the trial pod and the soak."
                       default: One
                     consecutive:
                       description: How many times in a row each health check has to pass.
@@ -1164,6 +1164,11 @@ spec:
                       maximum: 2147483647
                       type: integer
                       default: 1
+                    soakTime:
+                      description: "Restarts and upgrades: how long a moved pod must stay Ready on a changed node before others follow. Default: a tenth of the time of a batch, at most 30 seconds."
+                      pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
+                      maxLength: 15
+                      type: string
                     bakeTime:
                       description: Minimum time between batches.
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
@@ -1793,6 +1798,39 @@ spec:
                           description: When that wait ended; the drain timeout starts again from here.
                           format: date-time
                           type: string
+                        trial:
+                          description: The pod that moves first, to show that a changed node runs pods. It is stored before its eviction.
+                          type: object
+                          properties:
+                            pod:
+                              description: UID of the pod.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
+                            workload:
+                              description: UID of its workload.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
+                          required:
+                            - pod
+                            - workload
+                        soakSeconds:
+                          description: The length of a soak that began during this batch. It is added to the batch's deadline.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        movedClaims:
+                          description: "Replace: volume claims of Ready pods on its nodes. A drain waits until each that has left has a Ready pod again."
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: Its namespace and name.
+                            minLength: 1
+                            maxLength: 317
+                            type: string
                         startedFirst:
                           description: Deployments that are restarted instead of evicted. Each is stored before its restart.
                           x-kubernetes-list-type: map
@@ -2154,6 +2192,9 @@ spec:
                             description: When a shortage after its recovery began to hold the operation.
                             format: date-time
                             type: string
+                          sick:
+                            description: A pod had failed to become Ready before its eviction, so its successor is not expected to.
+                            type: boolean
                           flapping:
                             description: How many of its pods failed repeatedly before the first eviction.
                             format: int32
@@ -2367,7 +2408,7 @@ spec:
                           - uid
                           - name
                     openBudgets:
-                      description: PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for.
+                      description: PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for, also by a repeat.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2376,10 +2417,86 @@ spec:
                         minLength: 1
                         maxLength: 317
                         type: string
+                    changed:
+                      description: The latest nodes that this operation has changed in place.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                    soakingPod:
+                      description: UID of the moved pod that is Ready on a changed node.
+                      minLength: 1
+                      maxLength: 64
+                      type: string
                     soakUntil:
-                      description: Until when the pods of the first batch must stay Ready.
+                      description: Until when `soakingPod`, or the pods of a rotation's first batch, must stay Ready.
                       format: date-time
                       type: string
+                    proven:
+                      description: A moved pod has stayed Ready on a changed node for the soak time.
+                      type: boolean
+                    failingSince:
+                      description: Since when moved pods have been failing on changed nodes.
+                      format: date-time
+                      type: string
+                    suspicion:
+                      description: Set once moved pods have failed on changed nodes for too long. The operation will fail.
+                      type: object
+                      properties:
+                        nodes:
+                          description: The suspect nodes.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: Name of the node.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                        controllers:
+                          description: The controllers of those pods.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 500
+                          type: array
+                          items:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                        cause:
+                          description: Which pods failed, and how.
+                          maxLength: 512
+                          type: string
+                        waitUntil:
+                          description: Until when those pods may recover in place, because pods that they may need were waiting for a drained node.
+                          format: date-time
+                          type: string
+                        movingSince:
+                          description: When Kobe began to move those pods to other nodes.
+                          format: date-time
+                          type: string
+                        culprit:
+                          type: string
+                          enum:
+                            - Nodes
+                            - Workloads
+                            - Drain
+                          description: "`Nodes` if their successors run, `Workloads` if those fail too, `Drain` if the pods recovered in place."
+                        culpritSince:
+                          description: Since when the successors have pointed to that culprit.
+                          format: date-time
+                          type: string
+                        concluded:
+                          description: The culprit is final.
+                          type: boolean
+                      required:
+                        - nodes
+                        - controllers
+                        - cause
                     restarted:
                       description: Restarted machines that have no Node to record it on (external etcd).
                       x-kubernetes-list-type: atomic
@@ -2554,6 +2671,9 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                         type: integer
+                      grownByOthers:
+                        description: Somebody else has also added machines, so Kobe cannot tell which new ones are its own.
+                        type: boolean
                       startedAt:
                         description: Machines launched since then are replacements.
                         format: date-time
@@ -2758,6 +2878,26 @@ spec:
                       - name
                       - revision
                       - since
+                openBudgets:
+                  description: PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for, also by a repeat.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: Its namespace and name.
+                    minLength: 1
+                    maxLength: 317
+                    type: string
+                unprovenNodes:
+                  description: Nodes that got new settings or a new version, which no moved pod has proven.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: Name of the node.
+                    minLength: 1
+                    maxLength: 253
+                    type: string
                 owedHooks:
                   description: Nodes whose `AfterNode` hooks have failed. The next operation runs them before it takes another node down.
                   x-kubernetes-list-type: map

@@ -745,6 +745,20 @@ spec:
                       description: The outcome alone. If `message` differs, there is more to know.
                       maxLength: 4096
                       type: string
+                    headline:
+                      description: What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+                      maxLength: 4096
+                      type: string
+                    suspects:
+                      description: Changed nodes on which moved pods failed.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
                     leftOut:
                       description: Nodes that it left out.
                       x-kubernetes-list-type: atomic

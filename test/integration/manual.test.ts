@@ -25,6 +25,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'run-without-helm.md': 'test/e2e/docs/own-cluster.test.ts',
   'move-from-kured.md': 'test/release/nodes/workers.test.ts',
   'single-sign-on.md': 'test/release/systems/keycloak.test.ts',
+  'recover-from-a-bad-patch.md': 'test/e2e/cli/maintain-guards.test.ts',
   'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
   'run-your-image.md': 'test/cluster/containers/guide.test.ts',
   'warm-containers.md': 'test/release/containers/pools.test.ts',
@@ -161,6 +162,18 @@ test('a guide that starts or purges Kobe is a tutorial, which cannot reach the s
     }
     for (const purge of text.match(PURGE) ?? []) expect(purge, page).toContain(`--state-dir ${TUTORIAL_STATE}`)
   }
+})
+
+test('every reason that can stop a node operation has a remedy', () => {
+  const sections = readFromRoot('src/api/v1alpha1/node-reasons.ts').split(/^ {2}\/\/ /m)
+  const stopping = sections.filter((section) => /^(Why nothing new starts|Failures)\n/.test(section))
+  const onlyReport = ['Resumed', 'Interruption', 'StartFirst']
+  const reasons = stopping.join().match(/(?<=^ {2})\w+(?=:)/gm)!
+  const rows = readFromRoot('docs/reference/rollout-failures.md')
+    .match(/^\| [^|]+/gm)!
+    .join()
+  expect(reasons).toEqual(expect.arrayContaining(['LateReboot', 'BudgetClosed']))
+  expect(reasons.filter((reason) => !rows.includes(`\`${reason}\``))).toEqual(onlyReport)
 })
 
 test('the index lists every page', () => {

@@ -1,6 +1,6 @@
 /** What an operation stores about the workloads that it disturbs, and what it leaves for the next operation. */
 import type { Static } from '@sinclair/typebox'
-import { count, flag, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
+import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
 
 /** Maximum length of `status.operation.evicted` and `status.operation.workloads`. */
 export const MAX_EVICTED = 4_000
@@ -45,6 +45,7 @@ const WorkloadSchema = object('One workload.', {
   recovered: optional(flag('It has had that many since its last eviction, so a later revision holds nothing.')),
   recoveredAt: optional(timestamp('When it recovered. Younger pods replace pods that somebody else deleted.')),
   shortSince: optional(timestamp('When a shortage after its recovery began to hold the operation.')),
+  sick: optional(flag('A pod had failed to become Ready before its eviction, so its successor is not expected to.')),
   flapping: optional(count('How many of its pods failed repeatedly before the first eviction.')),
   ...IDENTITY,
 })
@@ -61,6 +62,35 @@ const GapSchema = object('One workload.', {
   since: optional(timestamp('When its current gap began. Absent while it has a Ready pod.')),
   seconds: count('Total length of its earlier gaps.'),
 })
+
+const OpenBudgetsSchema = list(
+  'PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for, also by a repeat.',
+  name('Its namespace and name.', { maxLength: 317 }),
+  LIMIT,
+)
+
+const SuspicionSchema = object(
+  'Set once moved pods have failed on changed nodes for too long. The operation will fail.',
+  {
+    nodes: list('The suspect nodes.', nodeName, LIMIT),
+    controllers: uids('The controllers of those pods.'),
+    cause: text('Which pods failed, and how.', { maxLength: 512 }),
+    waitUntil: optional(
+      timestamp(
+        'Until when those pods may recover in place, because pods that they may need were waiting for a drained node.',
+      ),
+    ),
+    movingSince: optional(timestamp('When Kobe began to move those pods to other nodes.')),
+    culprit: optional(
+      choice(
+        ['Nodes', 'Workloads', 'Drain'],
+        '`Nodes` if their successors run, `Workloads` if those fail too, `Drain` if the pods recovered in place.',
+      ),
+    ),
+    culpritSince: optional(timestamp('Since when the successors have pointed to that culprit.')),
+    concluded: optional(flag('The culprit is final.')),
+  },
+)
 
 /** Fields of `status.operation`. */
 export const AVAILABILITY_FIELDS = {
@@ -124,14 +154,41 @@ export const AVAILABILITY_FIELDS = {
       LIMIT,
     ),
   ),
-  openBudgets: optional(
+  openBudgets: optional(OpenBudgetsSchema),
+  changed: optional(list('The latest nodes that this operation has changed in place.', nodeName, LIMIT)),
+  soakingPod: optional(name('UID of the moved pod that is Ready on a changed node.', { maxLength: 64 })),
+  soakUntil: optional(timestamp("Until when `soakingPod`, or the pods of a rotation's first batch, must stay Ready.")),
+  proven: optional(flag('A moved pod has stayed Ready on a changed node for the soak time.')),
+  failingSince: optional(timestamp('Since when moved pods have been failing on changed nodes.')),
+  suspicion: optional(SuspicionSchema),
+}
+
+/** Fields of `status` from which the next operation starts. */
+export const INHERITED_FIELDS = {
+  openBudgets: optional(OpenBudgetsSchema),
+  unprovenNodes: optional(
+    list('Nodes that got new settings or a new version, which no moved pod has proven.', nodeName, LIMIT),
+  ),
+}
+
+/** Fields of `status.operation.batch`. */
+export const BATCH_FIELDS = {
+  trial: optional(
+    object('The pod that moves first, to show that a changed node runs pods. It is stored before its eviction.', {
+      pod: name('UID of the pod.', { maxLength: 64 }),
+      workload: name('UID of its workload.', { maxLength: 64 }),
+    }),
+  ),
+  soakSeconds: optional(
+    count("The length of a soak that began during this batch. It is added to the batch's deadline."),
+  ),
+  movedClaims: optional(
     list(
-      'PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for.',
+      'Replace: volume claims of Ready pods on its nodes. A drain waits until each that has left has a Ready pod again.',
       name('Its namespace and name.', { maxLength: 317 }),
       LIMIT,
     ),
   ),
-  soakUntil: optional(timestamp('Until when the pods of the first batch must stay Ready.')),
 }
 
 const StartFirstSchema = object('One Deployment.', {
@@ -191,6 +248,7 @@ export const JobWaitsSchema = keyedList(
 
 export type DaemonNode = Static<typeof DaemonNodeSchema>
 export type Damage = Static<typeof DamageSchema>
+export type Suspicion = Static<typeof SuspicionSchema>
 export type Gap = Static<typeof GapSchema>
 export type OwedHooks = Static<typeof OwedHooksSchema>[number]
 export type WorkloadRecord = Static<typeof WorkloadSchema>

@@ -97,6 +97,12 @@ export const Annotation = {
   scaleDownDisabled: 'cluster-autoscaler.kubernetes.io/scale-down-disabled',
   /** Nodes: set in the same write as the autoscaler's annotation, to record that Kobe set it. */
   scaleDownDisabledBy: `${GROUP}/scale-down-disabled-by`,
+  /** Nodes: Karpenter's own annotation that keeps it from removing a node. */
+  karpenterDoNotDisrupt: 'karpenter.sh/do-not-disrupt',
+  /** Nodes: set in the same write as Karpenter's annotation, to record that Kobe set it. */
+  karpenterGuardBy: `${GROUP}/karpenter-guard-by`,
+  /** Nodes: the ManagedCluster that has cordoned the node because moved pods failed on it after its change. */
+  suspectedBy: `${GROUP}/suspected-by`,
   /** Nodes: set by anybody to request a restart; removed after the restart. */
   restartRequired: `${GROUP}/restart-required`,
   /** Nodes: ID of the last rolling restart that the node completed. */

@@ -7,7 +7,9 @@ import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
 import {
   AVAILABILITY_FIELDS,
+  BATCH_FIELDS,
   DamageListSchema,
+  INHERITED_FIELDS,
   JobWaitsSchema,
   OwedHooksSchema,
   StartedFirstSchema,
@@ -63,6 +65,7 @@ const BatchSchema = object('The current batch. Its nodes are claimed together be
     flag('Its drains keep pods until their successors are Ready. The drain timeout is suspended.'),
   ),
   successorsReadyAt: optional(timestamp('When that wait ended; the drain timeout starts again from here.')),
+  ...BATCH_FIELDS,
   startedFirst: optional(StartedFirstSchema),
   outdated: optional(count('Replace: outdated nodes of the group outside of the batch. It must not grow.')),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
@@ -230,6 +233,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
     ),
   ),
   damage: optional(DamageListSchema),
+  ...INHERITED_FIELDS,
   owedHooks: optional(OwedHooksSchema),
   jobWaits: optional(JobWaitsSchema),
   lastOperation: optional(

@@ -106,6 +106,9 @@ export const DEFAULT_JOB_TIMEOUT = '24h'
 
 export const DEFAULT_LOAD_BALANCER_DELAY = '60s'
 
+/** Other durations must be positive. */
+const DURATION_OR_ZERO = { pattern: '^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$', maxLength: 15 }
+
 const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
@@ -137,10 +140,9 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
     ),
   ),
   loadBalancerDelay: optional(
-    // Unlike other durations, it may be zero.
     text(
       `Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
-      { pattern: '^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$', maxLength: 15 },
+      DURATION_OR_ZERO,
     ),
   ),
   onTimeout: defaulted(
@@ -158,11 +160,17 @@ const PaceSchema = object('Pacing between batches.', {
   canary: defaulted(
     choice(
       CANARIES,
-      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch.',
+      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also removes the trial pod and the soak.',
     ),
     'One',
   ),
   consecutive: defaulted(count('How many times in a row each health check has to pass.', { minimum: 1 }), 1),
+  soakTime: optional(
+    text(
+      'Restarts and upgrades: how long a moved pod must stay Ready on a changed node before others follow. Default: a tenth of the time of a batch, at most 30 seconds.',
+      DURATION_OR_ZERO,
+    ),
+  ),
   bakeTime: optional(duration('Minimum time between batches.')),
 })
 

@@ -115,7 +115,7 @@ export const NodeReason = {
   PodsFailing: 'PodsFailing',
   /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
   PodsNotReady: 'PodsNotReady',
-  /** A node runs a pod that must stay: it keeps a majority, or its successor would be refused or would fail. */
+  /** A node runs a pod that must stay: it keeps a majority, it is the last of a sick workload, or its successor would be refused or would fail. */
   PodMustStay: 'PodMustStay',
   /** A PodDisruptionBudget that allowed an eviction earlier in the operation allows none now. */
   BudgetClosed: 'BudgetClosed',
@@ -131,7 +131,7 @@ export const NodeReason = {
   TooManyDead: 'TooManyDead',
   /** The cluster does not fit in the operator's memory. No operation starts, and a running one returns its nodes and fails. */
   TooLarge: 'TooLarge',
-  /** Waiting for `bakeTime` after the last batch. */
+  /** Waiting for `bakeTime` after the last batch, or for the soak time. */
   Baking: 'Baking',
   /** The nodes or the machines could not be read. */
   NoData: 'NoData',
@@ -173,6 +173,10 @@ export const NodeReason = {
   CommandFailed: 'CommandFailed',
   /** A node that `kobe node maintain` had finished went down or rebooted afterwards. */
   LateReboot: 'LateReboot',
+  /** A node rebooted during `kobe node maintain` although it was not its turn. */
+  StrayReboot: 'StrayReboot',
+  /** Moved pods fail on a node that was changed. The node stays cordoned, unless a pod can run nowhere else. */
+  NodeSuspect: 'NodeSuspect',
   /** The provider has no capacity for a replacement. */
   InsufficientCapacity: 'InsufficientCapacity',
   /** The node restarted or was replaced, but is still outdated. */

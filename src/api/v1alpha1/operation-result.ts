@@ -20,6 +20,12 @@ export const HoldSchema = object('Set while the operation takes no further node 
 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome alone. If `message` differs, there is more to know.', { maxLength: 4096 }),
+  headline: optional(
+    text('What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.', {
+      maxLength: 4096,
+    }),
+  ),
+  suspects: optional(list('Changed nodes on which moved pods failed.', nodeName, { maxItems: MAX_LISTED })),
   leftOut: optional(
     list(
       'Nodes that it left out.',

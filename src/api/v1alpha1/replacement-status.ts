@@ -3,7 +3,7 @@
  * rotation restores the size of a group that was left with a node too many or too few.
  */
 import type { Static } from '@sinclair/typebox'
-import { count, list, name, object, optional, stringMap, text, timestamp } from '../field.ts'
+import { count, flag, list, name, object, optional, stringMap, text, timestamp } from '../field.ts'
 import { NodeSettingsSchema } from './node-group.ts'
 
 const taints = (description: string) =>
@@ -28,6 +28,9 @@ export const SurgeSchema = object('A scaling group that launches replacements.',
   group: name('Name of the group.'),
   size: count('The size to return to.'),
   peak: count('The size it was grown to.'),
+  grownByOthers: optional(
+    flag('Somebody else has also added machines, so Kobe cannot tell which new ones are its own.'),
+  ),
   startedAt: timestamp('Machines launched since then are replacements.'),
   taints: optional(
     taints('Taints of its earlier nodes. With any other that repels pods, a replacement is not in service.'),

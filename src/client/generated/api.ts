@@ -5674,6 +5674,18 @@ export interface Operations {
          */
         summary: string
         /**
+         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         */
+        headline?: string
+        /**
+         * Changed nodes on which moved pods failed.
+         *
+         * @maxItems 50
+         *
+         * Items: Name of the node.
+         */
+        suspects?: string[]
+        /**
          * Nodes that it left out.
          *
          * @maxItems 50
@@ -7215,6 +7227,18 @@ export interface Operations {
            */
           summary: string
           /**
+           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           */
+          headline?: string
+          /**
+           * Changed nodes on which moved pods failed.
+           *
+           * @maxItems 50
+           *
+           * Items: Name of the node.
+           */
+          suspects?: string[]
+          /**
            * Nodes that it left out.
            *
            * @maxItems 50
@@ -7871,6 +7895,18 @@ export interface Operations {
          */
         summary: string
         /**
+         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         */
+        headline?: string
+        /**
+         * Changed nodes on which moved pods failed.
+         *
+         * @maxItems 50
+         *
+         * Items: Name of the node.
+         */
+        suspects?: string[]
+        /**
          * Nodes that it left out.
          *
          * @maxItems 50
@@ -8340,6 +8376,18 @@ export interface Operations {
          */
         summary: string
         /**
+         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         */
+        headline?: string
+        /**
+         * Changed nodes on which moved pods failed.
+         *
+         * @maxItems 50
+         *
+         * Items: Name of the node.
+         */
+        suspects?: string[]
+        /**
          * Nodes that it left out.
          *
          * @maxItems 50
@@ -8806,6 +8854,18 @@ export interface Operations {
            * The outcome alone. If `message` differs, there is more to know.
            */
           summary: string
+          /**
+           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           */
+          headline?: string
+          /**
+           * Changed nodes on which moved pods failed.
+           *
+           * @maxItems 50
+           *
+           * Items: Name of the node.
+           */
+          suspects?: string[]
           /**
            * Nodes that it left out.
            *
@@ -9301,6 +9361,18 @@ export interface Operations {
            * The outcome alone. If `message` differs, there is more to know.
            */
           summary: string
+          /**
+           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           */
+          headline?: string
+          /**
+           * Changed nodes on which moved pods failed.
+           *
+           * @maxItems 50
+           *
+           * Items: Name of the node.
+           */
+          suspects?: string[]
           /**
            * Nodes that it left out.
            *
@@ -9879,6 +9951,18 @@ export interface Operations {
          * The outcome alone. If `message` differs, there is more to know.
          */
         summary: string
+        /**
+         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         */
+        headline?: string
+        /**
+         * Changed nodes on which moved pods failed.
+         *
+         * @maxItems 50
+         *
+         * Items: Name of the node.
+         */
+        suspects?: string[]
         /**
          * Nodes that it left out.
          *
@@ -11430,6 +11514,18 @@ export interface Operations {
            * The outcome alone. If `message` differs, there is more to know.
            */
           summary: string
+          /**
+           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           */
+          headline?: string
+          /**
+           * Changed nodes on which moved pods failed.
+           *
+           * @maxItems 50
+           *
+           * Items: Name of the node.
+           */
+          suspects?: string[]
           /**
            * Nodes that it left out.
            *

@@ -4,6 +4,7 @@ import { NODES } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
+import { NODE_GROUPS } from '../../core/maintain/run-objects.ts'
 import { workloadOf } from '../../core/nodes/limits/workload.ts'
 import { type ClusterCheck, checkCluster } from '../../core/nodes/preview/cluster-check.ts'
 import type { MachineFacts } from '../../core/nodes/provider-facts.ts'
@@ -15,7 +16,11 @@ import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimNode } from './trim.ts'
 
 /** @throws KubeError if the nodes, pods, budgets or DaemonSets cannot be listed */
-export async function checkWorkers(client: KubeClient, clock: Clock): Promise<ClusterCheck> {
+export async function checkWorkers(
+  client: KubeClient,
+  clock: Clock,
+  groups: readonly string[] = ['workers'],
+): Promise<ClusterCheck> {
   const [nodes, pods, budgets, daemonSets] = await Promise.all([
     listInPages(client, NODES, trimNode),
     listInPages(client, PODS, createPodTrimmer()),
@@ -30,10 +35,10 @@ export async function checkWorkers(client: KubeClient, clock: Clock): Promise<Cl
       connection: { inCluster: true },
       // The check does not know how the nodes would be restarted, so it must not judge the default command.
       provider: { type: 'reboot', reboot: { command: ['reboot'] } },
-      nodeGroups: [{ name: 'workers', type: 'worker' }],
+      nodeGroups: NODE_GROUPS.filter(({ name }) => groups.includes(name)),
     },
   })
-  // A Node with a role of the control plane overrules its machine, and then belongs to no group.
+  // A Node with a role of the control plane overrules its machine.
   const machines = nodes.map(
     ({ metadata: { name } }): MachineFacts => ({
       id: name,

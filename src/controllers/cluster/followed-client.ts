@@ -4,53 +4,140 @@
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient, WatchEvent, WatchOptions } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { isKubeError, KubeError } from '../../kube/errors.ts'
+import type { Selectors } from '../../kube/list-in-pages.ts'
 
 /** Servers end watches every few minutes; they are opened again at once. */
 const RECONNECT_GRACE_MS = 5_000
 
+/** What a watch delivers this soon after it has replaced a silent one is what the silent one had missed. */
+const REPLAY_MS = 1_000
+
 export interface FollowedClient {
   readonly client: KubeClient
   /** Whether the kind's watch is open, or ended normally a moment ago. */
-  isFollowing(type: ResourceType): boolean
+  isFollowing(type: ResourceType, selectors?: Selectors): boolean
   /** The monotonic time at which a long list last got a page. */
   lastPageAt(): number
+  /** When the kind's list or watch last delivered anything. It is wall time, which also passes while the machine is suspended. */
+  heardAt(type: ResourceType): number
+  /** Ends all watches, and makes their caches list anew. */
+  relist(): void
+  /**
+   * Calls the listener whenever a cache has to list anew. While there is a listener, a lost connection has that effect too, because a
+   * resumed watch does not say when it has caught up, or when its events happened. Returns the unsubscribe function.
+   */
+  onLapse(listener: LapseListener): () => void
 }
 
-interface Followed {
-  open: number
-  /** The monotonic time until which a watch that has ended still counts as open. */
-  until: number
+type LapseListener = (type: ResourceType, heardAt: number) => void
+
+/** The watches of one cache, one after the other. */
+class FollowedWatch {
+  heardAt = 0
+  readonly #type: ResourceType
+  readonly #clock: Clock
+  readonly #listeners: ReadonlySet<LapseListener>
+  readonly #changed: () => void
+  /** The monotonic time until which the watch counts as open. */
+  #openUntil = Number.NEGATIVE_INFINITY
+  #openedAt = 0
+  #position: string | undefined
+  #wasSilent = false
+  #mustRelist = false
+  #isRelisting = false
+  #ending = new AbortController()
+
+  constructor(type: ResourceType, clock: Clock, listeners: ReadonlySet<LapseListener>, changed: () => void) {
+    this.#type = type
+    this.#clock = clock
+    this.#listeners = listeners
+    this.#changed = changed
+  }
+
+  get isFollowing(): boolean {
+    return !this.#mustRelist && this.#clock.monotonic() < this.#openUntil
+  }
+
+  lapse(): void {
+    if (this.#isRelisting) return
+    this.#mustRelist = true
+    this.#ending.abort()
+    for (const listener of this.#listeners) listener(this.#type, this.heardAt)
+  }
+
+  async *run<T extends KubeObject>(
+    open: (options: WatchOptions) => AsyncIterable<WatchEvent<T>>,
+    options: WatchOptions,
+  ): AsyncGenerator<WatchEvent<T>, void, undefined> {
+    let endedWell = false
+    this.#isRelisting = false
+    try {
+      if (!this.#mustRelist) yield* this.#deliver(open(this.#begin(options)))
+      endedWell = !this.#mustRelist
+    } catch (error) {
+      if (isKubeError(error, 'Unreachable', 'Timeout') && !options.signal?.aborted) this.#lose()
+      if (!this.#mustRelist) throw error
+    } finally {
+      this.#end(endedWell, options)
+    }
+    // A reflector ignores the error of a watch that it has ended itself.
+    if (!this.#mustRelist || options.signal?.aborted) return
+    this.#mustRelist = false
+    this.#isRelisting = true
+    throw new KubeError('Gone', `the ${this.#type.plural} are listed anew, because their watch may have missed changes`)
+  }
+
+  #begin(options: WatchOptions): WatchOptions {
+    // A cache that watches from another position than the last event's has just listed.
+    if (options.resourceVersion !== this.#position) this.heardAt = this.#clock.now()
+    this.#position = options.resourceVersion
+    this.#ending = new AbortController()
+    const opened = (): void => {
+      this.#openedAt = this.#clock.monotonic()
+      this.#openUntil = Number.POSITIVE_INFINITY
+      this.#changed()
+      options.opened?.()
+    }
+    return { ...options, opened, signal: AbortSignal.any([this.#ending.signal, options.signal ?? []].flat()) }
+  }
+
+  async *#deliver<T extends KubeObject>(
+    events: AsyncIterable<WatchEvent<T>>,
+  ): AsyncGenerator<WatchEvent<T>, void, undefined> {
+    for await (const event of events) {
+      if (this.#wasSilent && event.type !== 'BOOKMARK' && this.#clock.monotonic() - this.#openedAt < REPLAY_MS)
+        this.#lose()
+      if (this.#mustRelist) return
+      this.heardAt = this.#clock.now()
+      this.#position = event.object.metadata.resourceVersion ?? this.#position
+      yield event
+    }
+  }
+
+  #lose(): void {
+    if (this.#listeners.size > 0 && !this.#mustRelist) this.lapse()
+  }
+
+  #end(endedWell: boolean, { signal }: WatchOptions): void {
+    const wasOpen = this.#openUntil === Number.POSITIVE_INFINITY
+    this.#wasSilent = signal?.aborted === true
+    this.#openUntil = endedWell && wasOpen ? this.#clock.monotonic() + RECONNECT_GRACE_MS : Number.NEGATIVE_INFINITY
+    this.#changed()
+  }
 }
+
+const cacheKey = ({ plural }: ResourceType, { fieldSelector = '' }: Selectors = {}): string =>
+  `${plural}?${fieldSelector}`
 
 /** `changed` is called whenever the result of `isFollowing` may have changed. */
 export function followClient(inner: KubeClient, clock: Clock, changed: () => void): FollowedClient {
-  const kinds = new Map<string, Followed>()
-  const of = ({ plural }: ResourceType): Followed => {
-    const known = kinds.get(plural) ?? { open: 0, until: Number.NEGATIVE_INFINITY }
-    kinds.set(plural, known)
-    return known
-  }
-  async function* watch<T extends KubeObject>(
-    type: ResourceType<T>,
-    options: WatchOptions,
-  ): AsyncGenerator<WatchEvent<T>, void, undefined> {
-    const kind = of(type)
-    let isOpen = false
-    const opened = (): void => {
-      isOpen = true
-      kind.open += 1
-      changed()
-      options.opened?.()
-    }
-    let endedWell = false
-    try {
-      yield* inner.watch(type, { ...options, opened })
-      endedWell = true
-    } finally {
-      if (isOpen) kind.open -= 1
-      kind.until = endedWell && isOpen ? clock.monotonic() + RECONNECT_GRACE_MS : Number.NEGATIVE_INFINITY
-      changed()
-    }
+  const watches = new Map<string, FollowedWatch>()
+  const listeners = new Set<LapseListener>()
+  const watch: KubeClient['watch'] = (type, options) => {
+    const followed = watches.get(cacheKey(type, options)) ?? new FollowedWatch(type, clock, listeners, changed)
+    watches.set(cacheKey(type, options), followed)
+    return followed.run((own) => inner.watch(type, own), options)
   }
   let pageAt = Number.NEGATIVE_INFINITY
   const list: KubeClient['list'] = async (type, options) => {
@@ -61,9 +148,14 @@ export function followClient(inner: KubeClient, clock: Clock, changed: () => voi
   return {
     client: { ...inner, watch, list },
     lastPageAt: () => pageAt,
-    isFollowing(type) {
-      const { open, until } = of(type)
-      return open > 0 || clock.monotonic() < until
+    isFollowing: (type, selectors) => watches.get(cacheKey(type, selectors))?.isFollowing ?? false,
+    heardAt: (type) => watches.get(cacheKey(type))?.heardAt ?? 0,
+    relist() {
+      for (const followed of watches.values()) followed.lapse()
+    },
+    onLapse(listener) {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
     },
   }
 }

@@ -7,13 +7,15 @@ import type { NodeGroup, NodeType } from '../../api/v1alpha1/node-group.ts'
 import type { Replacement } from '../../api/v1alpha1/replacement-status.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
+import { nodeSaysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import type { ClusterFacts, ClusterNode, NodeFacts } from '../../core/nodes/model.ts'
 import { guardsOf } from '../../core/nodes/neighbours/guards.ts'
 import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-facts.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { fits } from '../../core/nodes/state/run-facts.ts'
+import { suspicionOf } from '../../core/nodes/state/suspect.ts'
 import { comparisonOf } from '../../core/nodes/state/version.ts'
+import { objectKey } from '../../kube/object-key.ts'
 import { cordonAnnotation, foreignOwnerOf, isInMaintenance, markAnnotation, markOwnerOf } from './node-mark.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
@@ -166,7 +168,7 @@ const idleFacts = memoize((node: Node): NodeFacts => {
     osImage: nodeInfo.osImage,
     cordon: 'none',
     guards: guardsOf(metadata.labels, metadata.annotations),
-    doNotDisrupt: saysDoNotDisrupt(metadata.annotations) || undefined,
+    doNotDisrupt: nodeSaysDoNotDisrupt(metadata.annotations) || undefined,
   })
 })
 
@@ -180,8 +182,10 @@ function nodeFacts(
   const keepsCordon = inMaintenance || foreignOwnerOf(node, cluster, now) !== undefined || machine?.command?.keepsCordon
   const holdsOperator = node.metadata.name === ownNode || undefined
   const owned = ownership(node, cluster, now)
-  if (owned.cordon === 'none' && (owned.mark ?? keepsCordon ?? holdsOperator) === undefined) return idleFacts(node)
-  return omitUndefined({ ...idleFacts(node), ...owned, inMaintenance, keepsCordon, holdsOperator })
+  const suspect = suspicionOf(node, objectKey(cluster))
+  if (owned.cordon === 'none' && (suspect ?? owned.mark ?? keepsCordon ?? holdsOperator) === undefined)
+    return idleFacts(node)
+  return omitUndefined({ ...idleFacts(node), ...owned, inMaintenance, keepsCordon, holdsOperator, suspect })
 }
 
 function ownership(

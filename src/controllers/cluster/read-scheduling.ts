@@ -18,6 +18,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { PRIORITY_CLASSES, RUNTIME_CLASSES } from '../../api/builtin/pod.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import { controllerOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { podFilter } from '../../core/drain/pod.ts'
 import { kindKey, type OwnerKind, servingKinds } from '../../core/nodes/availability/other-owners.ts'
 import { truncate } from '../../core/nodes/state/step-view.ts'
 import type { SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
@@ -89,6 +90,8 @@ const problemsOf = (readings: readonly Reading<unknown>[]): Unreadable[] =>
 const hasBareReplicaSet = (pod: TrimmedPod): boolean =>
   pod.metadata.labels?.['pod-template-hash'] === undefined && controllerOf(pod)?.kind === 'ReplicaSet'
 
+const startingPods = podFilter(({ spec, status }) => spec?.nodeName && status?.phase === 'Pending')
+
 const lacksPods = ({ spec, status }: StatefulSet): boolean => (status?.replicas ?? 0) < (spec.replicas ?? 1)
 
 export function createSchedulingReader(sources: Sources): SchedulingReader {
@@ -109,6 +112,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     events: createReader(sources, EVENTS, trimEvent, {
       fieldSelector: 'reason=FailedCreate,involvedObject.kind=StatefulSet',
     }),
+    sandboxes: createReader(sources, EVENTS, trimEvent, { fieldSelector: 'reason=FailedCreatePodSandBox' }),
   }
   const readWebhooks = [MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS].map((type) => createReader(sources, type, trimWebhooks))
   const readOwners = createOwnersReader(sources)
@@ -132,7 +136,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     ])
     const webhooks = hooks.flatMap(({ objects = [] }) => objects)
     const { objects: known = [] } = volumes
-    const [claims, csiNodes, namespaces, services, replicaSets, events, limitRanges] = await Promise.all([
+    const [claims, csiNodes, namespaces, services, replicaSets, events, limitRanges, sandboxes] = await Promise.all([
       read.claims({ fresh, isNeeded: () => known.length > 0 }),
       read.csiNodes({ isNeeded: () => known.some(({ spec }) => spec?.csi) }),
       read.namespaces({ isNeeded: () => isNeeded() || pods.some(selectsNamespaces) }),
@@ -140,6 +144,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       read.replicaSets({ isNeeded: () => pods.some(hasBareReplicaSet) }),
       read.events({ isNeeded: () => apps.statefulSets?.some(lacksPods) === true }),
       read.limitRanges({ isNeeded }),
+      read.sandboxes({ isNeeded: () => isHeld && startingPods(pods).length > 0 }),
     ])
     const isUsed = (field: 'priorityClassName' | 'runtimeClassName') => (): boolean =>
       isNeeded() &&
@@ -162,6 +167,7 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
       owners: owners.objects,
       replicaSets: replicaSets.objects,
       failedCreations: events.objects,
+      failedSandboxes: sandboxes.objects,
       volumes: volumes.objects,
       claims: claims.objects,
       csiNodes: csiNodes.objects,

@@ -14,6 +14,7 @@ import { type Change, createInformer, type Informer, type InformerOptions } from
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import type { Selectors } from '../../kube/list-in-pages.ts'
 import type { Log } from '../../kube/log.ts'
 import type { CacheSize, Reduction } from './cache-size.ts'
 import type { FollowedClient } from './followed-client.ts'
@@ -37,7 +38,7 @@ export function podsToPlanWith(cache: SessionCaches['pods']): readonly TrimmedPo
   return pods
 }
 
-export interface SessionCaches {
+export interface SessionCaches extends Pick<FollowedClient, 'heardAt' | 'relist' | 'onLapse'> {
   readonly nodes: Informer<Node>
   /** Indexed by `BY_NODE`. */
   readonly pods: Informer<TrimmedPod>
@@ -69,8 +70,8 @@ interface StartedCache {
   readonly synced: Promise<void>
 }
 
-const isInSync = (followed: FollowedClient, informer: Informer<KubeObject>): boolean =>
-  informer.hasSynced() && followed.isFollowing(informer.type)
+const isInSync = (followed: FollowedClient, informer: Informer<KubeObject>, selectors?: Selectors): boolean =>
+  informer.hasSynced() && followed.isFollowing(informer.type, selectors)
 
 const whole = <T>(object: T): T => object
 
@@ -118,6 +119,9 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
   const optional = startOptionalCaches(cachesOptions, stopping.signal)
   return {
     ...watched,
+    heardAt: followed.heardAt,
+    relist: followed.relist,
+    onLapse: followed.onLapse,
     isCurrent: () => required.every(inSync),
     lastError: () =>
       required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0] ??
@@ -150,7 +154,7 @@ function startOptionalCaches(options: CachesOptions, stop: AbortSignal) {
       const hooks = { failed: (error: unknown) => isKubeError(error, 'Forbidden', 'NotFound') && refused.abort() }
       const informer = createInformer(clientFor(options, type, { trim }), type, { ...selectors, clock, hooks })
       started.push({ informer, synced: informer.start(AbortSignal.any([stop, refused.signal])) })
-      return () => (isInSync(followed, informer) ? informer.snapshot() : undefined)
+      return () => (isInSync(followed, informer, selectors) ? informer.snapshot() : undefined)
     },
   })
   return { read, started }

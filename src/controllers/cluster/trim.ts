@@ -180,7 +180,11 @@ export const trimOwner = trimmer<KubeObject>({
   metadata: { ...IDENTITY, ...each(['generation', 'deletionTimestamp']), annotations: each([Annotation.waitForReady]) },
 })
 
-export const trimEvent = trimmer<KubeEvent>({ metadata: IDENTITY, involvedObject: { uid: true }, message: true })
+export const trimEvent = trimmer<KubeEvent>({
+  metadata: IDENTITY,
+  involvedObject: { uid: true },
+  ...each(['message', 'count', 'lastTimestamp']),
+})
 
 const WORKLOAD_FIELDS: Fields = {
   metadata: {

@@ -5,6 +5,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
 import type { NodeAction, NodeWrite } from '../../core/nodes/state/action.ts'
+import { objectKey } from '../../kube/object-key.ts'
 import { cordonAnnotation, markAnnotation } from './node-mark.ts'
 import type { ClusterSession } from './sessions.ts'
 import { trimNode } from './trim.ts'
@@ -27,6 +28,13 @@ export function changeOf(cluster: ManagedCluster, action: NodeWrite, now: number
     }
     case 'ReleaseNode':
       return released(cluster, action, now)
+    case 'SuspectNode':
+      return {
+        Cordon: { annotations: { [Annotation.suspectedBy]: objectKey(cluster) }, spec: { unschedulable: true } },
+        Uncordon: { annotations: { [Annotation.suspectedBy]: null }, spec: { unschedulable: null } },
+        Forget: { annotations: { [Annotation.suspectedBy]: null } },
+        Repeat: { annotations: { [Annotation.restartId]: null } },
+      }[action.change]
     case 'LabelNode':
       return { labels: action.rotation ? { [Label.rotation]: action.rotation } : {}, spec: { taints: action.taints } }
     case 'CarryOver':

@@ -4,27 +4,28 @@
  */
 
 import { hasProgressed } from '../../core/drain/memory.ts'
-import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
+import type { DrainObserved, DrainPlan, EvictionAnswer, PodRef } from '../../core/drain/model.ts'
 import { planDrain } from '../../core/drain/plan-drain.ts'
-import { evictedClaims, unservedClaims } from '../../core/drain/successors.ts'
+import { unservedClaims } from '../../core/drain/successors.ts'
+import { podsReliedOn } from '../../core/nodes/availability/evidence.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import type { ClusterNode, NodesObserved } from '../../core/nodes/model.ts'
 import { successorWait } from '../../core/nodes/run/drain-overrides.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
-import { BY_NODE } from '../cluster/session-caches.ts'
+import { batchDeadline, momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
+import { BY_NODE, podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
+import { confirmView } from './confirm-view.ts'
 import { drainPass, EMPTY_MEMORY, listPodsOn, namesOf } from './drain/drain-pass.ts'
+import { endPod } from './drain/evict.ts'
 import { AttachedVolumes } from './drain/volumes.ts'
 
 type DrainNode = Extract<NodeAction, { kind: 'DrainNode' }>
 
 interface NodeDrain extends Pick<DrainObserved, 'startedAt' | 'operationDeadline' | 'memory' | 'history'> {
   readonly overrides: DrainNode['overrides']
-  /** Claims of the pods that it has evicted. */
-  readonly evicted: readonly string[]
   /** An operator that takes over cannot know of earlier progress, and counts its own start. */
   readonly progressAt: number
 }
@@ -38,6 +39,8 @@ export class Drains {
   readonly #drains = new Map<string, NodeDrain>()
   /** From the last observation. */
   readonly #plans = new Map<string, DrainPlan>()
+  /** By UID: when the eviction of a pod outside the batch may be tried again, on the monotonic clock. */
+  readonly #retries = new Map<string, number>()
   #volumes = new AttachedVolumes()
   #volumesReadAt = 0
 
@@ -49,6 +52,30 @@ export class Drains {
   waitMs(node: string): number | undefined {
     const plan = this.#plans.get(node)
     return plan?.actions.length === 0 ? plan.requeueAfterMs : 0
+  }
+
+  /** Time until this pod's eviction may be sent. */
+  evictionWaitMs({ uid }: PodRef): number {
+    return Math.max(0, (this.#retries.get(uid) ?? 0) - this.#deps.clock.monotonic())
+  }
+
+  /** Evicts one pod outside of a drain. After a refusal, the planner asks again for as long as it wants to. */
+  async evict({ cluster, session }: DrainContext, pod: PodRef): Promise<void> {
+    const { clock, meter, log } = this.#deps
+    this.#retries.set(pod.uid, clock.monotonic() + drainPolicyOf(cluster).retryIntervalMs)
+    const { answer, message } = await endPod(session.client, { kind: 'Evict', pod })
+    meter.evicted(cluster.metadata.name, answer)
+    log.info({ Pod: `${pod.namespace}/${pod.name}`, answer, message }, 'asked to evict a pod from a suspect node')
+  }
+
+  /** Returns whether the view is recent enough for these drains, and for the proof of the change. @throws KubeError */
+  confirm(context: DrainContext, drains: readonly DrainObserved[] = []): Promise<boolean> {
+    const { clock } = this.#deps
+    return confirmView(context.session, clock, () => {
+      const lock = lockOf(context.cluster)
+      const evicted = drains.flatMap((one) => planDrain(one, clock.now()).actions).map(({ pod }) => pod.uid)
+      return lock === undefined ? [] : podsReliedOn(runFacts(context, lock, clock.now()), new Set(evicted))
+    })
   }
 
   forget(node: string): void {
@@ -88,31 +115,31 @@ export class Drains {
         operationDeadline: deadline,
         memory: EMPTY_MEMORY,
         overrides,
-        evicted: [],
         progressAt: this.#deps.clock.now(),
       })
     const { clock, jitter: random, meter } = this.#deps
     const onAnswer = (answer: EvictionAnswer['answer']): void => meter.evicted(context.cluster.metadata.name, answer)
     const deps = { client: context.session.client, now: () => clock.now(), random, onAnswer }
     const due = new Set(actions.map(({ node }) => node))
-    const passes = this.#observed(context)
-      .filter(({ node }) => due.has(node.name))
-      .map(async (observed) => {
-        const { memory, history } = await drainPass(deps, observed)
-        const { node, startedAt, operationDeadline, overrides } = observed
-        const evicted = [...observed.evicted, ...evictedClaims({ ...observed, memory })]
-        const progressAt = hasProgressed(observed.memory, memory) ? clock.now() : observed.progressAt
-        this.#drains.set(node.name, { startedAt, operationDeadline, memory, history, overrides, evicted, progressAt })
-      })
+    const drains = this.#observed(context).filter(({ node }) => due.has(node.name))
+    if (!(await this.confirm(context, drains))) return
+    const passes = drains.map(async (observed) => {
+      const { memory, history } = await drainPass(deps, observed)
+      const { node, startedAt, operationDeadline, overrides } = observed
+      const progressAt = hasProgressed(observed.memory, memory) ? clock.now() : observed.progressAt
+      this.#drains.set(node.name, { startedAt, operationDeadline, memory, history, overrides, progressAt })
+    })
     await Promise.all(passes)
   }
 
   #observed(context: DrainContext): (DrainObserved & NodeDrain)[] {
     const { cluster, session, members } = context
     const lock = lockOf(cluster)
+    const { soakSeconds = 0, movedClaims } = lock?.batch ?? {}
+    const facts = lock && runFacts(context, lock, this.#deps.clock.now())
     const restartedAt = momentOf(lock?.batch?.drainStartedAt, 0)
     const shared = {
-      successorWait: lock && successorWait(runFacts(context, lock, this.#deps.clock.now())),
+      successorWait: facts && successorWait(facts),
       budgets: session.budgets.snapshot(),
       daemonSets: namesOf(session.daemonSets.list()),
     }
@@ -123,8 +150,12 @@ export class Drains {
         ...shared,
         ...drain,
         startedAt: Math.max(drain.startedAt, restartedAt),
+        operationDeadline: facts && soakSeconds > 0 ? batchDeadline(facts) : drain.operationDeadline,
         policy: { ...drainPolicyOf(cluster), ...drain.overrides },
-        unservedClaims: drain.evicted.length === 0 ? [] : unservedClaims(drain.evicted, session.pods.snapshot()),
+        unservedClaims:
+          movedClaims && drain.overrides?.awaitSuccessors
+            ? unservedClaims(movedClaims, podsToPlanWith(session.pods), batchNodes(context))
+            : [],
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
         pods: session.pods.byIndex(BY_NODE, name),
         attachedClaims: this.#volumes.claimsOn(name),

@@ -74,6 +74,7 @@ const isEnding = ({ observed: { operation } }: OperationView, { status }: NodeOp
 /** An action that is backing off costs no reads. */
 function waitMs({ drains }: Executor, { link, observed }: OperationView, action: NodeAction): number | undefined {
   if (isProviderAction(action)) return link?.requests.waitMs(requestScope(observed.cluster), action)
+  if (action.kind === 'EvictPod') return drains.evictionWaitMs(action.pod)
   return action.kind === 'DrainNode' ? drains.waitMs(action.node) : 0
 }
 
@@ -96,6 +97,7 @@ async function finalizer({ deps }: Executor, operation: NodeOperation, { kind }:
 /** Identifies an action regardless of its UID and resourceVersion. */
 function nameOf(action: NodeAction): string {
   if ('node' in action) return `${action.kind} ${action.node}`
+  if (action.kind === 'EvictPod') return `${action.kind} ${action.pod.uid}`
   if (action.kind === 'RestartDeployment') return `${action.kind} ${action.deployment.uid}`
   return isProviderAction(action) ? `${action.kind} ${requestKey(action)}` : action.kind
 }
@@ -120,6 +122,7 @@ async function guarded(
   const confirmed = plan.actions.filter(
     (action) => planned.has(nameOf(action)) && freshnessFor(action, cluster) <= reread.freshness,
   )
+  if (view.session && !(await executor.drains.confirm({ ...view.observed, session: view.session }))) return undefined
   // The reads may have outlasted the leadership, and provider calls carry no fence.
   executor.signal.throwIfAborted()
   await actAll(executor, view, confirmed)
@@ -199,9 +202,12 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
     case 'ReleaseNode':
     case 'LabelNode':
     case 'CarryOver':
+    case 'SuspectNode':
       // If someone uncordoned the node during the drain, pods that arrived since then must not count as having returned.
       if (action.kind === 'CordonNode') executor.drains.forget(action.node)
       return await patchNode(sessionOf(view), action, changeOf(observed.cluster, action, executor.deps.clock.now()))
+    case 'EvictPod':
+      return await executor.drains.evict({ ...observed, session: sessionOf(view) }, action.pod)
     case 'RestartDeployment':
       return await restartDeployment(sessionOf(view).client, action)
     case 'CreateJob':

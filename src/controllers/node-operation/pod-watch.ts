@@ -4,6 +4,7 @@
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { MAX_RECORDED } from '../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../api/v1alpha1/managed-cluster-status.ts'
@@ -16,7 +17,7 @@ import type { NodesObserved } from '../../core/nodes/model.ts'
 import { WITHOUT_NODES } from '../../core/nodes/run/release.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/state/operation.ts'
-import { type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
+import { momentOf, type RunFacts, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import type { Change, Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -34,6 +35,8 @@ export class PodWatch {
   #source: { readonly pods: Informer<TrimmedPod>; readonly stop: () => void } | undefined
   /** Since the last update of the record. Undefined if some are missing. */
   #events: PodEvent[] | undefined
+  /** When the watch last delivered before it lapsed. The record has taken that silence for a quiet cluster. */
+  #unwatchedSince: number | undefined
   #preempted: { readonly at: number; readonly pod: TrimmedPod }[] = []
   #record: GapRecord | undefined
 
@@ -60,13 +63,16 @@ export class PodWatch {
     const { operation, cluster } = observed
     const [lock, now] = [lockOf(cluster), this.#clock.now()]
     if (hasEnded(operation) || WITHOUT_NODES.has(operation.spec.type)) return {}
-    this.#follow(session?.pods)
+    // The caches of a cluster that does not fit in memory must not be kept alive.
+    if (observed.tooLarge !== undefined) this.stop()
+    this.#follow(session)
     if (lock?.uid !== operation.metadata.uid) {
       this.#events = session && []
+      this.#unwatchedSince = undefined
       return {}
     }
     this.#record ??= operation.status?.gaps ?? recordFromTotals(lock)
-    if (session === undefined || observed.scheduling === undefined) return { gaps: this.#record }
+    if (!session?.isCurrent() || observed.scheduling === undefined) return { gaps: this.#record }
     // IMPORTANT: the pods and the events must be of the same instant, and the observation has awaited other reads since it listed pods.
     const scheduling = { ...observed.scheduling, pods: podsToPlanWith(session.pods) }
     this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record)
@@ -76,14 +82,33 @@ export class PodWatch {
 
   #update(facts: RunFacts, record: GapRecord): void {
     if (unreadableWorkloads(facts) !== undefined) return
-    this.#record = recordGaps(facts, record, this.#events ?? (hasBegun(facts.lock) ? undefined : []))
+    const since = Math.max(this.#unwatchedSince ?? facts.now, momentOf(facts.lock.startedAt, 0))
+    const watchedUntil = new Date(Math.min(since, momentOf(record.watchedUntil, since))).toISOString()
+    this.#unwatchedSince = undefined
+    this.#record = recordGaps(
+      facts,
+      { ...record, watchedUntil },
+      this.#events ?? (hasBegun(facts.lock) ? undefined : []),
+    )
     this.#events = []
   }
 
-  #follow(pods: Informer<TrimmedPod> | undefined): void {
-    if (pods === this.#source?.pods) return
+  /** A session that is out of sync stays followed, because it may yet report a lapse. */
+  #follow(session: ClusterSession | undefined): void {
+    if (session === undefined) this.#events = undefined
+    if (session === undefined || session.pods === this.#source?.pods) return
     this.stop()
-    this.#source = pods && { pods, stop: pods.on((change) => this.#see(change)) }
+    const stopEvents = session.pods.on((change) => this.#see(change))
+    const stopLapses = session.onLapse((type, heardAt) => {
+      if (type.plural !== PODS.plural) return
+      this.#events = undefined
+      this.#unwatchedSince ??= heardAt
+    })
+    const stop = (): void => {
+      stopEvents()
+      stopLapses()
+    }
+    this.#source = { pods: session.pods, stop }
   }
 
   #see({ type, object, old }: Change<TrimmedPod>): void {

@@ -9,7 +9,7 @@ import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { belongsToNode, podName } from './pod.ts'
 
 const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
-const KARPENTER = 'karpenter.sh/do-not-disrupt'
+const KARPENTER = Annotation.karpenterDoNotDisrupt
 const DO_NOT_DISRUPT = [Annotation.doNotDisrupt, KARPENTER, 'karpenter.sh/do-not-evict']
 
 export const DISRUPTION_ANNOTATIONS: readonly string[] = [...DO_NOT_DISRUPT, SAFE_TO_EVICT]
@@ -20,6 +20,10 @@ const isFalse = (value: string | undefined): boolean => value?.toLowerCase() ===
 export function saysDoNotDisrupt(annotations: Readonly<Record<string, string>> = {}): boolean {
   return DO_NOT_DISRUPT.some((key) => annotations[key] !== undefined && !isFalse(annotations[key]))
 }
+
+/** Kobe sets Karpenter's annotation on the nodes that it works on, and must not take that for a user's request. */
+export const nodeSaysDoNotDisrupt = (annotations: Readonly<Record<string, string>> = {}): boolean =>
+  saysDoNotDisrupt(Annotation.karpenterGuardBy in annotations ? { ...annotations, [KARPENTER]: 'false' } : annotations)
 
 /** To Karpenter, a duration protects the pod for that long after its start. */
 function hasExpired({ metadata, status }: TrimmedPod, now: number): boolean {

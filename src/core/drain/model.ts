@@ -62,6 +62,8 @@ export interface SuccessorWait {
   /** UIDs of pods that others are kept for, and of those that are kept for the others. Whether they are critical does not matter. */
   readonly first?: ReadonlySet<string>
   readonly last?: ReadonlySet<string>
+  /** UID of the pod that goes alone once the blocked pods have gone. It may be on another node of the batch. */
+  readonly trial?: string | undefined
   /** When the wait ended, in epoch milliseconds, or infinity while it lasts. Only a forced drain counts it as drain time. */
   readonly until: number
 }

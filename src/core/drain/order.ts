@@ -2,6 +2,7 @@
  * Decides which pods are evicted now.
  *
  *   blocked pods             first, so that a drain which fails on them has spared the others
+ *   the trial pod            alone, to show that a changed node runs pods
  *   pods without volumes     all at once
  *   pods with volumes        one after the other: the next only when the volumes of the one before are detached
  *   critical pods            only when nothing else is left to go
@@ -27,14 +28,17 @@ export interface Pending {
 
 export function dueNow(observed: DrainObserved, pending: Pending, now: number): readonly TrimmedPod[] {
   const { evict, wait } = pending
-  const { first, last } = observed.successorWait ?? {}
+  const { first, last, trial } = observed.successorWait ?? {}
   const isLast = ({ metadata }: TrimmedPod): boolean => last?.has(metadata.uid) === true
   const urgent = urgentPods(
     observed,
     evict.filter((pod) => !isLast(pod)),
   )
   const isUrgent = (pod: TrimmedPod): boolean => urgent.includes(pod) || first?.has(pod.metadata.uid) === true
-  const due = (urgent.length > 0 ? evict.filter(isUrgent) : evict)
+  const isNext = (pod: TrimmedPod): boolean =>
+    trial === undefined || pod.metadata.uid === trial || isUrgent(pod) || !observed.node.reachable
+  const due = evict
+    .filter(urgent.length > 0 ? isUrgent : isNext)
     .filter((pod) => mayAsk(observed, pod, now) && !isKept(observed, pod))
     .toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
   // Nothing runs on a machine that is off, so the order does not matter.

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { recordAnswer } from './memory.ts'
 import type { DrainObserved } from './model.ts'
 import { DEFAULT_DRAIN_POLICY } from './model.ts'
 import { planDrain } from './plan-drain.ts'
-import { evictedClaims, unservedClaims } from './successors.ts'
+import { unservedClaims } from './successors.ts'
 
 const database = (name: string, ready = 'True'): TrimmedPod => ({
   metadata: {
@@ -33,10 +32,12 @@ const drain = (changes: Partial<DrainObserved>, now = 0) =>
   planDrain({ ...empty, startedAt: 0, operationDeadline: 1_800_000, ...changes }, now)
 
 test('the next stateful pod, and the end of the drain, wait for the successor to be Ready', () => {
-  const memory = recordAnswer(new Map(), 'a', { answer: 'Accepted', message: '' }, { now: 0, policy, jitter: 0 })
-  const evicted = evictedClaims({ pods: [database('a'), database('b')], memory, policy })
-  const starting = { unservedClaims: unservedClaims(evicted, [database('a', 'False')]) }
-  const ready = { unservedClaims: unservedClaims(evicted, [database('a')]) }
+  const waiting = { ...database('b', 'False'), spec: { ...database('b').spec, nodeName: 'n1' } }
+  const withSuccessor = (pod: TrimmedPod) => ({
+    unservedClaims: unservedClaims(['db/a', 'db/b'], [pod, waiting], new Set(['n1'])),
+  })
+  const starting = withSuccessor(database('a', 'False'))
+  const ready = withSuccessor(database('a'))
   expect(drain({ ...starting, pods: [database('b')] }).actions).toEqual([])
   expect(drain({ ...ready, pods: [database('b')] }).actions).toMatchObject([{ kind: 'Evict' }])
   expect(drain(starting).message).toContain('SuccessorNotReady: db/a')

@@ -3,8 +3,7 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
-import type { DrainObserved } from './model.ts'
-import { lastingClaimsOf } from './pod.ts'
+import { lastingClaimsOf, podFilter } from './pod.ts'
 
 /** Other controllers, such as Jobs, may never start a successor. */
 const RECREATING: ReadonlySet<string | undefined> = new Set(['StatefulSet', 'ReplicaSet'])
@@ -17,13 +16,17 @@ export function servedClaims(pod: TrimmedPod): readonly string[] {
   return claims
 }
 
-/** `pods` were observed before the pass, and `memory` holds the responses to its evictions. */
-export function evictedClaims({ pods, memory, policy }: Pick<DrainObserved, 'pods' | 'memory' | 'policy'>): string[] {
-  if (!policy.awaitSuccessors) return []
-  return pods.filter(({ metadata }) => memory.get(metadata.uid)?.last.answer === 'Accepted').flatMap(servedClaims)
-}
+const podsWithClaims = podFilter((pod) => lastingClaimsOf(pod).length > 0)
 
-export function unservedClaims(evicted: readonly string[], allPods: readonly TrimmedPod[]): string[] {
-  const served = new Set(allPods.flatMap(servedClaims))
-  return evicted.filter((claim) => !served.has(claim))
+/** The moved claims that no Ready pod uses. One whose pod still waits on the drained node has not moved yet. */
+export function unservedClaims(
+  moved: readonly string[],
+  allPods: readonly TrimmedPod[],
+  draining: ReadonlySet<string>,
+): string[] {
+  const isWaiting = (pod: TrimmedPod): boolean => draining.has(pod.spec?.nodeName ?? '') && !isDeleting(pod)
+  const settled = new Set(
+    podsWithClaims(allPods).flatMap((pod) => (isWaiting(pod) ? lastingClaimsOf(pod) : servedClaims(pod))),
+  )
+  return moved.filter((claim) => !settled.has(claim))
 }

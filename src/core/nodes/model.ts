@@ -48,6 +48,8 @@ export interface WorkloadFacts {
 export interface NodeGuards {
   readonly loadBalancers: Cordon
   readonly scaleDown: Cordon
+  /** Absent if Karpenter does not manage the node. */
+  readonly karpenter?: Cordon | undefined
   /** Epoch milliseconds: when Kobe took it out of the load balancers. */
   readonly excludedAt?: number | undefined
   /** UIDs of the DaemonSets for which it stays out of the load balancers after its operation. */
@@ -72,6 +74,8 @@ export interface NodeFacts {
   readonly keepsCordon?: boolean
   /** A run of `kobe node maintain` has not finished with it. Never set within such a run. */
   readonly inMaintenance?: boolean
+  /** Kobe has cordoned it as suspect. That cordon counts as `foreign`, so nothing but another change of the node removes it. */
+  readonly suspect?: 'Cordoned' | 'UncordonedByHand'
   /** Absent if the guards were not observed. */
   readonly guards?: NodeGuards
   /** The boot ID in a run's mark. Absent if the node has no mark. */

@@ -30,6 +30,10 @@ export interface CommandFacts {
   readonly keepsCordon?: boolean
   /** Why the command must not run for this node. */
   readonly leftOut?: string
+  /** It is left out only because the run's time is up. */
+  readonly isPostponed?: boolean
+  /** It has got a new boot ID although it was not its turn. */
+  readonly hasStrayReboot?: boolean
   /** The time that does not count against `nodeTimeout`, in epoch milliseconds. It is open while the command runs. */
   readonly span?: { readonly from: number; readonly to?: number }
   /** The boot ID with which a finished node has to stay Ready. */

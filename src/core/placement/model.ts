@@ -56,6 +56,8 @@ export interface SchedulingFacts {
   readonly replicaSets?: readonly ReplicaSet[] | undefined
   /** Events of StatefulSets whose pods could not be created. Their status does not say so. */
   readonly failedCreations?: readonly KubeEvent[] | undefined
+  /** Events of pods whose sandbox could not be created. By their status, they look like pods that pull an image. */
+  readonly failedSandboxes?: readonly KubeEvent[] | undefined
   readonly services?: readonly Service[] | undefined
   readonly webhooks?: readonly WebhookConfiguration[] | undefined
   readonly quotas?: readonly ResourceQuota[] | undefined

@@ -71,7 +71,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     [
       'controllers are not stored before the eviction',
       'cluster/plan-node-operation',
-      'withRecords(facts, planHeld(facts))',
+      'withRecords(facts, withSuspects(facts, planHeld))',
       'planHeld(facts)',
       'nodes-unknown',
     ],

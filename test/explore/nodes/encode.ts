@@ -111,6 +111,7 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     lock.gone,
     JSON.stringify(lock.lostCordons),
     ...ofRecords(world, lock),
+    ...(world.service ? ofProof(world, lock) : []),
     (lock.skipped ?? []).map(({ name }) => name).join(),
     lock.outcome === undefined ? '' : lock.outcome.phase + lock.outcome.reason,
   ].join(';')
@@ -128,6 +129,15 @@ const ofRecords = (world: World, { batch, evicted, workloads, daemons, gaps, soa
   batch?.awaitsSuccessors,
   batch?.startedFirst?.map(({ replicaSet }) => replicaSet),
   age(world, batch?.successorsReadyAt),
+]
+
+const ofProof = (world: World, { batch, changed, soakingPod, proven, failingSince, suspicion }: OperationLock) => [
+  changed?.toSorted(),
+  [batch?.trial, soakingPod, proven].map(Boolean),
+  age(world, failingSince),
+  suspicion && [suspicion.nodes, suspicion.culprit, suspicion.concluded],
+  age(world, suspicion?.movingSince),
+  age(world, suspicion?.culpritSince),
 ]
 
 const ofOperations = (operations: readonly NodeOperation[]): string =>

@@ -40,6 +40,8 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
       return world
     case 'CreateJob':
       throw new TypeError('this cluster has no hooks')
+    case 'SuspectNode':
+      throw new TypeError('a rotation changes no node in place')
     case 'CarryOver':
       return set({ labels: { ...node.labels, ...action.labels }, taints: action.taints })
     case 'LabelNode':

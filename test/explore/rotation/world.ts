@@ -153,6 +153,7 @@ export function initialWorld(config: RotationConfig): RotationWorld {
     troubled:
       faults.length > 0 ||
       config.service?.trouble !== undefined ||
+      (config.service?.broken !== undefined && config.service.kind !== 'DaemonSet') ||
       (config.apps ?? []).some(({ need = 'large' }) => need !== 'large'),
     violations: [],
   }

@@ -35,6 +35,8 @@ export function effectOnService(scene: Scene, action: NodeAction): Effect {
   switch (action.kind) {
     case 'DrainNode':
       return drain(scene, action.node)
+    case 'EvictPod':
+      return evict(scene, { kind: 'Evict', pod: action.pod })
     case 'RestartDeployment':
       return effect({ ...updated(touched(scene.service)), restarted: true }, [
         [scene.service.restarted, 'N15: one batch restarts the Deployment twice'],
@@ -88,9 +90,11 @@ function evict(scene: Scene, action: DrainAction): Effect {
   if (action.kind === 'Delete' || !isReady(pod)) return effect(next)
   const budget = minAvailableOf(service)
   if (budget !== undefined) return effect(readyCount(next) < budget ? service : next)
+  const isSick = service.pods.some(({ state }) => state === 'Broken')
   const mustWait = isShort(service) && canRecover(scene)
   return effect(next, [
     [(mustWait || service.startsFirst) && readyCount(next) === 0, 'N15: the last Ready pod is evicted'],
+    [isSick && readyCount(next) === 0 && !isOverridden(scene), 'N29: the last pod of a sick workload is evicted'],
     [mustWait && service.kind === 'StatefulSet', 'N15: a second member of a StatefulSet is evicted'],
   ])
 }

@@ -28,7 +28,7 @@ export const SERVICE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'refused-both': { ...TOGETHER, ...REFUSED },
   unready: { ...APART, ...NEVER_READY },
   crashing: { ...TOGETHER, trouble: 'crashing', mayFail: true },
-  broken: { ...APART, broken: 1 },
+  broken: { ...APART, broken: 1, mayFail: true },
   pinned: { ...TOGETHER, trouble: 'pinned' },
   budget: { ...TOGETHER, minAvailable: 1 },
   grown: { ...SINGLE, changes: ['scaleUp'] },

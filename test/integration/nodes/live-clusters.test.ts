@@ -197,7 +197,9 @@ test('members that no budget covers go one at a time', () => {
   return watching(
     restartOf({ apps: [app('db', { kind: 'StatefulSet', replicas: 3, budget })] }),
     async ({ operate }) => {
-      expect((await operate(only('worker-1'))).message).toBe('1 node restarted')
+      expect((await operate(only('worker-1'))).message).toBe(
+        '1 node restarted. Not proven: no pod that Kobe moved has run on a changed node',
+      )
     },
   )
 })

@@ -37,7 +37,10 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
       }))
     case 'GuardNode':
     case 'RestartDeployment':
+    case 'EvictPod':
       return held
+    case 'SuspectNode':
+      return suspect(held, action)
     case 'LabelNode':
       return changeNode(held, action.node, (node) => ({ ...node, taints: action.taints }))
     case 'ReleaseNode':
@@ -70,6 +73,8 @@ const ON_NODES: ReadonlySet<NodeAction['kind']> = new Set([
   'StartMachine',
   'TerminateMachine',
   'ReleaseNode',
+  'SuspectNode',
+  'EvictPod',
 ])
 
 function checkHolder<W extends NodesWorld>(world: W, { operation, uid }: Actor, { kind }: NodeAction): W {
@@ -164,6 +169,20 @@ interface Fenced {
 function passesFence(world: NodesWorld, { node, uid, resourceVersion }: Fenced): boolean {
   const present = memberNamed(world, node)?.node
   return present?.uid === uid && String(present.version) === resourceVersion
+}
+
+function suspect<W extends NodesWorld>(
+  world: W,
+  { node: name, change }: Extract<NodeAction, { kind: 'SuspectNode' }>,
+): W {
+  return changeNode(checkRelease(world, name, change === 'Uncordon'), name, (node) => {
+    const { suspect: _annotation, ...forgotten } = node
+    const { cordon: _cordon, ...uncordoned } = forgotten
+    const cordoned = { ...node, cordon: 'suspect', suspect: true } as const
+    return { Cordon: cordoned, Uncordon: uncordoned, Forget: forgotten, Repeat: { ...node, restartId: undefined } }[
+      change
+    ]
+  })
 }
 
 function release<W extends NodesWorld>(world: W, action: Extract<NodeAction, { kind: 'ReleaseNode' }>): W {

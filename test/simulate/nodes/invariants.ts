@@ -76,7 +76,7 @@ function checkPrepared<W extends NodesWorld>(world: W, { name, node }: SimMember
   if (node === undefined) return world
   let next = blame(world, node.cordon !== undefined, `C18: ${name} is stopped without being cordoned`)
   next = blame(next, node.pods === 0, `C20: ${name} is stopped with ${node.pods} pod(s) on it`)
-  if (node.cordon === 'foreign')
+  if (node.cordon === 'foreign' || node.cordon === 'suspect')
     return blame(next, node.mark === undefined, `C19: ${name} is cordoned by somebody else, and marked`)
   return blame(next, node.mark === node.boot, `C18: ${name} is stopped without a mark of its present boot`)
 }

@@ -128,6 +128,7 @@ const nodeFacts = (name: string, node: NonNullable<SimMember['node']>): NodeFact
   annotations: node.restartId === undefined ? {} : { [Annotation.restartId]: node.restartId },
   bootId: bootId(node.boot),
   cordon: node.cordon === undefined ? 'none' : node.owned === true ? 'ours' : 'foreign',
+  ...(node.suspect && { suspect: node.cordon === undefined ? 'UncordonedByHand' : 'Cordoned' }),
   ...(node.mark === undefined ? {} : { mark: bootId(node.mark) }),
   ...(node.doNotDisrupt === undefined ? {} : { doNotDisrupt: true }),
   ...(node.guards && { guards: node.guards }),

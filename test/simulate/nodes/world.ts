@@ -43,9 +43,11 @@ export interface SimNode {
   /** The boot that its kubelet reported last. */
   readonly boot: number
   /** Who really cordoned the node, regardless of the annotation. */
-  readonly cordon?: 'ours' | 'foreign'
+  readonly cordon?: 'ours' | 'foreign' | 'suspect'
   /** Whether the annotation says that Kobe cordoned the node. */
   readonly owned?: true
+  /** Whether the annotation says that Kobe cordoned the node as suspect. */
+  readonly suspect?: true
   /** The boot recorded in the mark. */
   readonly mark?: number
   readonly restartId?: string | undefined

@@ -13,6 +13,7 @@ import type {
 import { planDrain } from '../../../core/drain/plan-drain.ts'
 import { recordEvictions } from '../../../core/drain/returning-pods.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
+import { mapConcurrently } from '../../../kube/map-concurrently.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import { endPod } from './evict.ts'
 
@@ -34,16 +35,12 @@ export async function drainPass(
 ): Promise<{ readonly plan: DrainPlan; readonly memory: DrainMemory; readonly history: EvictionHistory }> {
   const plan = planDrain(observed, deps.now())
   let memory = keepOnly(observed.memory, observed.pods)
-  const queue = [...plan.actions]
-  const work = async (): Promise<void> => {
-    for (let action = queue.shift(); action !== undefined; action = queue.shift()) {
-      const answer = await endPod(deps.client, action)
-      deps.onAnswer?.(answer.answer)
-      const context = { now: deps.now(), policy: observed.policy, jitter: deps.random() }
-      memory = recordAnswer(memory, action.pod.uid, answer, context)
-    }
-  }
-  await Promise.all(Array.from({ length: Math.min(PARALLEL, queue.length) }, work))
+  await mapConcurrently(plan.actions, PARALLEL, async (action) => {
+    const answer = await endPod(deps.client, action)
+    deps.onAnswer?.(answer.answer)
+    const context = { now: deps.now(), policy: observed.policy, jitter: deps.random() }
+    memory = recordAnswer(memory, action.pod.uid, answer, context)
+  })
   return { plan, memory, history: recordEvictions({ ...observed, memory }) }
 }
 

@@ -86,7 +86,7 @@ describe('the last Ready replica', () => {
     ['goes after them', [], [last, pod('c', 'w2')], available(2)],
     ['goes once the successor is Ready', [], [last, pod('c', 'w2')]],
     ['goes if the successor waits for its node', [], [last, pod('c', undefined, pinned())]],
-    ['goes if its sibling was broken before', [], [last, crashing(pod('c', 'w2'))], {}, { batch: ['w1'] }],
+    ['stays if its sibling was broken before', ['b'], [last, crashing(pod('c', 'w2'))], {}, { batch: ['w1'] }],
     [
       'is left to a budget that keeps it',
       [],
@@ -108,7 +108,7 @@ describe('the last Ready replica', () => {
 
   test.each([
     ['OrderedReady', ['web-1'], 'w2'],
-    ['Parallel', [], 'w1'],
+    ['Parallel', ['web-1'], 'w2'],
   ])('behind a broken member of a StatefulSet that is %s', (podManagementPolicy, expected, first) => {
     const member = { owner: 'web', ownerKind: 'StatefulSet' }
     const pods = [crashing(pod('web-0', 'w2', member)), pod('web-1', 'w1', member)]
@@ -163,16 +163,10 @@ test.each([
   expect(recoveryProblem(factsOf([pod('a', 'w2')], objects, { lock }))?.reason).toBe(reason)
 })
 
-test.each([
-  [
-    'a health check that fails',
-    { spec: { healthChecks: [{ name: 'shop', type: 'http' }] }, lock: { batches: 1 } },
-    'health check shop',
-  ],
-  ['the soak', { lock: { soakUntil: formatTimestamp(T0 + 5_000) } }, 'must stay Ready'],
-])('a restart does not succeed during %s', (_title, options, message) => {
+test('a restart does not succeed during a health check that fails', () => {
+  const options = { spec: { healthChecks: [{ name: 'shop', type: 'http' }] }, lock: { batches: 1 } }
   const { observed } = factsOf([], {}, options as HeldOptions, [aMember('w1', upToDate)])
-  expect(planNodeOperation(observed, T0).status.message).toContain(message)
+  expect(planNodeOperation(observed, T0).status.message).toContain('health check shop')
 })
 
 test.each([

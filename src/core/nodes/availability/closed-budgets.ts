@@ -5,6 +5,7 @@
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
+import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { budgetName, budgetState } from '../../drain/budgets.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
@@ -21,17 +22,24 @@ import { budgetsCovering, isReadyPod, nodeNameOf, podsOn } from './workloads.ts'
 const evictablePods = (facts: RunFacts, members: readonly ClusterNode[]): TrimmedPod[] =>
   members.flatMap(({ name }) => podsOn(facts, name)).filter((pod) => needsNewPlace(pod) && isReadyPod(facts, pod))
 
+const openBudgets = ({ lock, observed }: RunFacts): string[] | undefined =>
+  lock.openBudgets ?? observed.cluster.status?.openBudgets
+
+/** What a repeat inherits. A budget that has stayed closed for `nodeTimeout` may open only through a cordon, so the repeat tries that. */
+export const openBudgetsAfter = (facts: RunFacts, { phase, reason }: Outcome): string[] | undefined =>
+  phase === 'Succeeded' || reason === NodeReason.BudgetClosed ? undefined : openBudgets(facts)
+
 /** Returns `status.operation.openBudgets` for the claim of these nodes. */
 export function openBudgetsWith(facts: RunFacts, members: readonly ClusterNode[]): string[] {
   const open = evictablePods(facts, members)
     .flatMap((pod) => budgetsCovering(facts, pod))
     .filter((budget) => budgetState(budget) === 'open')
-  return [...new Set([...open.map(budgetName).sort(), ...(facts.lock.openBudgets ?? [])])]
+  return [...new Set([...open.map(budgetName).sort(), ...(openBudgets(facts) ?? [])])]
 }
 
 /** Whoever has chosen to skip or force a blocked drain does not want the wait. */
 export const isAwaitedBudget = (facts: RunFacts, name: string): boolean =>
-  facts.spec.drain.onTimeout === 'Fail' && !isForced(facts) && facts.lock.openBudgets?.includes(name) === true
+  facts.spec.drain.onTimeout === 'Fail' && !isForced(facts) && openBudgets(facts)?.includes(name) === true
 
 const closedOver = (facts: RunFacts, pod: TrimmedPod): DisruptionBudget[] =>
   budgetsCovering(facts, pod).filter(
@@ -48,7 +56,7 @@ const problemOf = (budget: DisruptionBudget, pod: TrimmedPod): Problem => ({
 
 /** Why these nodes are not cordoned yet. They go regardless if the pods that close the budget are broken on them, or lack a node. */
 export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
-  if (facts.lock.openBudgets === undefined) return undefined
+  if (openBudgets(facts) === undefined) return undefined
   const mayBeMended = (budget: DisruptionBudget): boolean =>
     (facts.observed.scheduling?.pods ?? []).some(
       (pod) =>

@@ -19,10 +19,11 @@ import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { differs } from '../state/run-facts.ts'
+import { bounded, merged } from '../state/stored-lists.ts'
+import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { absentDaemons, awaitedDaemonSets, lostDaemons } from './daemons.ts'
 import { isGivenUp } from './evicted-pods.ts'
 import { lacksNode } from './pod-health.ts'
-import { bounded, merged } from './records.ts'
 import { optsIn } from './start-first.ts'
 import {
   describeMissingPrimary,
@@ -84,7 +85,13 @@ function damageTo(facts: RunFacts, { workload, baseline: ready, broken }: Worklo
     // Starting the new pod first is a revision that the operation has made itself.
     revision: (optsIn(facts, workload) ? undefined : revision) ?? workload.revision ?? UNKNOWN_REVISION,
     since: facts.lock.startedAt,
-    failingOn: bounded([...new Set(changed.filter((member) => !isWork(facts, member)).map((member) => member.name))]),
+    failingOn: bounded([
+      ...new Set(
+        changed
+          .filter((member) => !isWork(facts, member) || blamedNodes(facts.lock).includes(member.name))
+          .map((member) => member.name),
+      ),
+    ]),
   })
 }
 
@@ -143,9 +150,26 @@ function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefi
 /** Why these nodes must be left alone. Repairs and rollbacks are never held. */
 export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const isUntouched = (member: ClusterNode): boolean =>
-    notInService(facts.observed, member) === undefined && member.node?.mark === undefined && !isDamaged(facts, member)
+    notInService(facts.observed, member) === undefined &&
+    member.node?.mark === undefined &&
+    !isDamaged(facts, member) &&
+    !isSuspect(member)
   const holds = (damage: Damage): boolean => going.some((one) => isUntouched(one) && !isReverted(facts, one, damage))
   return problemOf(facts, remainingDamage(facts).filter(holds))
+}
+
+/** Why automatic mode must leave these nodes alone. */
+export const automaticProblem = (facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined =>
+  damageProblem(facts, going) ?? suspectProblem(facts, going)
+
+/** The workloads have recovered by then, so without this, automatic mode would take the same change to the next node. */
+function suspectProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
+  const isRepair = (member: ClusterNode): boolean =>
+    notInService(facts.observed, member) !== undefined || (isSuspect(member) && differs(facts, member))
+  const suspects = going.every(isRepair) ? [] : facts.observed.members.filter(isSuspect)
+  if (suspects.length === 0) return undefined
+  const message = `pods failed on ${named(suspects)} after an earlier change: repair that and start a rollout yourself, or use \`kubectl uncordon\``
+  return { reason: NodeReason.NodeSuspect, message }
 }
 
 /** Why a person's operation that has no node left has not succeeded yet. */

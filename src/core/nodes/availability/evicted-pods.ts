@@ -33,10 +33,10 @@ const unsettledIn = podFilter(
     pod.status?.containerStatuses?.some(hasCrashedBefore),
 )
 
-const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly TrimmedPod[] =>
+export const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly TrimmedPod[] =>
   scheduling === undefined ? [] : unsettledIn(scheduling.pods)
 
-const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
+export const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
   Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)
 
 const placedCount = ({ observed: { scheduling } }: RunFacts, uid: string): number =>
@@ -55,7 +55,9 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
   const unready = byController(facts, (pod) => isUnready(pod, facts.now) || (isLive(pod) && isFlapping(pod, facts.now)))
   return uids.map((uid) => {
     const [record, placed] = [known.get(uid), placedCount(facts, uid)]
-    if (record === undefined || belongsToRevised(facts, uid))
+    // A pod that was only starting at the first eviction must not excuse a failure for the rest of the operation.
+    const isWhole = !waiting.has(uid) && !unready.has(uid) && placed >= (record?.placed ?? 0) + (record?.pending ?? 0)
+    if (record === undefined || isWhole || belongsToRevised(facts, uid))
       return omitUndefined<Evicted>({
         uid,
         pending: waiting.get(uid)?.length,

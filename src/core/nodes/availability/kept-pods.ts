@@ -5,7 +5,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { isCritical, podName, podsByController } from '../../drain/pod.ts'
+import { belongsToNode, isCritical, podName, podsByController } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
@@ -15,7 +15,9 @@ import { isForced, isServing } from '../state/run-facts.ts'
 import { closedDuringDrain } from './closed-budgets.ts'
 import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
 import { isPrimary } from './members.ts'
+import { failingOnChangedNodes } from './moved-pods.ts'
 import { hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
+import { nodesAwaitingProof, proofProblem } from './proof.ts'
 import { ownPodsRefusal } from './refusals.ts'
 import { awaitingRestart, keptByDrain, startsFirst, stuckRestart } from './start-first.ts'
 import { webhookOrder } from './webhook-order.ts'
@@ -24,6 +26,7 @@ import type { Workload } from './workloads.ts'
 import {
   budgetsCovering,
   findWorkload,
+  isEndpoint,
   isReadyPod,
   leavingNodes,
   leavingWorkloads,
@@ -70,8 +73,20 @@ export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => 
   )
   const staying = new Set(kept.map(({ pod }) => pod))
   const free = candidates.filter((pod) => !staying.has(pod))
-  return new Map([...kept, ...keptBySets(facts, free)].map((one) => [one.pod.metadata.uid, one]))
+  return new Map(
+    [...kept, ...keptBySets(facts, free), ...keptForProof(facts)].map((one) => [one.pod.metadata.uid, one]),
+  )
 })
+
+/** A forced drain does not wait for the proof, because at its deadline it would delete pods that it never tried to evict. */
+function keptForProof(facts: RunFacts): Kept[] {
+  const problem = isForced(facts) ? failingOnChangedNodes(facts) : proofProblem(facts)
+  if (problem === undefined) return []
+  return nodesAwaitingProof(facts)
+    .flatMap(({ name }) => podsOn(facts, name))
+    .filter((pod) => isEndpoint(pod) && !belongsToNode(pod))
+    .map((pod) => ({ pod, problem }))
+}
 
 const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(facts).has(nodeNameOf(pod))
 
@@ -136,7 +151,7 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
   const isReached = ({ floor, ready, owed }: PodSet): boolean =>
     floor?.kind === 'Refusal'
       ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
-      : floor !== undefined && ready.length + owed <= floor.count
+      : floor !== undefined && floor.kind !== 'Starting' && ready.length + owed <= floor.count
   const floor = setsOf(facts, pod).find(isReached)?.floor
   const isEvicted = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod)
   return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
@@ -156,7 +171,7 @@ export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
     return { reason: NodeReason.PreflightFailed, message: `the pods of Kobe's own Jobs would be refused: ${refusal}` }
   const mayBeMended = (pod: TrimmedPod): boolean =>
     healthOfPod(facts, pod)?.broken.some((one) => nodeNameOf(one) === nodeNameOf(pod)) === true &&
-    reachedFloor(facts, pod)?.kind !== 'Refusal'
+    !['Refusal', 'Sick'].includes(reachedFloor(facts, pod)?.kind ?? '')
   const held = going.filter(isServing).flatMap(({ name }) => {
     const problems = podsOn(facts, name).flatMap((pod) => (mayBeMended(pod) ? [] : (whyHeld(facts, pod) ?? [])))
     return problems.map(({ message }) => `${name}: ${message}`)

@@ -6,6 +6,7 @@
  *   members, as of a StatefulSet        all but one                                           the majority of three or more
  *   any other workload                  all but what a rolling update takes
  *   a workload whose pods are refused                                                         its last pod
+ *   a sick workload                                                                           its last pod
  *   a Service over several workloads    its last endpoint
  *   the Service of a webhook                                                                  the pod that must admit its own successor
  */
@@ -21,6 +22,7 @@ import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { hasMembers, majorityAmong } from './members.ts'
 import { lastingRefusal } from './refusals.ts'
+import { sicknessOf } from './sick-workloads.ts'
 import { ownGatekeeper } from './webhooks.ts'
 import { workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
@@ -41,7 +43,11 @@ export interface PodSet {
   readonly mustStay: number
   /** It never yields: a node whose drain would go below it is blocked. `why` follows the name of a pod. */
   readonly floor?:
-    | { readonly count: number; readonly why: string; readonly kind: 'Majority' | 'Refusal' | 'Webhook' }
+    | {
+        readonly count: number
+        readonly why: string
+        readonly kind: 'Majority' | 'Refusal' | 'Webhook' | 'Sick' | 'Starting'
+      }
     | undefined
 }
 
@@ -69,7 +75,8 @@ export const workloadSet = (facts: RunFacts, workload: Workload): PodSet =>
       ...{ name: workload.name, ready, available, owed, coming },
       awaited: coming > 0 ? workload : undefined,
       mustStay: workload.wanted < 2 ? 0 : mustStayOf(facts, workload, available + coming),
-      floor: majorityFloor(facts, workload, available + owed) ?? refusalFloor(facts, workload),
+      floor:
+        majorityFloor(facts, workload, available + owed) ?? refusalFloor(facts, workload) ?? sickFloor(facts, workload),
     }
   })
 
@@ -129,6 +136,11 @@ function refusalFloor(facts: RunFacts, workload: Workload): PodSet['floor'] {
     count: 1,
     why: `is the last Ready pod of ${workload.name}, whose new pods are refused: ${refusal}`,
   }
+}
+
+function sickFloor(facts: RunFacts, workload: Workload): PodSet['floor'] {
+  const sickness = sicknessOf(facts, workloadHealth(facts, workload))
+  return sickness && { kind: sickness.mayPass ? 'Starting' : 'Sick', count: 1, why: sickness.why }
 }
 
 export const serviceSet = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): PodSet =>

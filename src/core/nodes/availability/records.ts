@@ -13,6 +13,7 @@ import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerName } from '../../drain/pod.ts'
 import { servicesOf } from '../../drain/services.ts'
+import { servedClaims } from '../../drain/successors.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { isDead } from '../limits/repair.ts'
@@ -21,6 +22,7 @@ import { setLock } from '../state/held-cluster.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
 import { POLL_MS, type Step } from '../state/step.ts'
+import { bounded, merged, withLatest } from '../state/stored-lists.ts'
 import { isReplace } from '../state/strategy.ts'
 import { openBudgetsWith } from './closed-budgets.ts'
 import { daemonsWith } from './daemons.ts'
@@ -29,9 +31,13 @@ import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 import { awaitsSuccessors } from './kept-pods.ts'
 import { primaryServices } from './members.ts'
+import { changesInPlace } from './moved-pods.ts'
 import { isFlapping } from './pod-health.ts'
-import { soakProblem, strandedProblem } from './recovery.ts'
+import { defaultSoakMs, soakEndsAt, soakProblem, withProof } from './proof.ts'
+import { strandedProblem } from './recovery.ts'
+import { hasSickPod } from './sick-workloads.ts'
 import { newRestarts, restartActions, restartNotes } from './start-first.ts'
+import { trialOf } from './trial-pod.ts'
 import { podWebhooks } from './webhooks.ts'
 import { shortfall, workloadHealth } from './workload-health.ts'
 import {
@@ -42,6 +48,7 @@ import {
   leavingNodes,
   leavingWorkloads,
   nodeNameOf,
+  podsOn,
   unreadableWorkloads,
   type Workload,
   workloadNamed,
@@ -56,7 +63,8 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   if (lock.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
   const { actions = [], notes = [], wakeAt = [] } = step
   const evicts = actions.some(({ kind }) => kind === 'DrainNode')
-  const { lock: updated, dueAt } = withVictims(facts) ?? withRecoveries(facts, currentRecords(facts, evicts))
+  const { lock: updated, dueAt } =
+    withVictims(facts) ?? withRecoveries(facts, withProof(facts, currentRecords(facts, evicts)))
   if (!sameStatus(lock, updated)) {
     // The notes of a write that has to wait would announce it too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
@@ -66,7 +74,7 @@ export function withRecords(facts: RunFacts, step: Step): Step {
     ...step,
     actions: evicts ? [...actions, ...restartActions(facts)] : actions,
     notes: [...notes, ...restartNotes(facts)],
-    wakeAt: [...wakeAt, dueAt, soakProblem(facts) && momentOf(lock.soakUntil, 0)],
+    wakeAt: [...wakeAt, dueAt, soakProblem(facts) && soakEndsAt(facts)],
   }
 }
 
@@ -91,33 +99,16 @@ function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
   return omitUndefined<WorkloadRecord>({ ...record, shortSince: shortage && formatTimestamp(shortage.since) })
 }
 
-/** A stored list is absent if it is empty. */
-export const bounded = <T>(records: T[], most = MAX_RECORDED): T[] | undefined =>
-  records.length === 0 ? undefined : records.slice(0, most)
-
-/** Of two records with the same UID, the later one is kept. */
-export const merged = <T extends { uid: string }>(earlier: readonly T[], later: readonly T[] = []): T[] => [
-  ...new Map([...earlier, ...later].map((record) => [record.uid, record])).values(),
-]
-
-/** Puts the records of the batch last, because the list is cut from the front. Its order alone causes no write. */
-function withLatest<T extends { uid: string }>(stored: T[] | undefined, records: readonly T[]): T[] | undefined {
-  const known = new Map(stored?.map((record) => [record.uid, record]))
-  const latest = records.slice(0, MAX_EVICTED)
-  if (latest.every((record) => sameStatus(record, known.get(record.uid)))) return stored
-  for (const { uid } of latest) known.delete(uid)
-  return [...known.values(), ...latest].slice(-MAX_EVICTED)
-}
+/** Counted once, because pods that begin to fail later may be failing through the operation. */
+const flappingPods = (pods: Workload['pods'], record: WorkloadRecord | undefined, now: number): number =>
+  record ? (record.flapping ?? 0) : pods.filter((pod) => isLive(pod) && isFlapping(pod, now)).length
 
 /** The number falls only with a new revision, or with what an owner has since it recovered. It rises if the workload has grown. */
 function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
   const { uid, wanted, pods, kind } = workload
   const known = workloadRecords(facts.lock).get(uid)
   const record = isRevised(facts, workload) ? undefined : known
-  // Pods that begin to fail later may be failing through the operation.
-  const flapping = record
-    ? (record.flapping ?? 0)
-    : pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now)).length
+  const flapping = flappingPods(pods, record, facts.now)
   const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
   const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length + preempted, wanted - flapping))
   if (ready + flapping === 0 && known === undefined) return undefined
@@ -130,6 +121,7 @@ function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): Workloa
     revision,
     primaryOf,
     flapping: flapping || undefined,
+    sick: hasSickPod(facts, workloadHealth(facts, workload)) || undefined,
     ...identityOf(facts, workload),
   })
 }
@@ -230,23 +222,27 @@ function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
   const waits = (evicts || batch.awaitsSuccessors) && awaitsSuccessors(facts)
   return omitUndefined<Batch>({
     ...batch,
+    ...(evicts && { trial: trialOf(facts), movedClaims: movedClaims(facts, batch) }),
     awaitsSuccessors: waits || undefined,
     successorsReadyAt: batch.awaitsSuccessors && !waits ? formatTimestamp(facts.now) : batch.successorsReadyAt,
     startedFirst: bounded(merged(batch.startedFirst ?? [], evicts ? newRestarts(facts) : []), MAX_EVICTED),
   })
 }
 
-/** The soak takes this share of the time that the first batch took, so it never makes a rollout much slower. */
-const SOAK_SHARE = 0.1
-const LONGEST_SOAK_MS = 30_000
+function movedClaims(facts: RunFacts, { surge, movedClaims: stored = [] }: Batch): string[] | undefined {
+  const stateful = surge ? [...leavingNodes(facts).values()].filter(({ workload }) => workload?.stateful) : []
+  return bounded([
+    ...new Set([...stored, ...stateful.flatMap(({ name }) => podsOn(facts, name)).flatMap(servedClaims)]),
+  ])
+}
 
-/** Undefined until the workloads and DaemonSets of the first batch have recovered. */
+/** The soak of a rotation or scale-down. Undefined until the workloads of the first batch have recovered. */
 function soakEnd(facts: RunFacts): string | undefined {
   const { lock, spec, batch, now } = facts
-  if ((lock.workloads ?? lock.daemons) === undefined || spec.pace.canary === 'Off') return undefined
+  if (changesInPlace(facts) || lock.workloads === undefined || spec.pace.canary === 'Off') return undefined
   const isDrained = batch?.surge && [...leavingNodes(facts).values()].some(({ drain }) => drain?.outcome === 'Drained')
   if ((batch !== undefined && !isDrained) || strandedProblem(facts) !== undefined) return undefined
-  return new Date(now + Math.min(LONGEST_SOAK_MS, (now - momentOf(lock.startedAt, now)) * SOAK_SHARE)).toISOString()
+  return new Date(now + defaultSoakMs(now - momentOf(lock.startedAt, now))).toISOString()
 }
 
 /** Returns the claim with which a batch of these nodes starts. It forgets the oldest records, to stay small in a large cluster. */

@@ -8,14 +8,14 @@ import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { overridesOf } from '../state/overrides.ts'
-import type { Problem, TimedProblem } from '../state/problem.ts'
+import type { TimedProblem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { momentOf } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
 import { displacedPods, excusedPods, failingPods } from './evicted-pods.ts'
+import { failingOnChangedNodes } from './moved-pods.ts'
 import { failureOf } from './pod-health.ts'
 import { describeShortage, disturbedWorkloads, healthOfPod, type WorkloadHealth } from './workload-health.ts'
-import { unreadableWorkloads } from './workloads.ts'
+import { nodeNameOf, unreadableWorkloads } from './workloads.ts'
 
 export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedProblem | undefined {
   if (overridesOf(facts.observed).allowPendingPods) return undefined
@@ -23,6 +23,7 @@ export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedPr
     unreadableWorkloads(facts) ??
     (acceptsNoRoom ? undefined : pendingProblem(facts)) ??
     failingProblem(facts) ??
+    failingOnChangedNodes(facts) ??
     shortageProblem(facts, acceptsNoRoom) ??
     daemonsProblem(facts)
   )
@@ -31,12 +32,6 @@ export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedPr
 /** Checked before the operation ends or terminates a drained machine. With `allowNoRoom`, pods without a node are expected then. */
 export const strandedProblem = (facts: RunFacts): TimedProblem | undefined =>
   recoveryProblem(facts, overridesOf(facts.observed).allowNoRoom)
-
-/** A pod without a readiness probe is Ready until its first crash, so the first successors are watched for a moment. */
-export function soakProblem({ lock: { soakUntil }, now }: RunFacts): Problem | undefined {
-  if (now >= momentOf(soakUntil, 0)) return undefined
-  return { reason: NodeReason.Baking, message: `the pods of the first batch must stay Ready until ${soakUntil}` }
-}
 
 export function pendingProblem(facts: RunFacts): TimedProblem | undefined {
   const pods = displacedPods(facts).filter(
@@ -55,7 +50,7 @@ function failingProblem(facts: RunFacts): TimedProblem | undefined {
     return health === undefined || health.workload.optsOut || health.shortage !== undefined
   })
   if (pods[0] === undefined) return undefined
-  const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0], facts.now)})`
+  const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0], facts.now)} on ${nodeNameOf(pods[0])})`
   return { reason: NodeReason.PodsFailing, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 

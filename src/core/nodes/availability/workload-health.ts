@@ -207,7 +207,7 @@ function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
 }
 
 /** After a scale-down or a replacement with surge, no node comes back that the pod could wait for. */
-function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
+export function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
   if (scheduling === undefined || lock.type === 'Scale' || batch?.surge) return false
   return (
     judgePod(scheduling, pod).verdict !== 'Fits' &&
@@ -236,7 +236,8 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
     const [unschedulable, failure] = [schedulingFailureOf(pod), failureOf(pod, facts.now)]
     if (unschedulable)
       return { reason: NodeReason.PodsPending, message: `${podName(pod)} has no node: ${unschedulable}` }
-    if (failure) return { reason: NodeReason.PodsFailing, message: `${podName(pod)} fails: ${failure}` }
+    if (failure)
+      return { reason: NodeReason.PodsFailing, message: `${podName(pod)} fails: ${failure} on ${nodeNameOf(pod)}` }
   }
   return notReady(
     unready.length === 0 ? 'a successor has yet to be created' : `not Ready: ${someOf(unready.map(podName))}`,

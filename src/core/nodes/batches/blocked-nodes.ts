@@ -11,6 +11,7 @@ import type { SchedulingFacts } from '../../placement/model.ts'
 import { isAwaitedBudget } from '../availability/closed-budgets.ts'
 import { doomedDaemons } from '../availability/daemons.ts'
 import { isDamaged } from '../availability/damage.ts'
+import { unsettledPods } from '../availability/evicted-pods.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
 import { hasMembers, isPrimary } from '../availability/members.ts'
 import { isUnready, lacksNode } from '../availability/pod-health.ts'
@@ -19,7 +20,7 @@ import { lastingRefusal } from '../availability/refusals.ts'
 import { optsIn, startsFirst } from '../availability/start-first.ts'
 import { podWebhooks } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
-import { allWorkloads, budgetsCovering, nodeNameOf } from '../availability/workloads.ts'
+import { allWorkloads, budgetsCovering, nodeNameOf, workloadOfPod } from '../availability/workloads.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
@@ -103,8 +104,10 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
 export function heldFindings(facts: RunFacts): Finding[] {
   const { scheduling } = facts.observed
   if (scheduling === undefined || isForced(facts)) return []
+  const unsettled = new Set(unsettledPods(facts).map((pod) => workloadOfPod(facts, pod)))
   const sets = allWorkloads(facts).filter(
     (workload) =>
+      (unsettled.has(workload) && workloadHealth(facts, workload).ready.length === 1) ||
       (hasMembers(workload) && workloadHealth(facts, workload).ready.length < Math.max(workload.wanted, 3)) ||
       optsIn(facts, workload) ||
       lastingRefusal(facts, workload),

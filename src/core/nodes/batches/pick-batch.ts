@@ -1,7 +1,7 @@
 /**
  * Which nodes go next. Evaluation order:
  * tiers as `order` says · first group with work · what is left out is noted · nodes that are down already, then those that are
- * not Ready, then marked ones, then the rest by their number of primaries; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
+ * not Ready, then suspect and marked ones, then the rest by their number of primaries; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -14,11 +14,13 @@ import { isDead } from '../limits/repair.ts'
 import { crowdedOut, placementsOf, podsWithoutRoom } from '../limits/room.ts'
 import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
+import { runsCommands } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
 import { completedRestart, isRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { surges } from '../state/surge.ts'
+import { isSuspect } from '../state/suspect.ts'
 import { blockageOf, discoverNoRoom, failoverCost } from './blocked-nodes.ts'
 import { inStages, type Stage } from './stages.ts'
 
@@ -84,6 +86,11 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
   const [first] = queue
   if (first === undefined) return undefined
   if (!first.candidates.every(isServing)) return pickFrom(facts, first, first.candidates)
+  const suspect = queue.find(
+    ({ group, candidates }) =>
+      candidates.some(isSuspect) && (facts.lock.type !== 'Upgrade' || group.type === first.group.type),
+  )
+  if (suspect !== undefined) return pickFrom(facts, suspect, suspect.candidates.filter(isSuspect))
   // An upgrade has to begin with the first control node.
   const cost = (member: ClusterNode): number => (facts.lock.type === 'Upgrade' ? 0 : failoverCost(facts, member))
   if (first.tier === undefined)
@@ -153,8 +160,12 @@ function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonl
 
 function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly ClusterNode[] {
   const dead = candidates.filter((member) => isDead(facts, member))
-  return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, candidates))
+  return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, fewestZones(facts, candidates)))
 }
+
+/** A run of commands has no node groups by which its user could keep zones apart, so a batch fills up from the zone of its first node. */
+const fewestZones = (facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] =>
+  runsCommands(facts) ? [...Map.groupBy(candidates, (one) => `${rankOf(one)}/${one.zone}`).values()].flat() : candidates
 
 /** The budget counts cordoned workers too, so it alone would let one batch take all that are schedulable. */
 function sparingOneWorker(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {

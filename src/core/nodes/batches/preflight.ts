@@ -25,6 +25,7 @@ import { overridesOf } from '../state/overrides.ts'
 import { missingData, named, type Problem, type TimedProblem } from '../state/problem.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
+import { isSuspect } from '../state/suspect.ts'
 
 interface PreflightInput {
   readonly facts: RunFacts
@@ -61,7 +62,7 @@ const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly Cluste
 
 /** Earlier damage ends an automatic operation instead of holding it. */
 const podsProblem = (facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined =>
-  recoveryProblem(facts) ??
+  (going.every(isSuspect) ? undefined : recoveryProblem(facts)) ??
   (isAutomatic(facts.observed.operation) ? undefined : damageProblem(facts, going)) ??
   heldProblem(facts, going) ??
   closedBudgetProblem(facts, going)

@@ -25,6 +25,7 @@ import { freezesOf, planNext } from '../run/plan-next.ts'
 import { planPower } from '../run/plan-power.ts'
 import { lastAction, planRelease, releaseActions } from '../run/release.ts'
 import { withSettingsWarning } from '../run/settings-warning.ts'
+import { withSuspects } from '../run/suspect-nodes.ts'
 import { withHooks } from '../run/with-hooks.ts'
 import { planScale } from '../scale/plan-scale.ts'
 import type { NodeAction } from '../state/action.ts'
@@ -87,7 +88,10 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 
 /** Applies the safeguards that every planner needs before it evicts or terminates. */
 const planGuarded = (facts: RunFacts): Step =>
-  withCancellation(facts.observed, withHooks(facts, protectData(facts, withRecords(facts, planHeld(facts)))))
+  withCancellation(
+    facts.observed,
+    withHooks(facts, protectData(facts, withRecords(facts, withSuspects(facts, planHeld)))),
+  )
 
 function planHeld(facts: RunFacts): Step {
   const { outcome, type, batch } = facts.lock

@@ -10,10 +10,10 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { type GapRecord, MAX_LISTED, type RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
-import { bounded } from '../availability/records.ts'
 import { disturbedWorkloads } from '../availability/workload-health.ts'
 import { isEndpoint, isNodeDown, nodeNameOf } from '../availability/workloads.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { longestFirst, secondsOf } from './report-gaps.ts'
 import { isDismissed, type Subject, subjectOfGap, subjectsOfPod, subjectsOfWorkload } from './subjects.ts'
 
@@ -77,7 +77,8 @@ export function recordGaps(facts: RunFacts, record: GapRecord, events: readonly 
   replay(facts, scheduling, ledger, events ?? [])
   endGapsThatAreOver(facts, scheduling, ledger)
   const suspects = [...cutOffSubjects(facts, scheduling), ...(events ? [] : evictedSubjects(facts))]
-  for (const subject of suspects.filter((one) => !hasEnough(facts, one))) ledger.begin(subject, facts.now)
+  for (const subject of suspects.filter((one) => !hasEnough(facts, one)))
+    ledger.begin(subject, cutOffSince(facts, subject))
   const kept = longestFirst(ledger.closed, facts.now).slice(0, MAX_LISTED)
   const items = bounded([...kept, ...ledger.open.values()])
   return omitUndefined<GapRecord>({
@@ -115,8 +116,22 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
   }
 }
 
+/** A user's command may leave the pods of its node running, so its time counts only once the node has rebooted or is NotReady. */
+function isCutOff(facts: RunFacts, name: string): boolean {
+  const { machine, node } = facts.byName.get(name) ?? {}
+  const hasStayedUp = machine?.command !== undefined && node?.ready && node.bootId === facts.entries.get(name)?.bootId
+  return !hasStayedUp && isNodeDown(facts, name)
+}
+
+/** A reboot shows only afterwards, so the gap is counted from the start of the command. */
+function cutOffSince(facts: RunFacts, { pods }: Subject): number {
+  const down = pods.map(nodeNameOf).filter((name) => facts.entries.has(name) && isCutOff(facts, name))
+  const starts = down.map((name) => facts.byName.get(name)?.machine?.command?.span?.from ?? facts.now)
+  return starts.length === 0 ? facts.now : Math.max(...starts)
+}
+
 const hasEnough = (facts: RunFacts, { pods, majority = 1 }: Subject): boolean =>
-  pods.filter((pod) => isEndpoint(pod) && !isNodeDown(facts, nodeNameOf(pod))).length >= majority
+  pods.filter((pod) => isEndpoint(pod) && !isCutOff(facts, nodeNameOf(pod))).length >= majority
 
 function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger): void {
   const open = [...ledger.open.values()]
@@ -130,7 +145,7 @@ function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger
 
 /** Pods that go down with their node send no event for a while. */
 function cutOffSubjects(facts: RunFacts, scheduling: SchedulingFacts): Subject[] {
-  const down = [...facts.entries.keys()].filter((node) => facts.byName.get(node)?.node && isNodeDown(facts, node))
+  const down = [...facts.entries.keys()].filter((node) => facts.byName.get(node)?.node && isCutOff(facts, node))
   if (down.length === 0) return []
   // While nodes are down, nothing else needs the far costlier snapshot behind `podsOn`.
   const names = new Set(down)

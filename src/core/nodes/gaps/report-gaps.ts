@@ -5,8 +5,8 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { type GapRecord, MAX_LISTED, type RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { titled } from '../availability/interruptions.ts'
-import { bounded } from '../availability/records.ts'
 import { momentOf } from '../state/run-facts.ts'
+import { bounded } from '../state/stored-lists.ts'
 
 export const secondsOf = ({ since, seconds }: RecordedGap, now: number): number =>
   seconds ?? Math.max(1, Math.round((now - momentOf(since, now)) / 1000))
@@ -30,6 +30,14 @@ export function finalGaps(record: GapRecord, now: number, most = MAX_LISTED): Ga
     ),
     omitted: (record.omitted ?? 0) + Math.max(0, all.length - most) || undefined,
   })
+}
+
+/** What is down now. A Service is left out if its workload is named. */
+export function namesOfOngoingGaps({ items = [] }: Pick<GapRecord, 'items'> = {}): string[] {
+  const open = items.filter(({ ongoing }) => ongoing)
+  return [
+    ...new Set(open.filter(({ workload }) => !open.some(({ name }) => name === workload)).map(({ name }) => name)),
+  ]
 }
 
 /** One sentence for each kind of loss. A Service is named only if its gap is not simply that of its workload. */

@@ -26,13 +26,19 @@ export interface LeftOut {
   readonly message: string
 }
 
+/** The end of a window leaves out all remaining nodes, and their number says enough. */
+export const isWorthNaming = ({ reason }: LeftOut): boolean => reason !== NodeReason.WindowClosed
+
+const reasonOfProvider = ({ machine }: ClusterNode): NodeReason =>
+  machine?.command?.isPostponed ? NodeReason.WindowClosed : NodeReason.Unsupported
+
 /** Why a node with work is left out of the whole run. */
 export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const { operation } = facts.observed
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
   const unsupported = member.machine?.command?.leftOut ?? providerLimit(facts, member)
-  if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
+  if (unsupported !== undefined) return { reason: reasonOfProvider(member), message: unsupported }
   if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
     return {
       reason: NodeReason.LastWorker,

@@ -19,6 +19,7 @@ import type { Problem } from '../state/problem.ts'
 import { isCordonedInAdvance, isForced, isServing, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { isSpareMember, surges } from '../state/surge.ts'
+import { isSuspect } from '../state/suspect.ts'
 import { podsGivenUp } from './local-data.ts'
 import { isWork } from './work.ts'
 
@@ -51,7 +52,7 @@ function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<Placem
   if (lock.type === 'Scale' || batch?.surge) return {}
   const restarted = (member: ClusterNode): PlacementNode[] =>
     nodesOf([member]).map((node) =>
-      member.node?.cordon === 'foreign' ? cordonedNode(restartedNode(node)) : restartedNode(node),
+      member.node?.cordon === 'foreign' && !isSuspect(member) ? cordonedNode(restartedNode(node)) : restartedNode(node),
     )
   if (!isReplace(observed)) return { afterwards: going.flatMap(restarted) }
   const successors = going

@@ -3,6 +3,7 @@
  *
  *   loadBalancers   send it no traffic; from the cordon until the node is released, and its DaemonSets are back
  *   scaleDown       do not remove it, although it is empty; until the operation ends
+ *   karpenter       the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation
  *
  * A guard is set only where it is absent, and in one write with the annotation that makes it ours. Only ours are taken off.
  */
@@ -19,9 +20,15 @@ import type { ClusterNode, Cordon, NodeFacts, NodeGuards } from '../model.ts'
 import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../state/action.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-const GUARDS: readonly Guard[] = ['loadBalancers', 'scaleDown']
+export const AUTOSCALER_GUARDS: readonly Guard[] = ['scaleDown', 'karpenter']
+const GUARDS: readonly Guard[] = ['loadBalancers', ...AUTOSCALER_GUARDS]
+const KARPENTER_POOL = 'karpenter.sh/nodepool'
 
-const RECORDS = { loadBalancers: Annotation.excludedAt, scaleDown: Annotation.scaleDownDisabledBy }
+const RECORDS = {
+  loadBalancers: Annotation.excludedAt,
+  scaleDown: Annotation.scaleDownDisabledBy,
+  karpenter: Annotation.karpenterGuardBy,
+}
 
 type Entries<Value> = Readonly<Record<string, Value>>
 
@@ -33,6 +40,8 @@ export function guardsOf(labels: Entries<string> = {}, annotations: Entries<stri
   return {
     loadBalancers: owner(labels[Label.excludeFromLoadBalancers], RECORDS.loadBalancers),
     scaleDown: owner(annotations[Annotation.scaleDownDisabled], RECORDS.scaleDown),
+    karpenter:
+      KARPENTER_POOL in labels ? owner(annotations[Annotation.karpenterDoNotDisrupt], RECORDS.karpenter) : undefined,
     excludedAt: parseTimestamp(annotations[Annotation.excludedAt]),
     excludedFor: annotations[Annotation.excludedFor]?.split(','),
   }
@@ -53,6 +62,8 @@ export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange,
       ...(excludeFor && { [Annotation.excludedFor]: excludeFor.join() }),
       ...entry('scaleDown', Annotation.scaleDownDisabled, 'true'),
       ...entry('scaleDown', Annotation.scaleDownDisabledBy, OPERATOR_NAME),
+      ...entry('karpenter', Annotation.karpenterDoNotDisrupt, 'true'),
+      ...entry('karpenter', Annotation.karpenterGuardBy, OPERATOR_NAME),
     },
   }
 }

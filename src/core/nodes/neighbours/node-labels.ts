@@ -15,7 +15,7 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { differs, hasMachine, isCordonedInAdvance, isSelected } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
-import { unguardNode } from './guards.ts'
+import { AUTOSCALER_GUARDS, unguardNode } from './guards.ts'
 
 /** Bounds the concurrent writes to the API server. */
 const WRITES_PER_PASS = 50
@@ -51,6 +51,13 @@ export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection):
   })
 }
 
+/** Steers evicted pods away from these nodes, and from no others. */
+export const taintOnly = (facts: RunFacts, names: ReadonlySet<string>): NodeAction[] =>
+  forNodes(facts, (node) => {
+    if (!names.has(node.name)) return untaintNode(node)
+    return hasRotationTaint(node) ? undefined : taintNode(node, true)
+  })
+
 const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === Label.rotation)
 
 function forNodes(
@@ -77,7 +84,7 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
   forNodes(
     facts,
-    (node, member) => unguardNode(node, node.guards?.excludedFor && ['scaleDown']) ?? unmark(facts, node, member),
+    (node, member) => unguardNode(node, node.guards?.excludedFor && AUTOSCALER_GUARDS) ?? unmark(facts, node, member),
   )
 
 function unmark(facts: RunFacts, node: NodeFacts, member: ClusterNode): NodeAction | undefined {

@@ -100,6 +100,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
       forbidden && OPTIONAL_KINDS.has(resource) ? [] : resource,
     ),
     notChecked: [
+      ...otherGroups(observed),
       ...notChecked(scheduling, batches, unjudged),
       ...about('whether these recover, because they are short of Ready pods already', alreadyShort(facts)),
       ...about(
@@ -181,6 +182,15 @@ const withoutRoom = ({ members, waitsFor }: PredictedBatch): NodeFinding[] =>
 
 const about = (what: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${what}: ${someOf([...new Set(names)])}`]
+
+function otherGroups({ cluster, ungrouped }: Observed): string[] {
+  if (cluster.spec.nodeGroups.every(({ type }) => type === 'worker'))
+    return about('the control nodes, which need --group control', ungrouped)
+  return [
+    ...about('the workers, which need --group workers', ungrouped),
+    'whether etcd and the API can spare a control node',
+  ]
+}
 
 function notChecked(
   scheduling: SchedulingFacts,

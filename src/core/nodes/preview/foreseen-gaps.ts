@@ -9,7 +9,7 @@ import type { Note } from '../../plan.ts'
 import { awaitedDaemonSets } from '../availability/daemons.ts'
 import { whyHeld } from '../availability/kept-pods.ts'
 import { primaryServices } from '../availability/members.ts'
-import { budgetOfWorkload, majorityOf } from '../availability/pod-sets.ts'
+import { budgetOfWorkload, majorityOf, workloadSet } from '../availability/pod-sets.ts'
 import { fullQuota } from '../availability/quotas.ts'
 import { exclusiveClaim, optsIn, startFirstNote, whyNotFirst } from '../availability/start-first.ts'
 import { healthOfPod, workloadHealth } from '../availability/workload-health.ts'
@@ -83,7 +83,10 @@ function isKeptForGood(facts: RunFacts, workload: Workload): boolean {
   const budget = budgetOfWorkload(facts, workload)
   const { expectedPods = 0, desiredHealthy = 0 } = budget?.status ?? {}
   const isBudgeted = budget !== undefined && expectedPods - desiredHealthy < ready.length
-  return !isForced(facts) && (isBudgeted || ready.some((pod) => whyHeld(facts, pod)))
+  return (
+    !isForced(facts) &&
+    (isBudgeted || workloadSet(facts, workload).floor?.kind === 'Starting' || ready.some((pod) => whyHeld(facts, pod)))
+  )
 }
 
 function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause | undefined {

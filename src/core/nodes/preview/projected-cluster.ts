@@ -96,8 +96,8 @@ function replacedMember(facts: RunFacts, member: ClusterNode, machine: MachineFa
 
 /** The node as `ReleaseNode` leaves it. */
 export function releasedNode(marked: NodeFacts, restartId = releaseNode(marked).restartId): NodeFacts {
-  const { mark: _removed, ...node } = marked
-  const released = { ...node, cordon: node.cordon === 'ours' ? 'none' : node.cordon } as const
+  const { mark: _removed, suspect, ...node } = marked
+  const released = { ...node, cordon: node.cordon === 'ours' || suspect ? 'none' : node.cordon } as const
   return restartId === undefined ? released : { ...released, annotations: { [Annotation.restartId]: restartId } }
 }
 

@@ -38,6 +38,7 @@ import { allOf, missingData, type Problem } from '../state/problem.ts'
 import { restartReason } from '../state/restart.ts'
 import { differs, isStopped, type RunFacts, reasonsToUpdate, runFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
+import { isSuspect } from '../state/suspect.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../targets/store-settings.ts'
 import { dryRun } from './dry-run.ts'
@@ -222,6 +223,7 @@ function plannedNode(facts: RunFacts, member: ClusterNode): PlannedNode {
     ...causes,
     ...(isStopped(member) ? ['its machine is stopped'] : []),
     ...(isReplace(facts.observed) && !isStopped(member) ? [notInService(facts.observed, member) ?? []].flat() : []),
+    ...(isSuspect(member) ? ['pods failed on it after its last change'] : []),
     ...(marked ? ['an earlier run left its mark on it'] : []),
   ]
   return omitUndefined({

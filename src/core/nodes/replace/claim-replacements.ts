@@ -19,6 +19,7 @@ import { setCluster } from '../state/held-cluster.ts'
 import {
   aliveIn,
   baseSize,
+  isGrownByOthers,
   isInLedger,
   isSpare,
   type Ledger,
@@ -66,7 +67,8 @@ function surplusOfGroups({ observed }: RunFacts, next: readonly ClusterNode[]): 
   return (observed.scalingGroups ?? []).flatMap((group) => {
     const alive = aliveIn(observed, group.name)
     const hasSurplus = Math.min(alive.length, group.size) > baseSize(observed, group)
-    return (hasSurplus && next[0]?.group !== group.name && newestOf(alive)) || []
+    const mayShrink = hasSurplus && next[0]?.group !== group.name && !isGrownByOthers(observed, group)
+    return (mayShrink && newestOf(alive)) || []
   })
 }
 
@@ -117,7 +119,10 @@ function withSurge(facts: RunFacts, { group, surge, nodes, startedAt }: Batch): 
   const others = (ledger.surges ?? []).filter((one) => one !== open)
   return {
     ...ledger,
-    surges: [...others, { group, size, peak, startedAt: open?.startedAt ?? since }],
+    surges: [
+      ...others,
+      { group, size, peak, startedAt: open?.startedAt ?? since, ...(open?.grownByOthers && { grownByOthers: true }) },
+    ],
   }
 }
 

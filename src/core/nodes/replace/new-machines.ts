@@ -7,7 +7,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isLeftover } from '../limits/left-out.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { ClusterNode } from '../model.ts'
-import { guardNode } from '../neighbours/guards.ts'
+import { AUTOSCALER_GUARDS, guardNode } from '../neighbours/guards.ts'
 import type { MachineFailure, NewMachine, ScalingGroupFacts } from '../provider-facts.ts'
 import { askProvider, isPermanent } from '../run/machine-step.ts'
 import { terminateMachine } from '../run/terminate.ts'
@@ -65,7 +65,7 @@ const newNodeWrites = (facts: RunFacts, batch: Batch): NodeAction[] =>
   othersInGroup(facts, batch).flatMap((member) => {
     const { node } = member
     if (node === undefined || !isInLedger(facts.observed, member)) return []
-    return carryOver(node, replacementRecordOf(facts.observed, member)) ?? guardNode(node, ['scaleDown']) ?? []
+    return carryOver(node, replacementRecordOf(facts.observed, member)) ?? guardNode(node, AUTOSCALER_GUARDS) ?? []
   })
 
 /** Live members of the batch's group that are not in the batch. */

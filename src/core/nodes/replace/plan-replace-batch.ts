@@ -22,7 +22,7 @@ import { releaseHeldNodes } from '../run/release.ts'
 import { missedWindow } from '../schedule/gate.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
 import { setCluster, setLock } from '../state/held-cluster.ts'
-import { baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from '../state/ledger.ts'
+import { afterTerminations, baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from '../state/ledger.ts'
 import { end } from '../state/outcome.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { batchDeadline, differs, isProviderLost, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
@@ -178,7 +178,10 @@ function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'ac
   const { lock, now } = facts
   const replaced = views.filter((view) => view.done && !view.entry.surplus)
   const operation = finishBatch({ ...lock, done: (lock.done ?? 0) + replaced.length }, views, now)
-  const status = omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...settledLedger(facts.observed), operation })
+  // Otherwise a machine that an autoscaler added during the batch would pass for surge that is left over.
+  const terminated = views.filter(({ entry, member }) => entry.terminateRequestedAt !== undefined && !isAlive(member))
+  const ledger = settledLedger(afterTerminations(facts.observed, lock.batch?.group, terminated.length))
+  const status = omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...ledger, operation })
   const message = `batch ${operation.batches} is over: ${named(replaced.map(({ entry }) => entry)) || 'no node'} terminated, ${operation.done} in total`
   return { actions: [setCluster(cluster, status)], notes: [note(NodeReason.BatchDone, message)] }
 }

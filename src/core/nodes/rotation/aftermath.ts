@@ -2,21 +2,22 @@
 
 import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
 import { remainingDamage } from '../availability/damage.ts'
-import { bounded } from '../availability/records.ts'
 import type { ManagedClusterObserved, NodesObserved } from '../model.ts'
 import { excludingDaemons, unguardNode } from '../neighbours/guards.ts'
 import { dryRun } from '../preview/dry-run.ts'
 import type { NodeWrite } from '../state/action.ts'
 import { lockOf } from '../state/held-cluster.ts'
+import { bounded } from '../state/stored-lists.ts'
+import { forgetUncordoned } from '../state/suspect.ts'
 
 /** Whether `planAftermath` has anything to judge. It needs the pods, which an idle cluster is otherwise spared. */
 export const hasAftermath = ({ cluster, members }: ManagedClusterObserved): boolean =>
   (lockOf(cluster) === undefined && cluster.status?.damage !== undefined) ||
-  members.some(({ node }) => node?.guards?.excludedFor)
+  members.some(({ node }) => node?.guards?.excludedFor || node?.suspect === 'UncordonedByHand')
 
 interface Aftermath {
   readonly damage: Damage[] | undefined
-  /** They return nodes to the load balancers. */
+  /** They return nodes to the load balancers, and forget suspect nodes that somebody has uncordoned. */
   readonly writes: readonly NodeWrite[]
 }
 
@@ -30,5 +31,6 @@ export function planAftermath(observed: Omit<NodesObserved, 'operation'>, now: n
     const isBack = isIdle && node?.ready && node.guards?.excludedFor && excludingDaemons(facts, member).length === 0
     return (isBack && unguardNode(node, ['loadBalancers'])) || []
   })
-  return { damage: lock === undefined ? bounded(remainingDamage(facts)) : cluster.status?.damage, writes }
+  if (lock !== undefined) return { damage: cluster.status?.damage, writes }
+  return { damage: bounded(remainingDamage(facts)), writes: writes.length > 0 ? writes : forgetUncordoned(members) }
 }

@@ -3,7 +3,7 @@
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { damageProblem } from '../availability/damage.ts'
+import { automaticProblem } from '../availability/damage.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { preflight } from '../batches/preflight.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
@@ -84,7 +84,7 @@ export function obstacle(observed: RotationObserved, { cause, remedy }: Drift, n
   const work = workOf(facts)
   const pick = pickBatch(facts, work)
   if (pick !== undefined)
-    return damageProblem(facts, pick.members) ?? [...preflight(facts, pick.members), ...spent(pick)][0]
+    return automaticProblem(facts, pick.members) ?? [...preflight(facts, pick.members), ...spent(pick)][0]
   const [first] = work.leftOut
   return first && { reason: first.reason, message: `${first.name} is left out: ${first.message}` }
 }

@@ -25,6 +25,7 @@ const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   UpgradeMachine: NodeReason.Upgrading,
   ApplySettings: NodeReason.Changing,
   StartMachine: NodeReason.Starting,
+  SuspectNode: NodeReason.Uncordoning,
   ReleaseNode: NodeReason.Uncordoning,
 }
 

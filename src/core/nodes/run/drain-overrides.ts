@@ -7,6 +7,7 @@ import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
 import { awaitsSuccessors, keptPods } from '../availability/kept-pods.ts'
 import { jobDeadline } from '../availability/long-jobs.ts'
+import { pendingTrial } from '../availability/proof.ts'
 import { webhookOrder } from '../availability/webhook-order.ts'
 import { blockedPods } from '../batches/blocked-nodes.ts'
 import type { ClusterNode } from '../model.ts'
@@ -42,6 +43,7 @@ export function successorWait(facts: RunFacts): SuccessorWait {
     kept,
     first: uidsOf(first),
     last: uidsOf(last),
+    trial: pendingTrial(facts)?.metadata.uid,
     until: isStored || awaitsSuccessors(facts) ? Number.POSITIVE_INFINITY : momentOf(successorsReadyAt, 0),
   }
 }

@@ -5,6 +5,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import { keptProblem } from '../availability/kept-pods.ts'
+import { nodesAwaitingProof, proofProblem } from '../availability/proof.ts'
 import type { ClusterNode, DrainFacts } from '../model.ts'
 import { awaitLoadBalancers } from '../neighbours/guards.ts'
 import { isCancelled, isSuperseded } from '../state/cancellation.ts'
@@ -59,7 +60,7 @@ export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: Clu
   return isDrainAbandoned(facts, drain) ? abandon(drain) : undefined
 }
 
-/** Undefined once the node is drained and out of the load balancers, and its hooks have run. */
+/** Undefined once the node is drained and out of the load balancers, no proof is awaited, and its hooks have run. */
 export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const { drain, name } = member
   const kept = keptProblem(facts, member)
@@ -93,6 +94,8 @@ export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | unde
 }
 
 function afterDrain(facts: RunFacts, member: ClusterNode): NextStep | undefined {
+  const unproven = nodesAwaitingProof(facts).includes(member) ? proofProblem(facts, true) : undefined
+  if (unproven !== undefined) return { step: 'Draining', beforeStop: true, waits: unproven.message, forPods: true }
   const waits = awaitLoadBalancers(facts, member)
   return waits === undefined ? afterDrainHooks(facts, member) : { step: 'Draining', beforeStop: true, waits }
 }

@@ -7,7 +7,7 @@ import type { NodeAction } from '../state/action.ts'
 import { takesNodeDown } from '../state/action.ts'
 
 export const Freshness = {
-  /** Nothing else: the action is fenced by a resourceVersion, or by PodDisruptionBudgets. */
+  /** Nothing else: the action is fenced by a resourceVersion, or by PodDisruptionBudgets and `podsReliedOn`. */
   Cached: 0,
   /** The provider's list of machines. */
   Machines: 1,
@@ -25,6 +25,8 @@ const FENCED: ReadonlySet<NodeAction['kind']> = new Set([
   'GuardNode',
   'CarryOver',
   'DrainNode',
+  'SuspectNode',
+  'EvictPod',
   'RestartDeployment',
 ])
 

@@ -39,6 +39,7 @@ import {
   reasonsToUpdate,
 } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
+import { isSuspect, suspectNode } from '../state/suspect.ts'
 import { awaitMachine } from './await-machine.ts'
 import { drainStep, giveBack, timedOut } from './drain-step.ts'
 import { beforeCordon } from './hook-steps.ts'
@@ -143,7 +144,8 @@ const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: NodeWithMachin
 
 function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const { node } = on.member
-  if (isRestart(facts) && !entry.stopped) return { step: 'Starting', change: { stopped: true } }
+  if ((isRestart(facts) || isSuspect(on.member)) && !entry.stopped)
+    return { step: 'Starting', change: { stopped: true } }
   if (!facts.observed.nodesKnown || node === undefined) return bringUp(facts, entry, on)
   // Either the provider lags or the machine went down again. Starting it now would let a stale Ready pass as verified.
   if (hasRestarted(entry, on.member) && node.ready)
@@ -195,6 +197,7 @@ const lastStep = (node: NodeFacts | undefined): NextStep['step'] =>
   node?.cordon === 'foreign' ? 'Verifying' : 'Uncordoning'
 
 function finish(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
+  if (isSuspect(member)) return uncordon(member)
   const sameBoot = member.node?.bootId === entry.bootId
   const restartId = restartIdOf(facts)
   if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
@@ -205,10 +208,12 @@ function finish(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextSte
   return uncordon(member)
 }
 
-export const uncordon = ({ node }: ClusterNode): NextStep =>
-  node !== undefined && isHeld(node)
+export function uncordon({ node }: ClusterNode): NextStep {
+  if (node?.suspect === 'Cordoned') return { step: 'Uncordoning', action: suspectNode(node, 'Uncordon') }
+  return node !== undefined && isHeld(node)
     ? { step: lastStep(node), action: releaseNode(node) }
     : { step: lastStep(node), done: true }
+}
 
 function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'

@@ -21,6 +21,7 @@ import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { hasMachine, momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
+import { blamedNodes } from '../state/suspect.ts'
 import { scaleCounts } from '../targets/scale-progress.ts'
 
 export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
@@ -106,10 +107,13 @@ function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const { queue, leftOut } = workOf(facts)
   const entries = facts.batch?.nodes ?? []
-  const failed = entries.filter((entry) => entry.failed !== undefined).length
-  const inFlight = entries.length - failed
-  const waiting = queue.flatMap(({ candidates }) => candidates).filter(({ name }) => !facts.entries.has(name)).length
-  const done = facts.lock.done ?? 0
+  const blamed = blamedNodes(facts.lock)
+  const inFlight = entries.filter((entry) => entry.failed === undefined).length
+  const failed = entries.length - inFlight + blamed.length
+  const waiting = queue
+    .flatMap(({ candidates }) => candidates)
+    .filter(({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name)).length
+  const done = (facts.lock.done ?? 0) - blamed.filter((name) => facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + inFlight
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,

@@ -15,6 +15,7 @@ import {
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
+import { withChanged } from '../availability/proof.ts'
 import { preflight } from '../batches/preflight.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { notRestartedAfter } from '../limits/not-restarted.ts'
@@ -22,29 +23,41 @@ import { reasonToYield } from '../limits/rival-operation.ts'
 import type { ClusterNode } from '../model.ts'
 import { takesNodeDown } from '../state/action.ts'
 import { isCancelled } from '../state/cancellation.ts'
-import { lateReboot } from '../state/command.ts'
+import { unplannedReboot } from '../state/command.ts'
 import { setCluster } from '../state/held-cluster.ts'
+import { neverWentDown } from '../state/node-progress.ts'
 import { fitStatus } from '../state/outcome.ts'
 import type { Problem } from '../state/problem.ts'
-import { allOf } from '../state/problem.ts'
+import { allOf, named } from '../state/problem.ts'
 import { isRestart } from '../state/restart.ts'
 import { batchDeadline, isServing, notDoneInTime, type RunFacts } from '../state/run-facts.ts'
 import { describeHold, holding, note, POLL_MS, type Step } from '../state/step.ts'
-import { failStep, type StepView } from '../state/step-view.ts'
+import { failStep, type StepView, truncate } from '../state/step-view.ts'
 import { uncheckedNotes } from './await-machine.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { recordLostCordons, withCordon } from './lost-cordons.ts'
 import { stepOf } from './node-step.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
-  const fatal = reasonToYield(facts.observed) ?? lateReboot(facts.observed)
+  const fatal = reasonToYield(facts.observed) ?? unplannedReboot(facts.observed)
   const steps = batch.nodes.map((entry) => withCordon(nextStepOf(facts, entry)))
   const views = steps
-    .map((view) => withCause(facts, steps, view, withDeadline(facts, view)))
+    .map((view) => givenBack(facts, view) ?? withCause(facts, steps, view, withDeadline(facts, view)))
     .map((view) => (fatal !== undefined && view.beforeStop ? failed(view, fatal) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
   return recordLostCordons(facts, settled) ?? remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)
+}
+
+/** Once a node is suspect, those that were only drained return to service. They are not at fault, even if their time is up. */
+function givenBack(facts: RunFacts, { entry, member, beforeStop, change }: StepView): StepView | undefined {
+  const { suspicion } = facts.lock
+  if (suspicion === undefined) return undefined
+  const isOnlyDrained =
+    member !== undefined && entry.stopRequestedAt === undefined && neverWentDown(facts, entry, member)
+  if (!beforeStop && !(change !== undefined && isOnlyDrained)) return undefined
+  const skipped = truncate(`it returns to service unchanged, because pods fail on ${named(suspicion.nodes)}`)
+  return { entry, member, step: 'Skipped', change: { skipped } }
 }
 
 /** Fails a node that has passed its deadline, at whatever step it is. */
@@ -110,7 +123,10 @@ function withProgress(facts: RunFacts, views: readonly StepView[]): OperationLoc
   const append = (names: string[] | undefined, more: readonly StepView[]) =>
     more.length === 0 ? names : [...(names ?? []), ...more.map(({ entry }) => entry.name)].slice(0, MAX_BATCH)
   return omitUndefined({
-    ...lock,
+    ...withChanged(
+      lock,
+      done.flatMap(({ member }) => member?.node?.name ?? []),
+    ),
     done: (lock.done ?? 0) + done.length,
     gone: append(lock.gone, gone),
     restarted: append(lock.restarted, withoutNode),
@@ -146,7 +162,7 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
     const outcome = { phase: 'Failed' as const, reason, message: fitStatus(message) }
     return write(facts, views, { ...lock, batch: remaining(batch, kept), outcome })
   }
-  const finished = finishBatch(lock, kept, facts.now)
+  const finished = finishBatch(lock, lock.suspicion === undefined ? kept : [], facts.now)
   const next = write(facts, views, finished)
   if (finished.outcome !== undefined) return next
   const message = `batch ${finished.batches} is over: ${plural(finished.done ?? 0, 'node of the run is', 'nodes of the run are')} done`

@@ -11,12 +11,14 @@ import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import { damageProblem, unsettledDamage } from '../availability/damage.ts'
+import { automaticProblem, unsettledDamage } from '../availability/damage.ts'
 import { awaitJobs, isCordonedForJobs } from '../availability/long-jobs.ts'
+import { soakProblem } from '../availability/proof.ts'
 import { beforeBatch } from '../availability/records.ts'
-import { pendingProblem, soakProblem, strandedProblem } from '../availability/recovery.ts'
+import { pendingProblem, strandedProblem } from '../availability/recovery.ts'
 import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../batches/pick-batch.ts'
 import { failingCheck, preflight } from '../batches/preflight.ts'
+import { isWorthNaming } from '../limits/left-out.ts'
 import { hasDisrupted, tooManyDead } from '../limits/repair.ts'
 import { reasonToYield } from '../limits/rival-operation.ts'
 import { isWork } from '../limits/work.ts'
@@ -25,7 +27,7 @@ import { labelling, taintWaitingNodes } from '../neighbours/node-labels.ts'
 import { deferred } from '../schedule/gate.ts'
 import { releaseNode } from '../state/action.ts'
 import { cancellation, isCancelled } from '../state/cancellation.ts'
-import { lateReboot, runsCommands } from '../state/command.ts'
+import { runsCommands, unplannedReboot } from '../state/command.ts'
 import { setLock } from '../state/held-cluster.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -110,7 +112,7 @@ export function cancelled(facts: RunFacts): Step | undefined {
 }
 
 const fatalProblem = (facts: RunFacts): Problem | undefined =>
-  reasonToYield(facts.observed) ?? lateReboot(facts.observed) ?? tooManyDead(facts)
+  reasonToYield(facts.observed) ?? unplannedReboot(facts.observed) ?? tooManyDead(facts)
 
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))
@@ -120,9 +122,9 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
   const undecided = awaitRestartAnswers(facts, work)
   if (undecided !== undefined) return undecided
   const pick = procedure.pick(facts, work)
-  const notes = work.leftOut.map(({ name, reason, message }) =>
-    note(reason, `${name} is left out: ${message}`, 'Warning', aboutNode(name)),
-  )
+  const notes = work.leftOut
+    .filter(isWorthNaming)
+    .map(({ name, reason, message }) => note(reason, `${name} is left out: ${message}`, 'Warning', aboutNode(name)))
   if (pick === undefined) return procedure.beforeSuccess?.(facts) ?? nothingLeft(facts, work, notes)
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, notes)
@@ -132,7 +134,7 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
 }
 
 function begin(facts: RunFacts, procedure: Procedure, pick: BatchSelection): Step {
-  const damage = isAutomatic(facts.observed.operation) ? damageProblem(facts, pick.members) : undefined
+  const damage = isAutomatic(facts.observed.operation) ? automaticProblem(facts, pick.members) : undefined
   return deferred(facts, damage) ?? soaking(facts) ?? procedure.start(facts, pick)
 }
 
@@ -156,7 +158,7 @@ function verbOf(facts: RunFacts): string {
 
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.lock
-  if (runsCommands(facts)) return `${plural(done, 'node')} maintained`
+  if (runsCommands(facts)) return `${plural(done, 'node')} maintained${leftOut > 0 ? `, ${leftOut} left out` : ''}`
   if (isRestart(facts) && leftOut > 0) return `${plural(done, 'node')} restarted, ${leftOut} left out`
   if (done > 0 || leftOut > 0 || gone !== undefined) return `${plural(done, 'node')} ${verbOf(facts)}`
   if (isRestart(facts)) return 'no node needed a restart'
@@ -189,7 +191,7 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
     strandedProblem(facts) ?? unsettledDamage(facts) ?? (hasDisrupted(facts) ? failingCheck(facts) : undefined)
   if (pending !== undefined) return wait(facts, [pending])
   const done = facts.lock.done ?? 0
-  const message = successMessage(facts, notes.length)
+  const message = successMessage(facts, leftOut.length)
   const withData = leftOut.filter(({ reason }) => reason === NodeReason.LocalData)
   if (withData.length > 0) {
     const kept = `${message}; kept for their data: ${named(withData)}`

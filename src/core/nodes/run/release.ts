@@ -14,9 +14,10 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { openBudgetsAfter } from '../availability/closed-budgets.ts'
 import { damageAfter } from '../availability/damage.ts'
 import { jobWaitsAfter } from '../availability/long-jobs.ts'
-import { bounded } from '../availability/records.ts'
+import { unprovenNodesAfter } from '../availability/proof.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { capacityOf, clusterProblem, halfUpgraded } from '../limits/health.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
@@ -30,7 +31,9 @@ import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
 import { missingData } from '../state/problem.ts'
 import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
 import { aboutNode, note, POLL_MS, report, type Step } from '../state/step.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { isReplace } from '../state/strategy.ts'
+import { blamedNodes } from '../state/suspect.ts'
 import {
   describeInterruptions,
   errorAfter,
@@ -122,6 +125,7 @@ function unfinishedNodes({ lock, batch, byName }: RunFacts): NonNullable<Step['n
     message,
   })
   return [
+    ...blamedNodes(lock).map((name) => row(name, 'Failed', lock.suspicion?.cause)),
     ...(batch?.nodes ?? []).map(({ name, failed, skipped }) =>
       row(name, failed ? 'Failed' : 'Skipped', failed?.message ?? skipped),
     ),
@@ -149,6 +153,8 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     daemonSets: (ledger.replacements ?? ledger.surges) && status.daemonSets,
     failedNodes: failedNodesAfter(facts),
     damage: damageAfter(facts, outcome),
+    openBudgets: openBudgetsAfter(facts, outcome),
+    unprovenNodes: unprovenNodesAfter(facts),
     owedHooks: bounded(owedHooks(facts)),
     jobWaits: jobWaitsAfter(facts, workOf(facts).queue[0]?.candidates ?? []),
     state: endOf(facts, facts.lock, outcome),

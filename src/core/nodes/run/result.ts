@@ -4,15 +4,18 @@ import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
+import type { Member } from '../'
 import { damageAfter } from '../availability/damage.ts'
 import { endedJobs, notAwaited, titled } from '../availability/interruptions.ts'
-import { bounded } from '../availability/records.ts'
+import { lacksProof } from '../availability/proof.ts'
 import { nameWithKind } from '../availability/workloads.ts'
 import { undrainableNodes } from '../batches/blocked-nodes.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { unreadyHint } from '../batches/preflight.ts'
-import { describeGaps } from '../gaps/report-gaps.ts'
+import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
+import { isWorthNaming } from '../limits/left-out.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
 import { runsCommands } from '../state/command.ts'
 import { describeLedger } from '../state/ledger.ts'
@@ -22,7 +25,9 @@ import { named } from '../state/problem.ts'
 import { restartIdOf } from '../state/restart.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { isReplace } from '../state/strategy.ts'
+import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { nameWithPods } from './lost-cordons.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { unrepairedNodes } from './unrepaired.ts'
@@ -30,6 +35,8 @@ import { unrepairedNodes } from './unrepaired.ts'
 export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
   omitUndefined<OperationResult>({
     summary: outcome.message,
+    headline: headline(facts, outcome),
+    suspects: bounded(suspects(facts), MAX_LISTED),
     leftOut: bounded(
       leftOut(facts, outcome).map((one) => ({ ...one, message: truncate(one.message) })),
       MAX_LISTED,
@@ -37,6 +44,25 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
     preempted: bounded(preemptedWorkloads(facts), MAX_LISTED),
     endedJobs: bounded(endedJobs(facts), MAX_LISTED),
   })
+
+const suspects = ({ lock, observed }: RunFacts): string[] => [
+  ...new Set([...blamedNodes(lock), ...observed.members.filter(isSuspect).map(({ name }) => name)]),
+]
+
+const alarms = (facts: RunFacts): string[] =>
+  Object.entries({ Down: namesOfOngoingGaps(facts.observed.gaps), Suspect: suspects(facts) })
+    .filter(([, names]) => names.length > 0)
+    .map(([title, names]) => `${title}: ${named(names)}`)
+
+function headline(facts: RunFacts, outcome: Outcome): string | undefined {
+  const { length } = leftOut(facts, outcome)
+  return [...alarms(facts), ...(length === 0 ? [] : [`${plural(length, 'node')} left out`])].join('. ') || undefined
+}
+
+const missingProof = (facts: RunFacts, { phase }: Outcome): string | undefined =>
+  phase === 'Succeeded' && facts.lock.changed !== undefined && lacksProof(facts)
+    ? 'Not proven: no pod that Kobe moved has run on a changed node'
+    : undefined
 
 /** Describes unrepaired nodes. They stay in `lastError`, and keep an alert open, even if this operation did not fail. */
 export function remainingFailure(facts: RunFacts): string[] {
@@ -46,26 +72,32 @@ export function remainingFailure(facts: RunFacts): string[] {
     : [`not repaired since an earlier operation failed: ${named(nodes)} (still down, outdated or due for a restart)`]
 }
 
-export function finalMessage(facts: RunFacts, outcome: Outcome): string {
+function resumeHint(facts: RunFacts, outcome: Outcome): string | undefined {
   const restartId = runsCommands(facts) ? undefined : restartIdOf(facts)
-  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
   const isResumable =
     restartId !== undefined &&
     !isAutomatic(facts.observed.operation) &&
     outcome.phase !== 'Succeeded' &&
     facts.lock.done !== undefined
+  return isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined
+}
+
+export function finalMessage(facts: RunFacts, outcome: Outcome): string {
+  const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
   return [
+    alarms(facts).length === 0 ? undefined : headline(facts, outcome),
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
     ...describeInterruptions(facts),
+    missingProof(facts, outcome),
     ...list(
       'Not recovered yet, which holds the next operation',
       short.map(({ name }) => name),
     ),
     ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
     ...list('Deleted during the rollout', facts.lock.gone ?? []),
-    isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
+    resumeHint(facts, outcome),
   ]
     .filter((part) => part !== undefined)
     .join('. ')
@@ -91,7 +123,9 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
     ...list(
       'left out',
-      leftOut(facts, outcome).map(({ name, message }) => `${name}: ${message}`),
+      leftOut(facts, outcome)
+        .filter(isWorthNaming)
+        .map(({ name, message }) => `${name}: ${message}`),
     ),
     ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
@@ -148,16 +182,18 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
 }
 
 /** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */
-function leftBehind(facts: RunFacts): string[] {
-  return facts.observed.members.flatMap((member) => {
-    const { node, name } = member
-    const entry = facts.entries.get(name)
-    const held = node !== undefined && isHeld(node)
-    if (!held && !(entry !== undefined && isStopped(member))) return []
-    const state = member.machine?.state ?? 'unknown'
-    const cordon = held ? ', cordoned by this run' : ''
-    return [`${name}: machine ${state}${node?.ready === true ? ', Ready' : ''}${cordon}`]
-  })
+const leftBehind = (facts: RunFacts): string[] =>
+  facts.observed.members.flatMap((member) => describeLeft(facts, member))
+
+function describeLeft(facts: RunFacts, member: Member): string[] {
+  const { node, name } = member
+  if (isSuspect(member)) return [`${name}: it stays cordoned until a repeat has changed it again, or you uncordon it`]
+  const entry = facts.entries.get(name)
+  const held = node !== undefined && isHeld(node)
+  if (!held && !(entry !== undefined && isStopped(member))) return []
+  const state = member.machine?.state ?? 'unknown'
+  const cordon = held ? ', cordoned by this run' : ''
+  return [`${name}: machine ${state}${node?.ready === true ? ', Ready' : ''}${cordon}`]
 }
 
 /** What the users of the cluster may have noticed. */

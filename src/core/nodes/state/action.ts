@@ -11,7 +11,7 @@ import type { Job } from '../../../api/builtin/batch.ts'
 import type { Taint } from '../../../api/builtin/node.ts'
 import type { Draft } from '../../../api/resource.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { DrainPolicy } from '../../drain/model.ts'
+import type { DrainPolicy, PodRef } from '../../drain/model.ts'
 import type { ClusterFacts, Freeze, HookJob, NodeFacts, RotationLabel } from '../model.ts'
 import type { MachineFailure, NewMachine, Settings } from '../provider-facts.ts'
 
@@ -27,7 +27,7 @@ interface OfMachine {
   readonly machineId: string
 }
 
-export type Guard = 'loadBalancers' | 'scaleDown'
+export type Guard = 'loadBalancers' | 'scaleDown' | 'karpenter'
 
 /** The guards (`guards.ts`) that a write sets or takes off. */
 export interface GuardChange {
@@ -63,6 +63,13 @@ export type NodeAction =
       readonly deadline: number
       readonly overrides?: Partial<DrainPolicy> | undefined
     }
+  /**
+   * `Cordon` and `Uncordon` set and remove the cordon of a suspect node with its annotation. `Forget` removes only that annotation.
+   * `Repeat` removes the record of the node's restart, so that a repeat restarts it again.
+   */
+  | ({ readonly kind: 'SuspectNode'; readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' } & OfNode)
+  /** Evicts a pod that fails on a suspect node. Its UID is the fence. */
+  | { readonly kind: 'EvictPod'; readonly pod: PodRef }
   /** Starts a rolling update of the Deployment, if nobody wrote to it since. */
   | {
       readonly kind: 'RestartDeployment'

@@ -33,9 +33,18 @@ function hasRelapsed({ machine, node }: ClusterNode): boolean {
 }
 
 /** A command that reboots its node after the uncordon would do so on every other node too. */
-export function lateReboot({ members }: ClusterFacts): Problem | undefined {
+function lateReboot({ members }: ClusterFacts): Problem | undefined {
   const down = members.filter(hasRelapsed)
   if (down.length === 0) return undefined
-  const message = `${named(down)} went down after being uncordoned; if the command reboots nodes, add --reboots`
+  const message = `${named(down)} went down after being uncordoned; if the command reboots nodes, add --reboots, or --settle-every-node if it reboots only some`
   return { reason: NodeReason.LateReboot, message }
 }
+
+function strayReboot({ members }: ClusterFacts): Problem | undefined {
+  const rebooted = members.filter(({ machine }) => machine?.command?.hasStrayReboot)
+  if (rebooted.length === 0) return undefined
+  const message = `${named(rebooted)} rebooted without being drained: check that the command reaches only the node that it is run for`
+  return { reason: NodeReason.StrayReboot, message }
+}
+
+export const unplannedReboot = (facts: ClusterFacts): Problem | undefined => lateReboot(facts) ?? strayReboot(facts)

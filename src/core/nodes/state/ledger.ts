@@ -18,6 +18,7 @@ import type { ScalingGroupFacts, Settings } from '../provider-facts.ts'
 import { lockOf } from './held-cluster.ts'
 import { carryOver, sameTaint } from './inheritance.ts'
 import { launchedAtOf } from './out-of-date.ts'
+import { named } from './problem.ts'
 import { allowsSurge } from './strategy.ts'
 
 export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
@@ -61,6 +62,21 @@ export const isMissing = (view: ClusterView, replacement: Replacement): boolean 
 export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): number {
   const surge = surgeOf(view, name)
   return surge === undefined ? size : size - Math.max(0, Math.min(size, surge.peak) - surge.size)
+}
+
+/** A scaling group does not say who asked for which machine. After growth beyond Kobe's surge, any new one may be an autoscaler's. */
+export function isGrownByOthers(view: ClusterView, { name, size }: ScalingGroupFacts): boolean {
+  const surge = surgeOf(view, name)
+  return surge !== undefined && (surge.grownByOthers === true || size > surge.peak)
+}
+
+/** Returns the view without the part of a group's surge that these terminations have taken back. */
+export function afterTerminations(view: ClusterView, group: string | undefined, count: number): ClusterView {
+  const { cluster } = view
+  const surges = cluster.status?.surges?.map((surge) =>
+    surge.group === group ? { ...surge, peak: Math.max(surge.size, surge.peak - count) } : surge,
+  )
+  return surges === undefined ? view : { ...view, cluster: { ...cluster, status: { ...cluster.status, surges } } }
 }
 
 /** How many machines may be added to the group. */
@@ -138,7 +154,9 @@ export function settledLedger(view: ClusterView): Ledger {
     const size = baseSize(view, group)
     const isComplete =
       size === group.size && aliveIn(view, group.name).every((member) => notInService(view, member) === undefined)
-    return isComplete ? [] : { ...surge, size, peak: group.size }
+    return isComplete
+      ? []
+      : { ...surge, size, peak: group.size, ...(isGrownByOthers(view, group) && { grownByOthers: true }) }
   })
   return { replacements: open?.length ? open : undefined, surges: grown?.length ? grown : undefined }
 }
@@ -161,11 +179,13 @@ export function describeLedger(view: ClusterView): string[] {
       ? `group ${group} has the extra machine ${name}`
       : `${name} has not taken over from ${replaces}`
   }
+  const unclear = (group: string): string =>
+    `, and Kobe cannot tell its own machines from those that somebody else added: ${named(aliveIn(view, group).filter((member) => isInLedger(view, member)))}`
   return [
     ...replacements.map(describe),
-    ...surges.map(({ group, size, peak }) =>
+    ...surges.map(({ group, size, peak, grownByOthers }) =>
       peak > size
-        ? `group ${group} has size ${peak} instead of ${size}`
+        ? `group ${group} has size ${peak} instead of ${size}${grownByOthers ? unclear(group) : ''}`
         : `group ${group} has a machine that is not in service`,
     ),
   ]

@@ -2,6 +2,7 @@ import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { isRestart } from './restart.ts'
 import { differs, type RunFacts } from './run-facts.ts'
+import { isSuspect } from './suspect.ts'
 
 /** Only a new boot ID proves a restart; Ready may be left over from before the stop. A user's command has its own proof. */
 export function hasRestarted(entry: BatchNode, { type, node, machine }: ClusterNode): boolean {
@@ -16,7 +17,7 @@ export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Cluster
   entry.restoring !== true &&
   entry.upgrade === undefined &&
   entry.stopped !== true &&
-  (isRestart(facts) || facts.lock.type !== 'Rollout' || differs(facts, member))
+  (isRestart(facts) || isSuspect(member) || facts.lock.type !== 'Rollout' || differs(facts, member))
 
 export const isHeld = (node: NodeFacts): boolean =>
   !node.keepsCordon &&

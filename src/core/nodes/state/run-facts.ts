@@ -20,6 +20,7 @@ import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledg
 import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
 import type { Problem } from './problem.ts'
 import { isReplace } from './strategy.ts'
+import { isSuspect } from './suspect.ts'
 import { nodeTimeoutOf } from './timeouts.ts'
 import { isBehind } from './version.ts'
 
@@ -33,7 +34,7 @@ export interface RunFacts {
   readonly byGroup: ReadonlyMap<string, readonly ClusterNode[]>
   /** Members of each type. */
   readonly counts: Readonly<Record<NodeGroup['type'], number>>
-  /** Workers that nobody else has cordoned. */
+  /** Workers that nobody else has cordoned. A selected suspect node counts, because it goes first. */
   readonly schedulableWorkers: number
   /** Whether etcd runs on machines of its own. */
   readonly externalEtcd: boolean
@@ -56,7 +57,9 @@ export function runFacts(observed: NodesObserved, lock: OperationLock, now: numb
     byName: new Map(observed.members.map((member) => [member.name, member])),
     byGroup: Map.groupBy(observed.members, ({ group }) => group),
     counts,
-    schedulableWorkers: observed.members.filter(isSchedulableWorker).length,
+    schedulableWorkers: observed.members.filter(
+      (one) => isSchedulableWorker(one) || (one.type === 'worker' && isSuspect(one) && isSelected(observed, one)),
+    ).length,
     externalEtcd: counts.etcd > 0,
     wanted: new Map((lock.wanted ?? []).map(({ name, settings }) => [name, settings])),
     batch: lock.batch,
@@ -166,10 +169,10 @@ export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: strin
 
 /** An operation's own `drainTimeout` comes on top once the drain has begun; a long one could never expire otherwise. */
 export function batchDeadline(facts: RunFacts): number {
-  const { startedAt, surge, drainStartedAt } = facts.batch ?? {}
+  const { startedAt, surge, drainStartedAt, soakSeconds = 0 } = facts.batch ?? {}
   const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
   const commandMs = runsCommands(facts) ? commandTimeMs(facts.observed, momentOf(startedAt, facts.now), facts.now) : 0
-  return nodeDeadline(facts, startedAt) + commandMs + (parseDuration(drainTimeout ?? '') ?? 0)
+  return nodeDeadline(facts, startedAt) + commandMs + soakSeconds * 1000 + (parseDuration(drainTimeout ?? '') ?? 0)
 }
 
 /** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */

@@ -57,7 +57,7 @@ export const aboutNode = (name: string, uid?: string): Note['about'] => omitUnde
 /** Reports the nodes of a batch that someone else has cordoned. */
 export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {
   return nodes
-    .filter(({ cordon }) => cordon === 'foreign')
+    .filter(({ cordon, suspect }) => cordon === 'foreign' && suspect === undefined)
     .map(({ name, uid }) => {
       const message = `${name} was cordoned by somebody else: Kobe will not uncordon it`
       return note(NodeReason.ForeignCordon, message, 'Info', aboutNode(name, uid))

@@ -1,4 +1,4 @@
-/** One pass of an upgrade. It is a rollout whose work is the nodes behind the target version, with two more gates between batches. */
+/** One pass of an upgrade. It is a rollout whose work is the nodes behind the target version, with more gates between batches. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { workOf } from '../batches/pick-batch.ts'
@@ -7,8 +7,11 @@ import { planBatch } from '../run/plan-batch.ts'
 import { healthyLeftovers, planNext, wait } from '../run/plan-next.ts'
 import { isCancelled } from '../state/cancellation.ts'
 import { fail } from '../state/outcome.ts'
+import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
+import { differs } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
+import { isSuspect } from '../state/suspect.ts'
 import { upgradeStepOf } from './upgrade-step.ts'
 
 export function planUpgrade(facts: RunFacts): Step {
@@ -19,6 +22,11 @@ export function planUpgrade(facts: RunFacts): Step {
   if (control !== undefined) {
     const message = `control node ${control.name} cannot be upgraded, and no kubelet may be newer than its API server`
     return fail(facts, { reason: NodeReason.VersionSkew, message })
+  }
+  const suspects = facts.observed.members.filter((member) => isSuspect(member) && !differs(facts, member))
+  if (suspects.length > 0) {
+    const message = `pods failed on ${named(suspects)}, which this upgrade would not change again: repair that, run \`kubectl uncordon\`, and repeat the upgrade`
+    return fail(facts, { reason: NodeReason.NodeSuspect, message })
   }
   // A node at the target version counts as done only if it is Ready.
   const problem = queue.length === 0 ? clusterProblem(facts.observed) : undefined

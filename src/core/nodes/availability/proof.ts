@@ -1,0 +1,201 @@
+/**
+ * A change in place is proven once a moved pod has stayed Ready on a changed node for the soak time. Until then, each batch goes like this:
+ *
+ *   one trial pod is evicted -> its successor gets a node -> it is Ready on a changed node -> the soak ends -> the other pods follow
+ *
+ * If no pod fits on a changed node, or the successor lands elsewhere, the batch goes on without a proof.
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { parseDuration } from '../../../api/duration.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { podName, podsByController, toleratesCordon } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import type { ClusterNode } from '../model.ts'
+import type { Problem } from '../state/problem.ts'
+import { isRestart } from '../state/restart.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { momentOf } from '../state/run-facts.ts'
+import { bounded } from '../state/stored-lists.ts'
+import { isSuspect } from '../state/suspect.ts'
+import { isDamaged } from './damage.ts'
+import { displacedPods } from './evicted-pods.ts'
+import {
+  changedNodes,
+  checksChange,
+  failingOnChangedNodes,
+  movedControllers,
+  unreadyOnChangedNodes,
+} from './moved-pods.ts'
+import { lacksNode } from './pod-health.ts'
+import { creationRefusal } from './refusals.ts'
+import type { WorkloadHealth } from './workload-health.ts'
+import { disturbedWorkloads, healthOfPod, waitsForBatch, workloadHealth } from './workload-health.ts'
+import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf } from './workloads.ts'
+
+/** The default soak takes this share of the time of a batch, so it never makes a rollout much slower. */
+const SOAK_SHARE = 0.1
+const MAX_DEFAULT_SOAK_MS = 30_000
+
+export const defaultSoakMs = (tookMs: number): number => Math.min(MAX_DEFAULT_SOAK_MS, tookMs * SOAK_SHARE)
+
+const batchMs = ({ lock, now }: RunFacts): number =>
+  (momentOf(lock.lastBatchAt, now) - momentOf(lock.startedAt, now)) / (lock.batches ?? 1)
+
+export function soakMs(facts: RunFacts): number {
+  const { pace } = facts.spec
+  if (pace.canary === 'Off') return 0
+  if (pace.soakTime !== undefined) return parseDuration(pace.soakTime) ?? 0
+  return defaultSoakMs(batchMs(facts))
+}
+
+/** A repeat may make another change, so the nodes of earlier attempts count only until it has changed one itself. */
+export const provingNodes = (facts: RunFacts): ReadonlySet<string> =>
+  facts.lock.changed === undefined ? changedNodes(facts) : new Set(facts.lock.changed)
+
+export const lacksProof = (facts: RunFacts): boolean =>
+  !facts.lock.proven && facts.spec.pace.canary !== 'Off' && changedNodes(facts).size > 0
+
+/** The nodes of the batch that the proof protects. Changing a suspect or damaged node again may be the repair. */
+export const nodesAwaitingProof = (facts: RunFacts): ClusterNode[] =>
+  [...leavingNodes(facts).values()].filter(
+    (member) =>
+      facts.entries.get(member.name)?.upgrade === undefined && !isSuspect(member) && !isDamaged(facts, member),
+  )
+
+/** A pod that tolerates the cordon may have returned before the change, so it does not show that a new pod can start. */
+function readyOnChangedNodes(facts: RunFacts): TrimmedPod[] {
+  const nodes = provingNodes(facts)
+  const { scheduling } = facts.observed
+  if (scheduling === undefined || nodes.size === 0) return []
+  return [...movedControllers(facts).keys()]
+    .flatMap((uid) => podsByController(scheduling.pods).get(uid) ?? [])
+    .filter(
+      (pod) => nodes.has(nodeNameOf(pod)) && isReadyPod(facts, pod) && needsNewPlace(pod) && !toleratesCordon(pod),
+    )
+}
+
+export const soakingPod = (facts: RunFacts): TrimmedPod | undefined =>
+  facts.lock.soakingPod === undefined
+    ? undefined
+    : readyOnChangedNodes(facts).find(({ metadata }) => metadata.uid === facts.lock.soakingPod)
+
+const NO_SOAK = { soakingPod: undefined, soakUntil: undefined }
+
+/** Returns the claim once these nodes are changed. A proof on the nodes of an earlier attempt ends with the first of them. */
+export function withChanged(lock: OperationLock, nodes: readonly string[]): OperationLock {
+  if (nodes.length === 0) return lock
+  const changed = [...(lock.changed ?? []), ...nodes].slice(-MAX_RECORDED)
+  return omitUndefined<OperationLock>({
+    ...lock,
+    changed,
+    ...(lock.changed === undefined && { ...NO_SOAK, proven: undefined }),
+  })
+}
+
+/** Returns `status.unprovenNodes` for the time after the operation. A restart records its nodes on the Nodes instead. */
+export const unprovenNodesAfter = (facts: RunFacts): string[] | undefined =>
+  !isRestart(facts) && (lacksProof(facts) || facts.lock.suspicion) ? bounded([...changedNodes(facts)]) : undefined
+
+/** Returns the claim with the current state of the proof. */
+export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
+  if (!checksChange(facts) || lock.suspicion !== undefined) return lock
+  const next = lock.proven ? lock : withSoak(facts, lock)
+  const { unready, failing } = unreadyOnChangedNodes(facts)
+  // A pod in a crash loop is Ready now and then, which must not start its two minutes again.
+  const isInDoubt = unready.length > 0 || next.soakingPod !== undefined
+  if (failing.length > 0) return { failingSince: formatTimestamp(facts.now), ...next }
+  return isInDoubt ? next : omitUndefined<OperationLock>({ ...next, failingSince: undefined })
+}
+
+function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
+  const soaking = soakingPod(facts)
+  const pod = soaking ?? readyOnChangedNodes(facts)[0]
+  if (pod === undefined) return omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
+  const until = soaking === undefined ? facts.now + soakMs(facts) : momentOf(lock.soakUntil, 0)
+  // The soak counts against no timeout, so a wait between batches starts again after it.
+  if (facts.now >= until && failingOnChangedNodes(facts) === undefined)
+    return omitUndefined<OperationLock>({ ...lock, ...NO_SOAK, proven: true, holdSince: undefined })
+  if (soaking !== undefined) return lock
+  return omitUndefined<OperationLock>({
+    ...lock,
+    soakingPod: pod.metadata.uid,
+    soakUntil: new Date(until).toISOString(),
+    batch: lock.batch && { ...lock.batch, soakSeconds: Math.ceil(soakMs(facts) / 1000) },
+  })
+}
+
+/** The DaemonSets of the first changed nodes prove nothing, but get the default soak to crash before the next cordon. */
+export function soakEndsAt(facts: RunFacts): number {
+  const { soakUntil, daemons, batch, batches, lastBatchAt } = facts.lock
+  const watchesDaemons = batches === 1 && batch === undefined && daemons?.sets.length && lacksProof(facts)
+  // The stored time is rounded down to a second, so the soak is rounded up.
+  const daemonsUntil = watchesDaemons
+    ? momentOf(lastBatchAt, 0) + Math.ceil(defaultSoakMs(batchMs(facts)) / 1000) * 1000
+    : 0
+  return Math.max(momentOf(soakUntil, 0), daemonsUntil)
+}
+
+/** A pod without a readiness probe is Ready until its first crash, so the first successors are watched for a moment. */
+export function soakProblem(facts: RunFacts): Problem | undefined {
+  const until = soakEndsAt(facts)
+  if (facts.now >= until) return undefined
+  const pod = soakingPod(facts)
+  const what =
+    pod === undefined ? 'the pods of the first batch' : `${podName(pod)} on the changed node ${nodeNameOf(pod)}`
+  return { reason: NodeReason.Baking, message: `${what} must stay Ready until ${formatTimestamp(until)}` }
+}
+
+/** Whether evicted pods are down until the batch ends. Other pods may depend on them, and could then never prove anything. */
+export const hasPodsWaitingForBatch = memoize((facts: RunFacts): boolean => {
+  const mayAwaitPredecessor = (pod: TrimmedPod): boolean => {
+    const health = healthOfPod(facts, pod)
+    return health !== undefined && health.workload.uid === facts.batch?.trial?.workload && health.stopping.length > 0
+  }
+  return (
+    facts.batch !== undefined &&
+    displacedPods(facts).some(
+      (pod) => schedulingFailureOf(pod) && !mayAwaitPredecessor(pod) && waitsForBatch(facts, pod),
+    )
+  )
+})
+
+/** The batch's trial pod, until it is evicted. */
+export function pendingTrial(facts: RunFacts): TrimmedPod | undefined {
+  const { pod: uid, workload } = facts.batch?.trial ?? {}
+  const pod = findWorkload(facts, workload)?.pods.find(({ metadata }) => metadata.uid === uid)
+  return pod !== undefined && isLive(pod) && lacksProof(facts) ? pod : undefined
+}
+
+/** Waits until the scheduler has shown whether these workloads' successors land on a changed node. */
+function unplacedProblem(facts: RunFacts, workloads: readonly WorkloadHealth[]): Problem | undefined {
+  const open = workloads.find(
+    ({ workload, owed, stopping, uncreated, unready }) =>
+      owed + stopping.length > 0 &&
+      !creationRefusal(facts, workload) &&
+      (uncreated > 0 || unready.some((pod) => lacksNode(pod) && (stopping.length > 0 || !schedulingFailureOf(pod)))),
+  )
+  const message = `a pod of ${open?.workload.name} moves first, to show that a changed node runs pods`
+  return open && { reason: NodeReason.PodsNotReady, message }
+}
+
+function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
+  const workload = pendingTrial(facts) ? undefined : findWorkload(facts, facts.batch?.trial?.workload)
+  return workload === undefined ? [] : [workloadHealth(facts, workload)]
+}
+
+/** Why `nodesAwaitingProof` keep their pods, or stay up once they are drained. */
+export function proofProblem(facts: RunFacts, isDrained = false): Problem | undefined {
+  const failing = failingOnChangedNodes(facts)
+  if (failing !== undefined || !lacksProof(facts) || hasPodsWaitingForBatch(facts)) return failing
+  const pod = unreadyOnChangedNodes(facts).unready[0] ?? readyOnChangedNodes(facts)[0]
+  if (pod === undefined) return unplacedProblem(facts, isDrained ? disturbedWorkloads(facts) : triedWorkloads(facts))
+  const message = `${podName(pod)} has yet to show that the changed node ${nodeNameOf(pod)} runs pods`
+  return soakProblem(facts) ?? { reason: NodeReason.PodsNotReady, message }
+}

@@ -1,0 +1,69 @@
+/**
+ * A workload is sick if it wants two or more pods, has one Ready pod, and another that is not Ready although its node is. A successor of
+ * the Ready pod would probably fail in the same way, so that pod stays.
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { podName } from '../../drain/pod.ts'
+import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { isPinnedToItsNode } from '../../placement/successor-fits.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { failureOf, isFlapping, isStarting, lacksNode } from './pod-health.ts'
+import { creationRefusal } from './refusals.ts'
+import type { WorkloadHealth } from './workload-health.ts'
+import { isNodeDown, nodeNameOf, workloadRecords } from './workloads.ts'
+
+export interface Sickness {
+  /** The other pods may only be starting. A drain can then begin, and wait for them. */
+  readonly mayPass: boolean
+  /** Why the Ready pod stays. It follows that pod's name. */
+  readonly why: string
+}
+
+const unreadyOnReadyNodes = (facts: RunFacts, { broken }: WorkloadHealth): TrimmedPod[] =>
+  broken.filter((pod) => !isNodeDown(facts, nodeNameOf(pod)))
+
+/** Whether a pod has failed to become Ready. The operation stores that, because the pod's successor looks like any starting pod. */
+export function hasSickPod(facts: RunFacts, health: WorkloadHealth): boolean {
+  const { workload, ready } = health
+  if (workloadRecords(facts.lock).get(workload.uid)?.sick && ready.length < workload.wanted) return true
+  return unreadyOnReadyNodes(facts, health).some((pod) => !isStarting(pod, facts.now))
+}
+
+function arePinnedTogether(
+  { observed: { scheduling } }: RunFacts,
+  last: TrimmedPod,
+  others: readonly TrimmedPod[],
+): boolean {
+  const home = nodeNameOf(last)
+  if (scheduling === undefined || others.some((pod) => ![home, ''].includes(nodeNameOf(pod)))) return false
+  return isPinnedToItsNode(scheduling, last)
+}
+
+/** Whether a pod is between its predecessor's eviction and its own node. */
+const isRecreating = (facts: RunFacts, { workload, uncreated, unready }: WorkloadHealth): boolean =>
+  (uncreated > 0 && !creationRefusal(facts, workload)) ||
+  unready.some((pod) => lacksNode(pod) && !schedulingFailureOf(pod))
+
+export function sicknessOf(facts: RunFacts, health: WorkloadHealth): Sickness | undefined {
+  const { workload, ready, unready, mayBlock } = health
+  const last = ready.length === 1 ? ready[0] : undefined
+  if (last === undefined || workload.wanted < 2 || !mayBlock || isFlapping(last, facts.now)) return undefined
+  const [sick] = unreadyOnReadyNodes(facts, health)
+  const hasFailed = hasSickPod(facts, health)
+  if (sick === undefined && !(hasFailed && isRecreating(facts, health))) return undefined
+  if (arePinnedTogether(facts, last, unready)) return undefined
+  const optOut = `annotate the workload with ${Annotation.waitForReady}=false to accept its outage`
+  const override = '--allow-pending-pods also lets it go, but turns off the check that changed nodes run pods'
+  return {
+    mayPass: !hasFailed,
+    why: `is the last Ready pod of ${workload.name}, and ${describeSick(sick, facts.now)}: repair that, or ${optOut} (${override})`,
+  }
+}
+
+function describeSick(pod: TrimmedPod | undefined, now: number): string {
+  if (pod === undefined) return 'another pod is being recreated'
+  const failure = failureOf(pod, now)
+  return `${podName(pod)} ${failure === undefined ? 'is not Ready' : `fails with ${failure}`}`
+}

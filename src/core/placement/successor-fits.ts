@@ -1,0 +1,46 @@
+/** Whether the successor of one pod would fit on certain nodes. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { checkFor } from './filters.ts'
+import { checkIn } from './find-place.ts'
+import { restartedNode, uncordonedNode } from './future-nodes.ts'
+import type { SchedulingFacts } from './model.ts'
+import { snapshotOf } from './snapshot.ts'
+import { CORDON_TAINT } from './taints.ts'
+
+/** It asks as if the pod were gone, and counts no preemption. */
+export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: Iterable<string>): boolean {
+  const snapshot = snapshotOf(facts)
+  return snapshot.trial(() => {
+    const resident = snapshot.host(pod.spec?.nodeName ?? '')?.residents.find((one) => one.pod === pod)
+    if (resident !== undefined) snapshot.move(resident, undefined)
+    const hosts = [...nodes]
+      .flatMap((name) => snapshot.host(name) ?? [])
+      .filter(({ node }) => !node.spec?.unschedulable)
+    // The taint of a cordon outlasts the uncordon for a moment.
+    for (const { node } of hosts)
+      if (node.spec?.taints?.some(({ key }) => key === CORDON_TAINT.key)) snapshot.setNode(uncordonedNode(node))
+    const check = checkIn(snapshot, pod, { closed: new Map(), preferred: [], before: 0 })
+    return hosts.some((host) => check(host) === undefined)
+  })
+}
+
+/** Whether selectors, taints or volumes keep the pod from all other nodes. A node that is only full, cordoned or down does not pin it. */
+export function isPinnedToItsNode(facts: SchedulingFacts, pod: TrimmedPod): boolean {
+  const snapshot = snapshotOf(facts)
+  const { nodeName, nodeSelector, tolerations, volumes, affinity } = pod.spec ?? {}
+  const spec = omitUndefined<NonNullable<TrimmedPod['spec']>>({
+    nodeSelector,
+    tolerations,
+    volumes,
+    affinity: affinity?.nodeAffinity && { nodeAffinity: affinity.nodeAffinity },
+  })
+  const check = checkFor({ metadata: { ...pod.metadata, labels: {} }, spec }, snapshot)
+  return snapshot.hosts.every(
+    (host) =>
+      !host.exists ||
+      host.node.metadata.name === nodeName ||
+      check({ ...host, node: restartedNode(host.node), residents: [], free: undefined }) !== undefined,
+  )
+}
