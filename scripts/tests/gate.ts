@@ -26,6 +26,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'http/shutdown',
   'http/tunnel',
   'http/use',
+  'nodes/bad-change',
   'nodes/cloudstack-api',
   'nodes/health-status',
   'nodes/insight',
@@ -41,6 +42,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
 const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
   'no request, write or volume is lost': [
     'cluster/nodes/availability',
+    'e2e/cli/maintain-guards',
     'e2e/leases/bursts',
     'e2e/nodes/availability',
     'e2e/nodes/availability-unattended',

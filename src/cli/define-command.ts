@@ -83,6 +83,8 @@ export interface CommandContext {
   readonly signal: AbortSignal
   /** Subscribes to every such signal, including the first. Returns the unsubscribe function. */
   onSignal(listener: (signal: EndingSignal) => void): () => void
+  /** Whether the reader of stdout has left. */
+  readonly isStdoutClosed?: () => boolean
   /** Prompts the user; undefined without a terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined
   /** Client of the chosen endpoint; throws a `KobeError` when none is known. */

@@ -79,8 +79,14 @@ function createContext(command: Command, io: CliIo): CommandContext {
     }
     return await connect(flags, env, io, output)
   })
+  let isStdoutClosed = false
+  const noteClosed = (): void => {
+    isStdoutClosed = true
+  }
+  io.stdoutClosed?.then(noteClosed, noteClosed)
   return {
     env,
+    isStdoutClosed: () => isStdoutClosed,
     cwd: io.cwd,
     signal: io.signal,
     format,

@@ -69,10 +69,16 @@ const leftOutError = (operation: OperationView): UserError =>
   })
 
 /** The counts do not say which nodes were removed or left out, nor what was interrupted. */
+export function resultLine(ended: OperationView): string | undefined {
+  const saysMore = ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)
+  if (ended.phase === 'Succeeded' && saysMore) return ended.message
+  return ended.result?.headline && `${ended.result.headline}.`
+}
+
 export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
   if (ended === undefined || format === 'json' || format === 'yaml') return
-  const saysMore = ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)
-  if (ended.phase === 'Succeeded' && saysMore) output.line(ended.message)
+  const line = resultLine(ended)
+  if (line) output.line(line)
   printGaps(output, ended)
 }
 
@@ -86,7 +92,7 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
 }
 
 function howToResume(operation: OperationView): string {
-  const { type, cluster, restart, uid, version, strategy, selector, groups = [] } = operation
+  const { type, cluster, restart, version, strategy, selector, groups = [] } = operation
   // A command without the selection would roll other nodes.
   if (selector !== undefined && restart === undefined)
     return 'the same command, with its selection of nodes, continues it'
@@ -94,7 +100,7 @@ function howToResume(operation: OperationView): string {
   if (type === 'Upgrade') return `\`kobe cluster upgrade ${cluster} --to ${version}\` resumes it`
   if (type === 'Scale') return `\`kobe cluster show ${cluster}\` lists the nodes as they are now`
   if (strategy === 'Replace') return `\`kobe node rotate ${target}\` continues to the stored image`
-  if (restart !== undefined) return `the same command with \`--restart --restart-id ${restart.id ?? uid}\` resumes it`
+  if (restart !== undefined) return `\`kobe node rollout ${cluster} --resume\` continues it`
   const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
   return `\`kobe ${command} ${target}\` resumes it`
 }

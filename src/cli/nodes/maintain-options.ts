@@ -5,10 +5,12 @@ import { SCOPE_OPTIONS } from './rollout-options.ts'
 
 export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
 
+export const ASK_TIMEOUT = '1m'
+
 /** Options of `kobe node rollout` that cannot work here, and why. */
 export const REFUSED_OPTIONS: Readonly<Record<string, string>> = {
   '--if-required':
-    "only Kobe's pods can see a node's marker file; --if-condition and --if-annotation work without them",
+    "only Kobe's pods can see a node's marker file; --only-if, --if-condition and --if-annotation work without them",
   '--ignore-locks': "only Kobe's pods can see package locks, so none are checked",
   '--skip-check': 'health checks belong to a registered cluster',
   '--discard-volume': 'no machine is terminated',
@@ -33,12 +35,34 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--dry-run', description: 'print the plan and change nothing; exits with 11 if it would be refused' },
   {
     flags: '--reboots',
-    description: 'the command reboots the node: wait for a new boot ID, and accept exit code 255 if one follows',
+    description: 'the command reboots every node: wait for a new boot ID',
   },
   { flags: '--no-reboots', description: 'with --resume: withdraw an earlier --reboots' },
   {
     flags: '--settle-time <duration>',
     description: `without --reboots: how long the first node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
+  },
+  {
+    flags: '--settle-every-node',
+    description: 'give every node the settle time, for a command that reboots only some',
+  },
+  {
+    flags: '--only-if <command>',
+    description: 'ask this command first for each node: exit code 0 takes the node, and 1 skips it',
+  },
+  {
+    flags: '--ask-timeout <duration>',
+    description: `time for each call of --only-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
+  },
+  { flags: '--skip-host-check', description: 'do not check that a play of ansible-playbook reaches each node' },
+  {
+    flags: '--soak <duration>',
+    description:
+      'how long a moved pod must stay Ready on a patched node before others follow (default: a tenth of the time of a node, at most 30s)',
+  },
+  {
+    flags: '--until <time>',
+    description: 'start no command after this time or duration, such as 05:30 or 2h; --resume does the rest',
   },
   {
     flags: '--command-timeout <duration>',
@@ -63,7 +87,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
-  repeated('--retry <node>', "with --resume: run this node's command again"),
+  repeated('--retry <node>', 'with --resume: run the command again for this unfinished or suspect node'),
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
   { flags: '--abort', description: 'give up the unfinished run, and remove its marks, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),

@@ -1,15 +1,10 @@
 /** The report of an operation as Markdown, for a change ticket. */
 import { formatTimestamp } from '../../api/timestamp.ts'
-import {
-  gapsOf,
-  type OperationReport,
-  requesterOf,
-  type Span,
-  spanLength,
-  waitsOf,
-} from '../../client/describe-report.ts'
+import { gapsOf, requesterOf, type Span, spanLength, waitsOf } from '../../client/describe-report.ts'
 import { progressText } from '../live/operation-view.ts'
 import { printable } from '../printable.ts'
+import type { RunReport } from './run-report.ts'
+import { SYSTEM_COLUMNS, systemRow } from './run-report.ts'
 
 /** Only a code span keeps a ticket system from making links, mentions or HTML of a name. */
 function code(text: string): string {
@@ -25,7 +20,7 @@ function section(title: string, header: readonly string[], rows: readonly (reado
   return ['', `## ${title}`, '', ...(rows.length === 0 ? ['None recorded.'] : table)]
 }
 
-function facts(report: OperationReport): string[] {
+function facts(report: RunReport): string[] {
   const { name, phase, message, startedAt, endedAt, cancelReason } = report.operation
   const fields = [
     ['Operation', code(name)],
@@ -35,13 +30,14 @@ function facts(report: OperationReport): string[] {
     ['Started', startedAt],
     ['Ended', endedAt && `${endedAt}, after ${spanLength(report)}`],
     ['Result', [phase, progressText(report.operation)].filter(Boolean).join(', ')],
+    ['Nodes', report.counts && code(report.counts)],
     ['Message', message && code(message)],
     ['Cancelled', cancelReason && code(cancelReason)],
   ]
   return fields.flatMap(([label, value]) => (value ? `- ${label}: ${value}` : []))
 }
 
-export function markdownReport(report: OperationReport): string {
+export function markdownReport(report: RunReport): string {
   const { operation, nodes, omissions } = report
   const times = (span: Span): string[] => [formatTimestamp(Date.parse(report.from) + span.startMs), spanLength(span)]
   const stepText = (one: Span & { step: string }): string =>
@@ -62,6 +58,13 @@ export function markdownReport(report: OperationReport): string {
         node.steps.map(stepText).join(', '),
       ]),
     ),
+    ...(report.systems
+      ? section(
+          'Before and after',
+          SYSTEM_COLUMNS,
+          report.systems.map((one) => systemRow(one).map(code)),
+        )
+      : []),
     ...section(
       'Waits',
       ['Began', 'Took', 'Node', 'State', 'Reason'],

@@ -1,12 +1,13 @@
 /** `kobe node check`: connects to a cluster, and prints what restarting its workers would do. */
 import { plural } from '../../base/plural.ts'
 import { checkWorkers } from '../../controllers/cluster/check-cluster.ts'
+import { NODE_GROUPS } from '../../core/maintain/run-objects.ts'
 import { acceptFindings, type ClusterCheck } from '../../core/nodes/preview/cluster-check.ts'
 import { systemClock } from '../../kube/clock.ts'
 import type { CommandContext } from '../define-command.ts'
 import { type FindingRow, printGrouped } from '../nodes/grouped-section.ts'
 import type { ClusterChoice } from '../nodes/kubeconfig-options.ts'
-import { EXIT, type ExitCode } from '../user-error.ts'
+import { EXIT, type ExitCode, usageError } from '../user-error.ts'
 import { clusterError, connectUserCluster, describeCluster } from './user-cluster.ts'
 
 const NEEDED_RIGHTS = 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
@@ -17,10 +18,13 @@ export async function checkNodes(
   context: CommandContext,
   choice: ClusterChoice,
   accept: readonly string[],
+  groups: readonly string[] = ['workers'],
 ): Promise<ExitCode> {
+  const unknown = groups.find((group) => !NODE_GROUPS.some(({ name }) => name === group))
+  if (unknown !== undefined) throw usageError(`there is no group ${unknown}`, 'use --group workers or --group control')
   const { output, signal } = context
   const cluster = connectUserCluster(context, choice)
-  const found = await checkWorkers(cluster.client, systemClock)
+  const found = await checkWorkers(cluster.client, systemClock, groups)
     .catch((cause: unknown) => {
       signal.throwIfAborted()
       throw clusterError(cluster, cause, NEEDED_RIGHTS)
@@ -30,7 +34,7 @@ export async function checkNodes(
   for (const name of unmatched) output.note(`kobe: --accept ${name} matches no finding`)
   await output.result({ context: cluster.context, server: cluster.server, ...check }, () => {
     output.line(describeCluster(cluster))
-    print(context, check)
+    print(context, check, groups.includes('control') ? 'node' : 'worker')
   })
   const { workers, blocked, warnings, gaps, jobs, unreadable } = check
   if (blocked.length > 0) return EXIT.faulty
@@ -42,6 +46,7 @@ export async function checkNodes(
 function print(
   context: CommandContext,
   { workers, blocked, warnings, gaps, jobs, unreadable, addOns, accepted, notChecked }: ClusterCheck,
+  noun: string,
 ): void {
   const { output } = context
   const byNode = (findings: ClusterCheck['blocked']): FindingRow[] =>
@@ -51,7 +56,7 @@ function print(
     `${plural(new Set(gaps.map(({ workload }) => workload)).size, 'workload')} with a gap`,
     `${plural(jobs.length, 'job')} ended`,
   ]
-  output.line(`Restarting ${plural(workers.length, 'worker')}, one at a time: ${counts.join(', ')}.`)
+  output.line(`Restarting ${plural(workers.length, noun)}, one at a time: ${counts.join(', ')}.`)
   if (unreadable.length > 0)
     output.line(`There may be more, because these could not be listed: ${unreadable.join(', ')}.`)
   printGrouped(context, ['BLOCKED', 'WHY'], byNode(blocked))

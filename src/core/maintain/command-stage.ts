@@ -6,26 +6,31 @@
  */
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CommandFacts, ListedMachine } from '../nodes/provider-facts.ts'
 import { momentOf } from '../nodes/state/run-facts.ts'
-import { type CommandRecord, isFinished, type RunOptions, type RunRecord, withCommand } from './record.ts'
+import { currentBootId, hasStrayReboot, isChosen } from './node-changes.ts'
+import { type CommandRecord, isFinished, isWrittenOff, type RunOptions, type RunRecord, withCommand } from './record.ts'
 
 /** ssh exits with this code when its connection breaks, as it does in a reboot. */
 const CONNECTION_LOST = 255
 
-export const currentBootId = (node: Node): string => node.status?.nodeInfo?.bootID ?? ''
+/** A node whose heartbeat goes on this long after such a break is not rebooting. */
+const REBOOT_START_MS = 300_000
 
-export const hasSucceeded = ({ outcome, retry }: CommandRecord, { reboots }: RunOptions): boolean =>
-  !retry && (outcome === 0 || outcome === 'Assumed' || (outcome === CONNECTION_LOST && reboots))
+export const hasSucceeded = ({ outcome, retry, unknown }: CommandRecord): boolean =>
+  !retry && !unknown && (outcome === 0 || outcome === 'Assumed' || outcome === CONNECTION_LOST)
 
 /** Ending ssh or Ansible does not end what they have started on the node. */
-export const mayStillRun = ({ outcome, retry }: CommandRecord): boolean =>
-  !retry && (outcome === undefined || outcome === 'TimedOut' || outcome === 'Interrupted')
+export const mayStillRun = ({ outcome, retry, unknown }: CommandRecord): boolean =>
+  !retry && (unknown === true || outcome === undefined || outcome === 'TimedOut' || outcome === 'Interrupted')
 
-export function describeOutcome({ outcome, startedAt }: CommandRecord): string {
+export function describeOutcome({ outcome, startedAt, unknown }: CommandRecord): string {
+  if (unknown)
+    return `its command exited with ${outcome} and no reboot followed, so the outcome is unknown: the login may have failed`
   if (outcome === undefined) return `its command started at ${startedAt}, and the outcome is unknown`
   if (typeof outcome === 'number') return `its command exited with ${outcome}`
   return {
@@ -39,7 +44,10 @@ export function describeOutcome({ outcome, startedAt }: CommandRecord): string {
 /** The first node shows whether the command reboots. If any node did reboot, every later one gets the time to do so. */
 const mayRebootLate = memoize(({ commands, options }: RunRecord): boolean => {
   const finished = [...commands.values()].filter((one) => isFinished(one) && one.outcome !== 'Assumed')
-  return !options.reboots && (finished.length === 0 || finished.some((one) => one.finalBootId !== one.bootId))
+  return (
+    !options.reboots &&
+    (options.settleEveryNode || finished.length === 0 || finished.some((one) => one.finalBootId !== one.bootId))
+  )
 })
 
 const settledAt = (record: RunRecord, { endedAt }: CommandRecord): number =>
@@ -47,28 +55,85 @@ const settledAt = (record: RunRecord, { endedAt }: CommandRecord): number =>
 
 function awaitedReboot(record: RunRecord, command: CommandRecord, node: Node, now: number): string | undefined {
   if (currentBootId(node) !== command.bootId || command.outcome === 'Assumed') return undefined
-  if (record.options.reboots) return `${describeOutcome(command)}, and it has not reported a new boot ID yet`
+  if (record.options.reboots || command.outcome === CONNECTION_LOST)
+    return `${describeOutcome(command)}, and it has not reported a new boot ID yet`
   if (!mayRebootLate(record) || now >= settledAt(record, command)) return undefined
   return `it stays cordoned for ${record.options.settleTime}, in case it reboots late (--settle-time)`
 }
 
-/** Whether only a change of the node's Lease is missing. A node that has just gone down stays Ready for most of a minute. */
-export function awaitsLease(record: RunRecord, node: Node, now: number): boolean {
+/** Whether a reboot would have begun by now. Whoever expects one and has given a timeout gets all of that time. */
+export function isRebootOverdue(
+  { reboots, hasNodeTimeout, nodeTimeout }: RunOptions,
+  command: CommandRecord,
+  node: Node,
+  now: number,
+): boolean {
+  // Records of release 0.5 lack `hasNodeTimeout`, so their timeout is compared with its default.
+  if (reboots && (hasNodeTimeout || nodeTimeout !== '30m')) return false
+  const isStillUp = currentBootId(node) === command.bootId && hasReadyCondition(node)
+  return command.outcome === CONNECTION_LOST && isStillUp && now >= momentOf(command.endedAt, now) + REBOOT_START_MS
+}
+
+/**
+ * What a change of the node's Lease would show now, as a field of its command; undefined if nothing. A node that has just gone down stays
+ * Ready for most of a minute.
+ */
+export function meaningOfHeartbeat(record: RunRecord, node: Node, now: number): 'alive' | 'unknown' | undefined {
   const command = record.commands.get(node.metadata.name)
-  if (command === undefined || command.alive || !hasSucceeded(command, record.options)) return false
-  return awaitedReboot(record, command, node, now) === undefined
+  if (command === undefined || command.alive || command.vanished || !hasSucceeded(command)) return undefined
+  if (isRebootOverdue(record.options, command, node, now)) return 'unknown'
+  return awaitedReboot(record, command, node, now) === undefined ? 'alive' : undefined
 }
 
 type Stage = Pick<ListedMachine, 'state' | 'activity'> & { readonly command: CommandFacts }
 
-const chosenNodes = memoize((nodes: readonly string[]): ReadonlySet<string> => new Set(nodes))
+export interface Circumstances {
+  /** Why no command may run for the node. */
+  readonly leftOut?: string | undefined
+  /** When the last command may start, in epoch milliseconds. */
+  readonly until?: number | undefined
+  /** The Node was deleted after its command had started. */
+  readonly isDeleted?: boolean
+}
 
-export function stageOf(record: RunRecord, node: Node, leftOut: string | undefined, now: number): Stage {
+export function stageOf(
+  record: RunRecord,
+  node: Node,
+  { leftOut, until, isDeleted }: Circumstances,
+  now: number,
+): Stage {
   const { name } = node.metadata
   const command = record.commands.get(name)
-  if (command !== undefined && !command.retry) return stageAfterStart(record, command, node, now)
-  const stage = record.nodes === undefined || chosenNodes(record.nodes).has(name) ? 'Due' : 'NotChosen'
-  return { state: 'Running', command: omitUndefined({ stage, leftOut, keepsCordon: command?.retry }) }
+  if (!isChosen(record, name) || (command && isWrittenOff(command)))
+    return { state: 'Running', command: { stage: 'NotChosen' } }
+  if (command !== undefined && !command.retry)
+    return stageWithoutNode(command, isDeleted) ?? stageAfterStart(record, command, node, now)
+  const isPostponed = leftOut === undefined && now >= (until ?? Number.POSITIVE_INFINITY)
+  return {
+    state: 'Running',
+    command: omitUndefined({
+      stage: 'Due',
+      leftOut: isPostponed ? 'the time of --until has passed' : leftOut,
+      isPostponed,
+      keepsCordon: command?.retry,
+      hasStrayReboot: hasStrayReboot(record, node),
+    }),
+  }
+}
+
+/** This wait has a limit of its own, so its span stays open. */
+function stageWithoutNode({ startedAt, outcome, vanished }: CommandRecord, isDeleted = false): Stage | undefined {
+  const span = { from: momentOf(startedAt, 0) }
+  if (vanished === 'Stops') {
+    const activity = 'its Node was deleted and has not registered again: check that the command does not remove nodes'
+    return { state: 'Error', activity, command: { stage: 'Failed', span } }
+  }
+  if (!isDeleted || outcome === undefined) return undefined
+  return {
+    state: 'Starting',
+    activity: 'its Node was deleted, and may register again',
+    command: { stage: 'Waiting', span },
+  }
 }
 
 function stageAfterStart(record: RunRecord, command: CommandRecord, node: Node, now: number): Stage {
@@ -83,14 +148,18 @@ function stageAfterStart(record: RunRecord, command: CommandRecord, node: Node, 
     const finalBootId = record.options.reboots ? undefined : command.finalBootId
     return {
       state: 'Running',
-      command: omitUndefined({ stage: isFinished(command) ? 'Done' : 'Back', span, finalBootId }),
+      command: omitUndefined({
+        stage: isFinished(command) ? 'Done' : 'Back',
+        span,
+        finalBootId,
+        hasStrayReboot: hasStrayReboot(record, node),
+      }),
     }
   }
   if (outcome === undefined) return held('Running', 'its command is running')
-  if (hasSucceeded(command, record.options))
+  if (hasSucceeded(command))
     return held('Waiting', awaitedReboot(record, command, node, now) ?? 'its kubelet has not renewed its Lease yet')
-  const hint = outcome === CONNECTION_LOST ? '; if a reboot has cut the connection, add --reboots' : ''
-  return held('Failed', describeOutcome(command) + hint)
+  return held('Failed', describeOutcome(command))
 }
 
 /** Copies from the Nodes which of them are finished, because an operator's restart would overwrite the annotation. */

@@ -1,8 +1,10 @@
 /** What a run of `kobe node maintain` stores in its cluster. It never holds the command's text or output. */
 import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
+import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
 import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
+import type { Timeline } from '../timeline/timeline.ts'
 
 /** The ConfigMap with the record, and the Lease that guards it. */
 export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
@@ -15,6 +17,10 @@ export interface RunOptions {
   readonly nodeTimeout: string
   readonly settleTime: string
   readonly reboots: boolean
+  readonly settleEveryNode?: boolean
+  readonly soak?: string
+  /** Whether the user has given `nodeTimeout`. */
+  readonly hasNodeTimeout?: boolean
   readonly drainTimeout?: string
   readonly loadBalancerDelay?: string
   readonly force?: boolean
@@ -32,15 +38,23 @@ export interface CommandRecord {
   readonly startedAt: string
   /** The node's boot ID at that time. */
   readonly bootId: string
+  /** What the node ran at that time, as an index into `systems` of the run. */
+  readonly system?: number
   readonly endedAt?: string
   readonly outcome?: CommandOutcome
   /** The command is to run again. */
   readonly retry?: true
   /** The node's Lease has changed since the command, and since the wait for a reboot. */
   readonly alive?: true
+  /** The connection was lost, and the node has not rebooted. The command may have failed to log in, or may still be running. */
+  readonly unknown?: true
+  /** The Node was deleted, and has not registered again. `Stops` ends the run, and a resume makes it `Accepted`. */
+  readonly vanished?: 'Tolerated' | 'Stops' | 'Accepted'
   /** The boot ID with which the node was returned to service. */
   readonly finalBootId?: string
 }
+
+export type System = Readonly<Record<'kernel' | 'osImage' | 'runtime' | 'kubelet', string>>
 
 export interface RunRecord {
   readonly id: string
@@ -48,6 +62,13 @@ export interface RunRecord {
   readonly options: RunOptions
   /** The chosen nodes. Absent only while the first plan is made. */
   readonly nodes?: readonly string[]
+  /** A digest of each chosen node's boot ID when the first command since the start or resume began. It is 0 for a node that was down. */
+  readonly boots?: readonly number[] | undefined
+  /** Nodes mostly run the same versions, so each combination is stored once. */
+  readonly systems?: readonly System[]
+  /** These two let the report of a resumed run begin at its start. No decision depends on them. */
+  readonly timeline?: Timeline | undefined
+  readonly earlierGaps?: readonly RecordedGap[]
   /** How they were chosen. */
   readonly selection: Pick<RolloutRequest, 'selector' | 'groups' | 'restart'>
   /** By the name of the node. */
@@ -60,9 +81,13 @@ export interface RunRecord {
 
 export const isFinished = (command: CommandRecord | undefined): boolean => command?.finalBootId !== undefined
 
+/** Whether the run goes on without a node that has vanished. */
+export const isWrittenOff = ({ vanished }: CommandRecord): boolean =>
+  vanished === 'Tolerated' || vanished === 'Accepted'
+
 /** The nodes whose command has started, and that are not back in service. */
 export const unfinishedCommands = ({ commands }: RunRecord): [string, CommandRecord][] =>
-  [...commands].filter(([, command]) => !isFinished(command))
+  [...commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
 
 export const finishedCount = ({ commands }: RunRecord): number => [...commands.values()].filter(isFinished).length
 

@@ -2,8 +2,11 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { Batch, BatchNode, ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
+import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
+import { MAX_LISTED } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { currentBootId, hasSucceeded, mayStillRun } from './command-stage.ts'
+import { hasSucceeded, isRebootOverdue, mayStillRun } from './command-stage.ts'
+import { currentBootId, nodesByName } from './node-changes.ts'
 import {
   type CommandRecord,
   finishedCount,
@@ -21,23 +24,60 @@ export interface Resumption {
   readonly assumeDone: readonly string[]
 }
 
+const withoutVerdicts = ({
+  alive: _alive,
+  unknown: _unknown,
+  vanished: _vanished,
+  ...command
+}: CommandRecord): CommandRecord => command
+
+function resumedCommand(
+  stored: CommandRecord,
+  node: Node | undefined,
+  asked: { isAssumed: boolean; isRetried: boolean; options: RunOptions },
+  now: number,
+): CommandRecord {
+  const command = withoutVerdicts(stored)
+  const { startedAt, bootId, system } = command
+  if (asked.isAssumed)
+    return omitUndefined<CommandRecord>({
+      startedAt,
+      bootId,
+      system,
+      endedAt: formatTimestamp(now),
+      outcome: 'Assumed',
+    })
+  if (isFinished(stored)) return node === undefined ? stored : { ...stored, finalBootId: currentBootId(node) }
+  if (hasFailed(command) || asked.isRetried) return { ...command, retry: true }
+  return node && isRebootOverdue(asked.options, command, node, now) ? { ...command, unknown: true } : command
+}
+
 /** A failed command runs again. One that may still be running stays as it is, unless the user has decided. */
 export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: Resumption, now: number): RunRecord {
   // Accepting one failure's damage says nothing about the next.
   const { acceptDamage: _spent, ...overrides } = record.options.overrides ?? {}
   const options = { ...record.options, ...asked.options, overrides: { ...overrides, ...asked.options.overrides } }
-  const bootIds = new Map(nodes.map((node) => [node.metadata.name, currentBootId(node)]))
+  const present = nodesByName(nodes)
   const resumed = (name: string, stored: CommandRecord): CommandRecord => {
-    if (stored.finalBootId !== undefined) return { ...stored, finalBootId: bootIds.get(name) ?? stored.finalBootId }
-    const { alive: _outdated, ...command } = stored
-    const { startedAt, bootId } = command
-    if (asked.assumeDone.includes(name)) return { startedAt, bootId, endedAt: formatTimestamp(now), outcome: 'Assumed' }
-    const hasFailed = !mayStillRun(command) && !hasSucceeded(command, options)
-    return hasFailed || asked.retry.includes(name) ? { ...command, retry: true } : command
+    const node = present.get(name)
+    const decision = { isAssumed: asked.assumeDone.includes(name), isRetried: asked.retry.includes(name) }
+    if (node === undefined && (stored.vanished || decision.isAssumed))
+      return { ...withoutVerdicts(stored), vanished: 'Accepted' }
+    return resumedCommand(stored, node, { ...decision, options }, now)
   }
-  // The entry of a deleted Node stays, because its command may register it again.
-  const commands = [...record.commands].map(([name, stored]) => [name, resumed(name, stored)] as const)
-  return { ...record, options, commands: new Map(commands) }
+  // The entry of a deleted Node stays, because its command may register it again. A finished node that is retried is simply due again.
+  const commands = [...record.commands]
+    .filter(([name, stored]) => !(isFinished(stored) && asked.retry.includes(name)))
+    .map(([name, stored]) => [name, resumed(name, stored)] as const)
+  return { ...record, options, commands: new Map(commands), boots: undefined, earlierGaps: earlierGaps(record) }
+}
+
+const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
+
+/** An operation that was killed goes on with its own record of gaps. */
+function earlierGaps({ earlierGaps: earlier = [], operation }: RunRecord): readonly RecordedGap[] {
+  const ended = operation?.finishedAt === undefined ? [] : (operation.gaps?.items ?? [])
+  return [...earlier, ...ended.map(({ ongoing: _over, ...gap }) => gap)].slice(-MAX_LISTED)
 }
 
 /** The nodes that were in progress go on first, with a new deadline. */
@@ -95,6 +135,11 @@ export function resumedStatus(
     outcome: undefined,
     holdSince: undefined,
     skipped: undefined,
+    // The command may be another one now, so it needs a new proof.
+    changed: undefined,
+    proven: undefined,
+    failingSince: undefined,
+    suspicion: undefined,
   })
   return { ...record.cluster, state: 'Updating', operation }
 }

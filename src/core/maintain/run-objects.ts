@@ -13,7 +13,7 @@ export const NODE_GROUPS = [
 ] as const
 
 export function renderCluster(options: RunOptions): Draft<ManagedCluster> {
-  const { nodeTimeout, drainTimeout: timeout, loadBalancerDelay, force, allowUnreadyWorkers } = options
+  const { nodeTimeout, drainTimeout: timeout, loadBalancerDelay, force, allowUnreadyWorkers, soak } = options
   return withManagedClusterDefaults({
     metadata: MAINTAINED_CLUSTER,
     spec: {
@@ -22,7 +22,7 @@ export function renderCluster(options: RunOptions): Draft<ManagedCluster> {
       nodeGroups: [...NODE_GROUPS],
       nodeTimeout,
       drain: omitUndefined<Partial<ManagedClusterSpec['drain']>>({ timeout, loadBalancerDelay, force }),
-      pace: { canary: 'One' },
+      pace: { canary: 'One', ...(soak !== undefined && { soakTime: soak }) },
       ...(allowUnreadyWorkers && { repair: { unreadyWorkers: 'CountInGroup' } }),
     },
   })

@@ -1,7 +1,7 @@
 /** Which nodes a command may be run for, and with which values. */
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
-import { currentBootId } from './command-stage.ts'
+import { currentBootId } from './node-changes.ts'
 
 export interface Surroundings {
   /** The names and addresses of the machine that runs Kobe. */
@@ -61,3 +61,5 @@ export function valuesProblem({ node, address }: CommandValues, command: readonl
 
 export const withValues = (command: readonly string[], { node, address }: CommandValues): string[] =>
   command.map((word) => word.replaceAll('{node}', node).replaceAll('{address}', address))
+
+export const hasPlaceholder = (word: string): boolean => /\{(node|address)\}/.test(word)

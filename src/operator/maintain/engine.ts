@@ -22,6 +22,7 @@ import { guardedClient } from '../../kube/election/leader-client.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
+import { timelineOf, updateRecord } from '../../kube/owned-record.ts'
 import { patchStatus } from '../../kube/write-status.ts'
 import {
   type CommandProvider,
@@ -47,6 +48,8 @@ const { namespace } = MAINTAINED_CLUSTER
 const STATUS_INTERVAL_MS = 200
 /** No decision depends on the operation's own status, so a change of it alone is stored only this often. */
 const COPY_INTERVAL_MS = 5_000
+/** A longer timeline could make the record too large for its ConfigMap. It holds a few hundred nodes. */
+const MAX_TIMELINE_BYTES = 100_000
 const SYNC_POLL_MS = 50
 
 export class Engine {
@@ -58,6 +61,7 @@ export class Engine {
   readonly #closing = new AbortController()
   #controller: Promise<void> | undefined
   #copiedAt = 0
+  #copiedTurns = 0
   #announced: RunRecord['commands'] | undefined
 
   static async start(options: EngineOptions): Promise<Engine> {
@@ -125,6 +129,7 @@ export class Engine {
       await this.#deps.clock.after(SYNC_POLL_MS)
       signal.throwIfAborted()
     }
+    this.#deps.providerLinks.of(this.cluster)?.machinesChanged()
     return await createClusterInsight(this.#deps).plan(this.cluster, {
       ...requestOf(record),
       ...(record.nodes === undefined && record.selection),
@@ -137,6 +142,7 @@ export class Engine {
     const { record } = this.#options.store
     const operation = await client.create(NODE_OPERATIONS, renderOperation(record))
     caches.operations.record(operation)
+    if (record.timeline !== undefined) await updateRecord(client, timelineOf(operation), () => record.timeline)
     if (record.cluster !== undefined) {
       const nodes = (await sessions.of(this.cluster)).nodes.list()
       await patchStatus(
@@ -161,8 +167,26 @@ export class Engine {
     this.#announce()
     await this.save()
     await keepOwnerMark(session.client, session.nodes.list(), store.record, clock.now())
-    await this.provider.pollLeases(session)
+    if (session.isCurrent()) await this.provider.pollLeases(session)
     this.#announce()
+    await this.copyTimeline()
+  }
+
+  /** Copies the timeline into the record whenever a node's turn has ended. */
+  async copyTimeline(): Promise<void> {
+    const { store } = this.#options
+    const timeline = await this.timeline()
+    if (timeline === undefined || timeline.ended.length === this.#copiedTurns) return
+    this.#copiedTurns = timeline.ended.length
+    store.record = {
+      ...store.record,
+      timeline: JSON.stringify(timeline).length > MAX_TIMELINE_BYTES ? undefined : timeline,
+    }
+  }
+
+  /** Lets nothing happen until the cluster has been listed anew. */
+  async relist(): Promise<void> {
+    if (!this.#halting.signal.aborted) (await this.#deps.sessions.of(this.cluster)).relist()
   }
 
   /** Stores the record with the current statuses. @throws KubeError */

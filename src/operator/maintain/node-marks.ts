@@ -5,12 +5,13 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
 import { markOwnerOf } from '../../controllers/cluster/node-mark.ts'
 import { trimNode } from '../../controllers/cluster/trim.ts'
-import { currentBootId } from '../../core/maintain/command-stage.ts'
+import { currentBootId } from '../../core/maintain/node-changes.ts'
 import { isFinished, type RunRecord } from '../../core/maintain/record.ts'
 import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
 import type { Guard } from '../../core/nodes/state/action.ts'
 import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../../core/nodes/state/command.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
+import { suspicionOf } from '../../core/nodes/state/suspect.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { listInPages } from '../../kube/list-in-pages.ts'
@@ -90,6 +91,7 @@ function guardsToRemove(node: Node, { record, isFinal }: Cleanup): Guard[] {
   return [
     ...(has(node, Annotation.excludedAt) && !staysOut ? (['loadBalancers'] as const) : []),
     ...(has(node, Annotation.scaleDownDisabledBy) ? (['scaleDown'] as const) : []),
+    ...(has(node, Annotation.karpenterGuardBy) ? (['karpenter'] as const) : []),
   ]
 }
 
@@ -97,6 +99,7 @@ function annotationChanges(node: Node, { record, isFinal }: Cleanup): Record<str
   const keepsMark = !isFinal && staysCordoned(node, record)
   const removed = [
     ...(keepsMark ? [] : [Annotation.maintenanceBootId, Annotation.maintenanceCordon]),
+    ...(isFinal && suspicionOf(node, MAINTENANCE_OWNER) ? [Annotation.suspectedBy] : []),
     ...(markedUntil(node, 'run') > 0 ? [Annotation.rolloutOwner] : []),
     ...(node.metadata.annotations?.[Annotation.restartId] === record?.id ? [Annotation.restartId] : []),
   ].filter((key) => has(node, key))

@@ -21,6 +21,8 @@ export class RunLock {
   trouble = NO_ANSWER
   /** Runs before a lapsed term is renewed, because another run may have come and gone meanwhile. It may set `lost`. */
   confirm: (() => Promise<unknown>) | undefined
+  /** Runs before that. Whatever made the term lapse may have left connections that deliver nothing. */
+  reconnect: (() => Promise<void>) | undefined
   readonly #client: KubeClient
   readonly #clock: Clock
   readonly #lease: LeaseLock
@@ -95,7 +97,10 @@ export class RunLock {
   }
 
   async #renew(): Promise<void> {
-    if (!this.isHeld) await this.confirm?.()
+    if (!this.isHeld) {
+      await this.reconnect?.()
+      await this.confirm?.()
+    }
     if (this.lost !== undefined || (await this.#tryHold())) return
     if (this.#lease.holder() !== this.identity) this.lost = `${this.#lease.holder()} has taken the lock`
   }

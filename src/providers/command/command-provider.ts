@@ -5,7 +5,8 @@
 import { LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
-import { awaitsLease, currentBootId, stageOf } from '../../core/maintain/command-stage.ts'
+import { meaningOfHeartbeat, stageOf } from '../../core/maintain/command-stage.ts'
+import { nodesByName, withStartedCommand, withVanishedNodes } from '../../core/maintain/node-changes.ts'
 import {
   type CommandOutcome,
   type CommandRecord,
@@ -28,6 +29,8 @@ export interface CommandProviderOptions {
   }
   /** By node name. */
   readonly leftOut: ReadonlyMap<string, string>
+  /** When the last command may start, in epoch milliseconds. */
+  readonly until?: number | undefined
   /** It must not reject. */
   readonly run: (node: Node) => Promise<CommandOutcome>
   readonly clock: Clock
@@ -36,11 +39,11 @@ export interface CommandProviderOptions {
 export interface CommandProvider extends Provider {
   /** Whether a command is about to start or has yet to end. */
   isBusy(): boolean
-  /** Records which of the waiting nodes have renewed their Lease. @throws KubeError */
+  /** Records which of the waiting nodes have renewed their Lease, or have vanished. @throws KubeError */
   pollLeases(api: ClusterApi): Promise<void>
 }
 
-export function createCommandProvider({ store, leftOut, run, clock }: CommandProviderOptions): CommandProvider {
+export function createCommandProvider({ store, leftOut, until, run, clock }: CommandProviderOptions): CommandProvider {
   const running = new Map<string, Promise<void>>()
   /** A command may delete its Node and register it again. Meanwhile, the node must not count as gone. */
   const started = new Map<string, Node>()
@@ -50,9 +53,10 @@ export function createCommandProvider({ store, leftOut, run, clock }: CommandPro
   const set = (name: string, command: CommandRecord | undefined): void => {
     store.record = withCommand(store.record, name, command)
   }
-  const machineOf = (node: Node): Machine => {
+  const machineOf = (api: ClusterApi, node: Node): Machine => {
     const { name } = node.metadata
-    const stage = stageOf(store.record, node, leftOut.get(name), clock.now())
+    const isDeleted = started.get(name) === node && !api.nodes.list().includes(node)
+    const stage = stageOf(store.record, node, { leftOut: leftOut.get(name), until, isDeleted }, clock.now())
     return {
       id: name,
       name,
@@ -65,18 +69,18 @@ export function createCommandProvider({ store, leftOut, run, clock }: CommandPro
   }
   const nodesOf = (api: ClusterApi): Map<string, Node> => {
     const inProgress = unfinishedCommands(store.record).flatMap(([name]) => started.get(name) ?? [])
-    return new Map([...inProgress, ...api.nodes.list()].map((node) => [node.metadata.name, node]))
+    return nodesByName([...inProgress, ...api.nodes.list()])
   }
 
-  async function start(node: Node): Promise<void> {
+  async function start(api: ClusterApi, node: Node): Promise<void> {
     const { name } = node.metadata
     const before = store.record.commands.get(name)
-    const command = { startedAt: timestamp(), bootId: currentBootId(node) }
     started.set(name, node)
-    set(name, command)
+    store.record = withStartedCommand(store.record, node, nodesOf(api), timestamp())
+    const command = store.record.commands.get(name)
     const saved = store.save()
     const ended = saved.then(
-      async () => set(name, { ...command, outcome: await run(node), endedAt: timestamp() }),
+      async () => set(name, command && { ...command, outcome: await run(node), endedAt: timestamp() }),
       () => set(name, before),
     )
     running.set(
@@ -90,13 +94,14 @@ export function createCommandProvider({ store, leftOut, run, clock }: CommandPro
   return {
     type: COMMAND_PROVIDER,
     capabilities: () => ({ reboot: true, restart: false, replace: false, upgrade: false, changes: new Set() }),
-    listMachines: (cluster) => withClusterApi(cluster, async (api) => [...nodesOf(api).values()].map(machineOf)),
+    listMachines: (cluster) =>
+      withClusterApi(cluster, async (api) => [...nodesOf(api).values()].map((node) => machineOf(api, node))),
     reboot: (cluster, name) =>
       withClusterApi(cluster, async (api) => {
         const node = nodesOf(api).get(name)
         if (node === undefined) throw new ProviderError('NotFound', `there is no node ${name}`)
-        if (machineOf(node).command?.stage === 'Due') await start(node)
-        return machineOf(node)
+        if (machineOf(api, node).command?.stage === 'Due') await start(api, node)
+        return machineOf(api, node)
       }),
     ...{ stop: refuse, start: refuse, applySettings: refuse, terminate: refuse, createMachines: refuse },
     ...{ upgradeMachine: refuse, clusterUpgradeStep: refuse },
@@ -105,20 +110,19 @@ export function createCommandProvider({ store, leftOut, run, clock }: CommandPro
     validateSettings: async () => [],
     isBusy: () => running.size > 0,
     async pollLeases({ client, nodes }) {
-      const poll = async ({ metadata: { name } }: Node): Promise<void> => {
+      const present = nodesByName(nodes.list())
+      store.record = withVanishedNodes(store.record, (name) => present.has(name), clock.now())
+      const poll = async ([name, command]: [string, CommandRecord]): Promise<void> => {
+        const node = present.get(name)
+        const meaning = node && meaningOfHeartbeat(store.record, node, clock.now())
+        if (meaning === undefined) return
         const lease = await getIfPresent(client, LEASES, { namespace: NODE_LEASE_NAMESPACE, name })
         const renewal = lease?.spec?.renewTime ?? ''
-        const first = firstRenewals.get(name) ?? renewal
-        firstRenewals.set(name, first)
-        const command = store.record.commands.get(name)
-        if (command !== undefined && renewal !== '' && renewal !== first) set(name, { ...command, alive: true })
+        const first = firstRenewals.get(`${name} ${meaning}`) ?? renewal
+        firstRenewals.set(`${name} ${meaning}`, first)
+        if (renewal !== '' && renewal !== first) set(name, { ...command, [meaning]: true })
       }
-      await Promise.all(
-        nodes
-          .list()
-          .filter((node) => awaitsLease(store.record, node, clock.now()))
-          .map(poll),
-      )
+      await Promise.all(unfinishedCommands(store.record).map(poll))
     },
   }
 }

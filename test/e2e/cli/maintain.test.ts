@@ -1,8 +1,5 @@
 /** `kobe node maintain` from the built package, on simulated nodes. The tests mostly wait, so they run side by side. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { parseAllDocuments, stringify } from 'yaml'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
@@ -13,44 +10,36 @@ import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import { readRun } from '../../../src/operator/maintain/run-store.ts'
 import { startCuttingProxy } from '../../support/fakes/cutting-proxy.ts'
-import { installPackage } from '../../support/harness/built-package.ts'
-import { createMaintainer, startMaintainWorld } from '../../support/harness/maintain-world.ts'
+import type { MaintainRun, MaintainWorld } from '../../support/harness/maintain-world.ts'
+import {
+  ANSIBLE_STAND_IN,
+  createMaintainer,
+  expectEnd,
+  expectFinished,
+  installCli,
+  startMaintainWorld,
+} from '../../support/harness/maintain-world.ts'
 import { blocksOf, commandsIn, expectPrinted, isCommands } from '../../support/harness/manual.ts'
 import { pinnedTo, RESTART, startServicesWorld, WORKERS } from '../../support/harness/services-world.ts'
 import { needs } from '../../support/needs.ts'
 import { until } from '../../support/run.ts'
 
-const project = mkdtempSync(join(tmpdir(), 'kobe-maintain-package-'))
 let cli: string
 beforeAll(async () => {
-  cli = await installPackage(project)
+  const installed = await installCli()
+  cli = installed.cli
+  return installed[Symbol.dispose]
 }, 300_000)
-afterAll(() => rmSync(project, { recursive: true }))
 
-type World = Awaited<ReturnType<typeof startMaintainWorld>>
-type Run = ReturnType<World['shell']>
-
-async function expectEnd({ ended }: Pick<Run, 'ended'>, code: number, ...texts: string[]): Promise<string> {
-  const { output, ...result } = await ended
-  expect(result.code, output).toBe(code)
-  for (const text of texts) expect(output).toContain(text)
-  return output
-}
-
-async function expectFinished(world: World, run: Run, ran = WORKERS): Promise<void> {
-  await expectEnd(run, 0, '3 of 3 nodes done.')
-  expect([world.ran(), await world.leftovers()]).toEqual([ran, []])
-}
-
-async function kill(run: Run): Promise<void> {
+async function kill(run: MaintainRun): Promise<void> {
   run.child.kill('SIGKILL')
   await run.exited
 }
 
-const setCordon = ({ client }: World, name: string, unschedulable: boolean) =>
+const setCordon = ({ client }: MaintainWorld, name: string, unschedulable: boolean) =>
   client.patch(NODES, { name }, { type: 'merge', body: { spec: { unschedulable } } })
 
-const addBarePod = ({ client }: World, nodeName: string) =>
+const addBarePod = ({ client }: MaintainWorld, nodeName: string) =>
   client.create(PODS, {
     metadata: { name: 'bare', namespace: 'default' },
     spec: { nodeName, containers: [{ name: 'bare', image: 'bare' }] },
@@ -115,7 +104,8 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     )
     expect(world.read('report.md')).not.toMatch(/at=|the user of context/)
     await expectFinished(world, world.maintain('--resume --assume-done worker-2 --report report.json'))
-    expect(JSON.parse(world.read('report.json')).nodes.at(-1)).toMatchObject({ name: 'worker-3', outcome: 'Done' })
+    const turns: { name: string; outcome: string }[] = JSON.parse(world.read('report.json')).nodes
+    expect(turns.filter(({ outcome }) => outcome === 'Done').map(({ name }) => name)).toEqual(WORKERS)
   })
 
   test('after kill -9 in the wait, a node that is Ready but silent is still awaited', async () => {
@@ -392,8 +382,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       .map((line) => JSON.parse(line))
     expect(events[0].plan).toMatchObject({ cluster: 'prod', server: world.host.url, leftOut: [{ node: 'worker-4' }] })
     expect(events).toContainEqual({ event: 'output', node: 'worker-2', stream: 'stdout', line: 'patched' })
-    expect(events).toContainEqual({
-      event: 'result',
+    expect(events.find(({ event }) => event === 'result')).toMatchObject({
       done: WORKERS,
       notDone: ['worker-4'],
       cordoned: [],
@@ -459,16 +448,22 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
 
   test('the guide works with stand-ins for Ansible and ssh', async () => {
     await using world = await startMaintainWorld(cli)
-    const recap = 'echo "$3 : ok=3 changed=2 unreachable=0 failed=$failed"'
-    world.write('bin/ansible-playbook', `#!/bin/sh\n./patch.sh; failed=$?; ${recap}; exit $((failed * 2))\n`)
-    world.write('bin/ssh', '#!/bin/sh\n./patch.sh; exit 255\n')
+    world.write('bin/ansible-playbook', ANSIBLE_STAND_IN)
+    world.write('hosts.ini', WORKERS.join('\n'))
+    world.write(
+      'bin/ssh',
+      `#!/bin/sh
+      for remote; do :; done
+      case $remote in *dnf*) ./patch.sh; exit 255;; */reboot-required) [ $KOBE_NODE = worker-2 ];; *) sh -c "$remote";; esac`,
+    )
+    world.write('bin/needs-restarting', '#!/bin/sh\n[ $KOBE_NODE != worker-2 ]')
     const blocks = blocksOf('docs/guides/patch-nodes.md').filter(isCommands)
     // The README shows this one too.
     expect(blocks.flatMap(commandsIn)).toContain(
-      'kobe node maintain --context prod -- ansible-playbook patch.yml --limit {node}',
+      'kobe node maintain --context prod -- ansible-playbook -i hosts.ini patch.yml --limit {node}',
     )
     for (const block of blocks) {
-      const [line = ''] = commandsIn(block)
+      const line = block.lines.join('\n')
       const fails = block.output?.includes('kobe: the run has failed') === true
       world.script('worker-2', fails ? 'exit 1' : '')
       world.write('ran', '')

@@ -19,18 +19,18 @@ test.runIf(needs('kubectl'))(
     )
     const resumed = blocks.findIndex(({ heading }) => heading === 'Check the result')
     const node = await shellOk(kobe, "kubectl get pods -l app=web -o 'jsonpath={.items[0].spec.nodeName}'", env)
-    const restartWith = (maxUnavailable: number, timeout: string) => `
+    const restartWith = (maxUnavailable: number, timeout: string, flags: string) => `
     kubectl patch pdb web --type=merge -p '${JSON.stringify({ spec: { maxUnavailable } })}'
     kubectl -n kobe-system patch managedcluster demo --type=merge -p '${JSON.stringify({ spec: { drain: { timeout } } })}'
-    kobe node rollout demo --restart --restart-id kernel-fix --node ${node}`
+    kobe node rollout demo ${flags}`
 
-    const failed = await shell(kobe, restartWith(0, '5s'), env)
+    const failed = await shell(kobe, restartWith(0, '5s', `--restart --node ${node}`), env)
     expect(failed).toMatchObject({
       code: 9,
-      stderr: expect.stringMatching(/runbook-rollout-stopped.*--restart-id kernel-fix/),
+      stderr: expect.stringMatching(/runbook-rollout-stopped.*kobe node rollout demo --resume/),
     })
     await followGuide(blocks.slice(0, resumed), { cwd: kobe.dir, env })
-    await shellOk(kobe, `${restartWith(1, '60s')} --no-wait`, env)
+    await shellOk(kobe, restartWith(1, '60s', '--resume --no-wait'), env)
     await followGuide(blocks.slice(resumed), { cwd: kobe.dir, env, timeoutMs: 180_000 })
   },
 )

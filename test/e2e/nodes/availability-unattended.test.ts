@@ -88,7 +88,9 @@ test('a node that waits for a job takes no new one', async () => {
   await world.until('it is cordoned', async () => world.touched.has('worker-1'))
   await world.run('second', { ...LONG_JOB, ready: 0 })
   await world.annotate(PODS, world.podsOf('first')[0]!.metadata.name, { [POD_ANNOTATIONS.runFor]: '1ms' })
-  expect((await world.ended('roll')).status?.message).toBe('1 node restarted')
+  expect((await world.ended('roll')).status?.message).toBe(
+    '1 node restarted. Not proven: no pod that Kobe moved has run on a changed node',
+  )
   await world.until('the second job runs', async () => world.ready('second') === 1)
   expect(world.created('second')).toBe(1)
 })
@@ -107,7 +109,9 @@ test('the deadline of a job runs on between windows, and the result names the jo
   world.clock.skip(31 * MINUTE)
   await untilPolicy(world, 'UpToDate')
   const messages = (await world.client.list(NODE_OPERATIONS)).items.map(({ status }) => status?.message)
-  expect(messages).toContain('1 node restarted. Ended while running: Job default/training')
+  expect(messages).toContain(
+    '1 node restarted. Ended while running: Job default/training. Not proven: no pod that Kobe moved has run on a changed node',
+  )
   expect((await world.cluster()).status).not.toHaveProperty('jobWaits')
 })
 

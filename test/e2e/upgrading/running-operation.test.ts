@@ -7,9 +7,10 @@ import { parse, stringify } from 'yaml'
 import { openBaseline } from '../../../bench/support/baseline.ts'
 import { startNodeInvariants } from '../../support/checks/node-invariants.ts'
 import { holdDrain, podOf } from '../../support/fixtures/demo-workloads.ts'
+import { expectEnd, expectFinished, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
 import { needs } from '../../support/needs.ts'
-import { kubectl, ROOT } from '../../support/run.ts'
+import { kubectl, NODE, ROOT } from '../../support/run.ts'
 import { startOperatorOf } from './operator.ts'
 
 async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
@@ -35,6 +36,7 @@ async function installRelease(cleanup: AsyncDisposableStack, commit: string) {
 }
 
 test.runIf(needs('kubectl', 'git-history')).each([
+  ['Restart', 'a5922175'],
   ['Restart', '66ec31b0'],
   ['Restart', '46461230'],
   ['Replace', 'c80f35c0'],
@@ -73,3 +75,16 @@ test.runIf(needs('kubectl', 'git-history')).each([
     expect(invariants.violations).toEqual([])
   },
 )
+
+test.runIf(needs('git-history'))('a run of `kobe node maintain` that a5922175 began can be resumed', async () => {
+  await using cleanup = new AsyncDisposableStack()
+  const release = cleanup.adopt(openBaseline('a5922175'), (it) => it.remove())
+  const world = cleanup.use(await startMaintainWorld(join(ROOT, 'bin', 'kobe.js')))
+  world.script('worker-2', 'exit 1')
+  await expectEnd(
+    world.shell(`${NODE} ${release.root}/bin/kobe.js node maintain --yes --settle-time 0s -- ./patch.sh`),
+    9,
+  )
+  world.script('worker-2', '')
+  await expectFinished(world, world.maintain('--resume'), ['worker-1', 'worker-2', 'worker-2', 'worker-3'])
+})

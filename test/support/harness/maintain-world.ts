@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
+import { expect } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
@@ -15,6 +16,7 @@ import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
 import { NODE, type Running, start, until } from '../run.ts'
+import { installPackage } from './built-package.ts'
 import { EMBEDDED_HOST } from './host-under-test.ts'
 import { startSim } from './simulation/sim.ts'
 
@@ -57,7 +59,7 @@ export function createMaintainer(cli: string, kubeconfig: string) {
     const home = `home-${started.length}`
     write(`${home}/.kube/config`, stringify(config))
     const PATH = `${join(dir, 'bin')}${delimiter}${process.env['PATH']}`
-    const env = { HOME: join(dir, home), KUBECONFIG: '', SSH_AUTH_SOCK: '', PATH, ...variables }
+    const env = { HOME: join(dir, home), XDG_CONFIG_HOME: '', KUBECONFIG: '', SSH_AUTH_SOCK: '', PATH, ...variables }
     const running = start('sh', ['-c', `exec ${line}`], { cwd: dir, env })
     started.push(running)
     /** Waits for something that this process is to bring about. */
@@ -134,3 +136,45 @@ export async function startMaintainWorld(cli: string, { workers = 3, control = 0
     [Symbol.asyncDispose]: () => cleanup.disposeAsync(),
   }
 }
+
+export type MaintainWorld = Awaited<ReturnType<typeof startMaintainWorld>>
+export type MaintainRun = ReturnType<MaintainWorld['shell']>
+
+/** Installs the built package in a temporary folder. */
+export async function installCli() {
+  const project = mkdtempSync(join(tmpdir(), 'kobe-maintain-package-'))
+  return { project, cli: await installPackage(project), [Symbol.dispose]: () => rmSync(project, { recursive: true }) }
+}
+
+export async function expectEnd(
+  { ended }: Pick<MaintainRun, 'ended'>,
+  code: number,
+  ...texts: string[]
+): Promise<string> {
+  const { output, ...result } = await ended
+  expect(result.code, output).toBe(code)
+  for (const text of texts) expect(output).toContain(text)
+  return output
+}
+
+export async function expectFinished(
+  world: MaintainWorld,
+  run: MaintainRun,
+  ran = ['worker-1', 'worker-2', 'worker-3'],
+): Promise<void> {
+  await expectEnd(run, 0, '3 of 3 nodes done.')
+  expect([world.ran(), await world.leftovers()]).toEqual([ran, []])
+}
+
+/** Its play reaches the nodes that are in `hosts.ini`. The release tests compare its `--list-hosts` with Ansible's. */
+export const ANSIBLE_STAND_IN = `#!/bin/sh
+if [ "$1" = --list-hosts ]; then
+  printf "\\nplaybook: patch.yml\\n\\n  play #1 (workers): workers\\tTAGS: []\\n    pattern: ['workers']\\n"
+  echo "    hosts ($(grep -cx "$KOBE_NODE" hosts.ini)):"
+  grep -x "$KOBE_NODE" hosts.ini | sed 's/^/      /'
+  exit 0
+fi
+./patch.sh; failed=$?
+echo "$KOBE_NODE : ok=3 changed=2 unreachable=0 failed=$failed"
+exit $((failed * 2))
+`

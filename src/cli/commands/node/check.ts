@@ -1,4 +1,4 @@
-import { defineCommand, listOption } from '../../define-command.ts'
+import { defineCommand, givenList, listOption } from '../../define-command.ts'
 import { clusterChoice, KUBECONFIG_OPTIONS } from '../../nodes/kubeconfig-options.ts'
 
 export const checkNodesCommand = defineCommand({
@@ -16,6 +16,7 @@ export const checkNodesCommand = defineCommand({
   offline: true,
   options: [
     ...KUBECONFIG_OPTIONS,
+    { flags: '--group <name>', description: 'workers (the default) or control; may be repeated', repeatable: true },
     {
       flags: '--accept <name>',
       description:
@@ -27,6 +28,6 @@ export const checkNodesCommand = defineCommand({
     const choice = clusterChoice(context, input)
     // It contains the planner and a Kubernetes client, which other commands should not have to load.
     const { checkNodes } = await import('../../operator/check-nodes.ts')
-    return await checkNodes(context, choice, listOption(input, 'accept'))
+    return await checkNodes(context, choice, listOption(input, 'accept'), givenList(input, 'group'))
   },
 })

@@ -2,6 +2,7 @@ import { defineCommand } from '../../define-command.ts'
 import { FAIL_ON_LEFT_OUT } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
+import { resumedRequest } from '../../nodes/resume-rollout.ts'
 import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
 
 export const rolloutCommand = defineCommand({
@@ -24,10 +25,22 @@ export const rolloutCommand = defineCommand({
     ],
     ['kobe node rollout prod-1 --restart', 'restart every node'],
     ['kobe node rollout prod-1 --restart --if-required', 'restart only the nodes that request it'],
+    ['kobe node rollout prod-1 --resume', 'continue after a failure'],
     ['kobe node rollout prod-1 --no-wait', 'return without waiting'],
     ['kobe node rollout prod-1 -o json', 'print events as JSON lines'],
   ],
   args: [CLUSTER_ARGUMENT],
-  options: [...ROLLOUT_OPTIONS, ...PREVIEW_OR_RUN_OPTIONS, FAIL_ON_LEFT_OUT],
-  run: (context, input) => previewOrRun(context, input, rolloutRequest(input)),
+  options: [
+    {
+      flags: '--resume',
+      description: 'continue the last rollout, with its nodes and limits; finished nodes are skipped',
+    },
+    ...ROLLOUT_OPTIONS,
+    ...PREVIEW_OR_RUN_OPTIONS,
+    FAIL_ON_LEFT_OUT,
+  ],
+  async run(context, input) {
+    const request = input.options['resume'] ? await resumedRequest(context, input) : rolloutRequest(input)
+    return await previewOrRun(context, input, request)
+  },
 })

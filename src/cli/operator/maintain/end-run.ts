@@ -1,24 +1,23 @@
 /** Cleans up after a run, says what is left, and chooses the exit code. */
+
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { MAX_LISTED } from '../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { OperationView } from '../../../client/follow-operation.ts'
 import { describeOutcome, hasSucceeded, mayStillRun, withFinishedNodes } from '../../../core/maintain/command-stage.ts'
+import { isSuspectOfRun, nodeChanges } from '../../../core/maintain/node-changes.ts'
 import { isFinished, type RunRecord, unfinishedCommands } from '../../../core/maintain/record.ts'
 import { leaderClient } from '../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { cleanUpNodes, listNodes, staysCordoned } from '../../../operator/maintain/node-marks.ts'
 import { interruptCode } from '../../interrupt.ts'
-import { printResult } from '../../live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import type { Run } from './follow-run.ts'
-import { type CordonedNode, cordonedNodes, isText, printCordoned, withRetries } from './session.ts'
-
-interface Result {
-  readonly done: readonly string[]
-  readonly notDone: readonly string[]
-  readonly cordoned: readonly CordonedNode[]
-  readonly resumable: boolean
-}
+import { writeReport } from './report-file.ts'
+import type { RunResult } from './run-result.ts'
+import { printRunResult } from './run-result.ts'
+import { cordonedNodes, howToRepair, withRetries } from './session.ts'
 
 const MOST_NAMED = 20
 
@@ -29,34 +28,48 @@ export const leftOutError = (nodes: readonly string[], why: string | undefined):
     exitCode: EXIT.operationFailed,
   })
 
-function howToGoOn(record: RunRecord): string {
+function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
+  const patched = suspects.filter((name) => isFinished(record.commands.get(name)))
+  if (patched.length > 0) return howToRepair(patched)
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `--retry ${name} or --assume-done ${name}`
+    if (command.vanished) return `that goes on without ${name}`
     if (mayStillRun(command)) return `${name} also needs ${flags}`
-    return hasSucceeded(command, record.options)
+    return hasSucceeded(command)
       ? `that waits for ${name} again, unless you add ${flags}`
       : `that runs it again for ${name}, unless you add --assume-done ${name}`
   })
   return ['continue with --resume and the command', ...choices, 'or give up with --abort'].join('; ')
 }
 
-async function cleanUp(run: Run, ended: OperationView | undefined): Promise<Result> {
+/** Whether `--until` has left nodes for a resume. A result lists only its first nodes that were left out. */
+function isPostponed({ request: { until } }: Run, ended: OperationView | undefined): boolean {
+  const { leftOut = [] } = ended?.result ?? {}
+  const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
+  return ended?.phase === 'Succeeded' && until !== undefined && Date.now() >= until && mayHaveOne
+}
+
+async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunResult> {
   const { cluster, engine, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
   store.record = withFinishedNodes(store.record, nodes)
+  await engine.copyTimeline()
   await engine.save()
   const { record } = store
   const cordoned = cordonedNodes(nodes, record)
   const isUntouched = run.request.mode === 'start' && record.lastBatch === undefined
-  const isFinal = isUntouched || (ended?.phase === 'Succeeded' && !nodes.some((node) => staysCordoned(node, record)))
+  const isUnfinished = nodes.some((node) => staysCordoned(node, record) || isSuspectOfRun(node))
+  const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
   await cleanUpNodes(client, nodes, { record, isFinal, now: Date.now() })
   if (isFinal) await store.remove()
-  const present = new Set(nodes.map(({ metadata }) => metadata.name))
-  const { done = [], notDone = [] } = Object.groupBy(record.nodes ?? [], (name) =>
-    isFinished(record.commands.get(name)) ? 'done' : 'notDone',
+  const changes = nodeChanges(record, nodes)
+  const suspects = ended?.result?.suspects ?? nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const { done = [], notDone = [] } = Object.groupBy(
+    (record.nodes ?? []).filter((name) => !changes.vanished.includes(name)),
+    (name) => (isFinished(record.commands.get(name)) && !suspects.includes(name) ? 'done' : 'notDone'),
   )
-  return { done, notDone: notDone.filter((name) => present.has(name)), cordoned, resumable: !isFinal }
+  return { done, notDone, suspects, skipped: run.skipped, cordoned, resumable: !isFinal, ...changes }
 }
 
 /** The cluster may not have the last outcomes, so they are printed. */
@@ -74,29 +87,31 @@ function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
   )
 }
 
-function print({ context }: Run, result: Result): void {
-  const { done, notDone, cordoned } = result
-  if (context.format === 'json') context.output.event({ event: 'result', ...result })
-  if (!isText(context)) return
-  const rest = notDone.length === 0 ? '' : ` Not done: ${someOf(notDone, MOST_NAMED)}.`
-  context.output.line(`${done.length} of ${plural(done.length + notDone.length, 'node')} done.${rest}`)
-  printCordoned(context, cordoned)
+export async function endRun(run: Run, ended: OperationView | undefined, requestedBy: string): Promise<ExitCode> {
+  let result: RunResult | undefined
+  try {
+    if (!run.lock.isHeld) throw lostError(run)
+    result = await withRetries(run, () => cleanUp(run, ended))
+  } catch (error) {
+    throw isKubeError(error) ? lostError(run, error.message) : error
+  } finally {
+    await writeReport(run, requestedBy, result)
+  }
+  printRunResult(run, result, ended)
+  if (!isPostponed(run, ended)) return judge(run, result, ended)
+  throw new UserError(`the time of --until has passed, with ${plural(result.notDone.length, 'node')} to go`, {
+    fix: howToGoOn(run.store.record, result),
+    exitCode: EXIT.timeout,
+  })
 }
 
-export async function endRun(run: Run, ended: OperationView | undefined): Promise<ExitCode> {
-  const { context, store, lock, ending } = run
-  if (!lock.isHeld) throw lostError(run)
-  const result = await withRetries(run, () => cleanUp(run, ended)).catch((error: unknown) => {
-    throw isKubeError(error) ? lostError(run, error.message) : error
-  })
-  printResult(context, ended)
-  print(run, result)
+function judge({ context, store, ending }: Run, result: RunResult, ended: OperationView | undefined): ExitCode {
   const { phase = 'Cancelled', message: why } = ended ?? {}
   if (phase === 'Succeeded' && !result.resumable) {
     if (result.notDone.length > 0) throw leftOutError(result.notDone, why)
     return EXIT.ok
   }
-  const fix = result.resumable ? howToGoOn(store.record) : 'no node was drained, so start a new run'
+  const fix = result.resumable ? howToGoOn(store.record, result) : 'no node was drained, so start a new run'
   if (phase !== 'Cancelled') throw new UserError('the run has failed', { why, fix, exitCode: EXIT.operationFailed })
   throw new UserError('the run was interrupted', {
     why,

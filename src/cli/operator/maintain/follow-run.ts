@@ -10,7 +10,9 @@ import { type Log, silentLog } from '../../../kube/log.ts'
 import type { Engine } from '../../../operator/maintain/engine.ts'
 import type { RunStore } from '../../../operator/maintain/run-store.ts'
 import { type EndingSignal, Interrupt } from '../../interrupt.ts'
+import { clockTime } from '../../live/elapsed.ts'
 import { createPresenter } from '../../live/presenter.ts'
+import type { SkippedNode } from './ask-nodes.ts'
 import type { Session } from './session.ts'
 
 export interface Run extends Session {
@@ -19,6 +21,7 @@ export interface Run extends Session {
   /** Aborting it ends the commands. */
   readonly ending: AbortController
   readonly log: Log
+  readonly skipped: readonly SkippedNode[]
 }
 
 const TICK_MS = 250
@@ -30,7 +33,12 @@ const LONGEST_OUTAGE_MS = 300_000
 export function troubleLog({ context, lock }: Session): Log {
   const told = new Set<string>()
   const tell = (fields: object, message: string): void => {
-    if (!('err' in fields) || !lock.isHeld || isKubeError(fields.err, 'Conflict', 'Unreachable', 'Unauthorized')) return
+    if (
+      !('err' in fields) ||
+      !lock.isHeld ||
+      isKubeError(fields.err, 'Conflict', 'Unreachable', 'Unauthorized', 'Gone')
+    )
+      return
     const line = `kobe: ${message}: ${errorMessage(fields.err)}`
     if (!told.has(line)) context.output.note(line)
     told.add(line)
@@ -59,15 +67,16 @@ function listenForSignals({ context, ending }: Run): () => void {
 function watchLock({ context: { output, signal }, lock, engine }: Run): () => boolean {
   const patienceMs = Math.min(LONGEST_OUTAGE_MS, nodeTimeoutMs(engine.cluster))
   let lapsedAt: number | undefined
+  const say = (text: string): void => output.note(`kobe: ${clockTime(clock.now(), clock.now())} ${text}`)
   return () => {
     if (lock.isHeld) {
-      if (lapsedAt !== undefined) output.note('kobe: connected again')
+      if (lapsedAt !== undefined) say('connected again; listing the cluster anew')
       lapsedAt = undefined
       return false
     }
     if (lapsedAt === undefined)
-      output.note(
-        `kobe: the lock cannot be renewed, so nothing more starts; trying for ${formatDuration(patienceMs)}: ${lock.trouble}`,
+      say(
+        `the lock cannot be renewed, so nothing more starts; trying for ${formatDuration(patienceMs)}: ${lock.trouble}`,
       )
     lapsedAt ??= clock.monotonic()
     return !engine.provider.isBusy() && (signal.aborted || clock.monotonic() - lapsedAt >= patienceMs)

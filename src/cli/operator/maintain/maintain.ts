@@ -1,12 +1,15 @@
 /** `kobe node maintain`: connects, plans, asks, and then hands over to `follow-run.ts`. */
 
 import { hostname } from 'node:os'
+import type { Node } from '../../../api/builtin/node.ts'
 import { parseDuration } from '../../../api/duration.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'
+import { shellQuoted } from '../../../base/shell-quoted.ts'
+import { nodesByName } from '../../../core/maintain/node-changes.ts'
 import { type RunRecord, unfinishedCommands } from '../../../core/maintain/record.ts'
 import { describeRight, RUN_RIGHTS } from '../../../core/maintain/rights.ts'
-import { untouchableNodes, valuesOf } from '../../../core/maintain/targets.ts'
+import { hasPlaceholder, untouchableNodes, valuesOf } from '../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../core/nodes/state/cluster-insight.ts'
 import { rolloutPlanView } from '../../../http/clusters/rollout-plan-view.ts'
 import { systemClock as clock } from '../../../kube/clock.ts'
@@ -23,11 +26,14 @@ import { printPlan } from '../../nodes/plan-table.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import { clusterError, connectUserCluster, describeCluster } from '../user-cluster.ts'
 import { abortRun } from './abort.ts'
+import type { SkippedNode } from './ask-nodes.ts'
+import { askOnlyIf, requirePlaysFor } from './ask-nodes.ts'
 import { endRun, leftOutError } from './end-run.ts'
+import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
 import { completePlan, newRecord, plannedNodes, recordToResume, refuseUnfinished } from './prepare.ts'
-import { askRequester, requireReportFile, writeReport } from './report-file.ts'
+import { askRequester, requireReportFile } from './report-file.ts'
 import { parseRequest } from './request.ts'
 import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
 import { readSurroundings } from './surroundings.ts'
@@ -38,6 +44,7 @@ export async function maintain(context: CommandContext, input: CommandInput): Pr
   const { output, signal } = context
   const request = parseRequest(input)
   requireProgram(request.command, context.cwd)
+  requireProgram(request.onlyIf ?? [], context.cwd)
   requireReportFile(request, context.cwd)
   const closing = new AbortController()
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, clusterChoice(context, input))
@@ -89,31 +96,78 @@ async function planAndRun(session: Session, stored: StoredRun | undefined): Prom
     target: cluster.client,
     clientAt: clientsWith(cluster.credentials),
     leftOut: untouchableNodes(nodes, await readSurroundings(context.env, cluster.server)),
+    until: request.until,
     run: (node) => runNodeCommand(context, { ...task, values: valuesOf(node) }),
   })
+  lock.reconnect = () => {
+    cluster.client.disconnect()
+    return engine.relist()
+  }
   try {
-    const plan = completePlan({ plan: await engine.plan(context.signal), request, record, nodes })
-    await showPlan(session, engine, plan, record)
+    const { plan, skipped } = await makePlan({ ...session, engine, store }, nodes)
+    await showPlan(session, engine, { plan, skipped }, record)
+    warnWithoutPlaceholder(session)
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
-    const requester = request.reportFile === undefined ? '' : await askRequester(session)
+    const requester = await askRequester(session)
     if (!(await claim(session, store, plan))) return EXIT.ok
-    const run = { ...session, engine, store, ending, log }
-    const ended = await followRun(run)
-    await writeReport(run, requester)
-    return await endRun(run, ended)
+    const run = { ...session, engine, store, ending, log, skipped }
+    return await endRun(run, await followRun(run), requester)
   } finally {
     await engine.close()
   }
 }
 
+interface Choice {
+  readonly plan: RolloutPlan
+  readonly skipped: readonly SkippedNode[]
+}
+
+const chosenNodes = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
+
+/** The planner decides which nodes are chosen, so with `--only-if` it plans twice. */
+async function makePlan(run: Session & Pick<Run, 'engine' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
+  const { context, request, engine, store } = run
+  const byName = nodesByName(nodes)
+  const nodesOf = (names: readonly string[]): Node[] => names.flatMap((name) => byName.get(name) ?? [])
+  let planned = await engine.plan(context.signal)
+  const chosen = planned.refused === undefined ? chosenNodes(planned) : []
+  const skipped = request.onlyIf === undefined ? [] : await askOnlyIf(run, request.onlyIf, nodesOf(chosen))
+  if (skipped.length > 0) {
+    const names = new Set(skipped.map(({ node }) => node))
+    store.record = { ...store.record, nodes: chosen.filter((name) => !names.has(name)) }
+    planned = await engine.plan(context.signal)
+  }
+  const plan = completePlan({ plan: planned, request, record: store.record, nodes })
+  if (plan.refused === undefined) await requirePlaysFor(run, nodesOf(plannedNodes(plan)))
+  return { plan, skipped }
+}
+
+function warnWithoutPlaceholder({ context, request: { command, onlyIf = [] } }: Session): void {
+  for (const [what, words] of Object.entries({ 'the command': command, '--only-if': onlyIf }))
+    if (words.length > 0 && !words.some(hasPlaceholder))
+      context.output.note(
+        `kobe: ${what} has neither {node} nor {address}, so it does the same for every node unless it reads KOBE_NODE`,
+      )
+}
+
+function printSkipped(context: Session['context'], skipped: Choice['skipped']): void {
+  if (!isText(context) || skipped.length === 0) return
+  context.output.section(
+    ['SKIPPED BY --only-if', 'ITS LAST LINE ON STDERR'],
+    skipped.map(({ node, why }) => [node, why || '-']),
+  )
+  context.output.line()
+}
+
 async function showPlan(
   { context, request, cluster }: Session,
   engine: Engine,
-  plan: RolloutPlan,
+  { plan, skipped }: Choice,
   record: RunRecord,
 ): Promise<void> {
   const { output, format } = context
-  const view = { ...rolloutPlanView(plan, engine.cluster), cluster: cluster.context, server: cluster.server }
+  const view = { ...rolloutPlanView(plan, engine.cluster), cluster: cluster.context, server: cluster.server, skipped }
+  printSkipped(context, skipped)
   if (request.isDryRun) return await output.result(view, () => printPlan(context, view))
   if (format === 'json') return output.event({ event: 'plan', plan: view })
   if (plan.refused !== undefined || (request.isConfirmed && (context.quiet || format === 'yaml'))) return
@@ -128,6 +182,8 @@ function requireAccepted({ refused }: RolloutPlan): void {
     throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
 }
 
+const asTyped = (word: string): string => (/^[\w./@:+=,{}-]+$/.test(word) ? word : shellQuoted(word))
+
 /** Asks, takes the lock and stores the record. Returns false if there is nothing to do. */
 async function claim(session: Session, store: RunStore, plan: RolloutPlan): Promise<boolean> {
   const { context, request, cluster } = session
@@ -141,12 +197,12 @@ async function claim(session: Session, store: RunStore, plan: RolloutPlan): Prom
   }
   await requireConsent(
     session,
-    `Drain ${plural(plan.totalNodes, 'node')} of ${cluster.context}, and run \`${request.command.join(' ')}\` for each?`,
+    `Drain ${plural(plan.totalNodes, 'node')} of ${cluster.context}, and run \`${request.command.map(asTyped).join(' ')}\` for each?`,
   )
   if (isNew) {
     await takeLock(session)
     refuseUnfinished(await readRun(cluster.client))
-    store.record = { ...store.record, nodes: [...plannedNodes(plan), ...leftOut] }
+    store.record = { ...store.record, nodes: chosenNodes(plan) }
   }
   // An operator may have begun while the question was open.
   requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))

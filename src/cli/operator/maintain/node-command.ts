@@ -53,22 +53,36 @@ function printer({ output, format, quiet }: CommandContext, node: string, stream
 
 export async function runNodeCommand(context: CommandContext, task: NodeCommand): Promise<CommandOutcome> {
   const { node } = task.values
-  const outputs: OutputFile[] = []
   const report = (facts: object): void => {
     if (context.format === 'json') context.output.event({ event: 'command', node, ...facts })
   }
-  let outcome: CommandOutcome = 'NotStarted'
-  try {
-    task.signal.throwIfAborted()
-    for (const stream of ['stdout', 'stderr']) outputs.push(openOutputFile(printer(context, node, stream)))
-    report({ state: 'started' })
-    outcome = await supervise(task, context.cwd, outputs)
-  } catch (error) {
-    context.output.note(`kobe: the command for ${node} cannot be run: ${errorMessage(error)}`)
-  }
-  for (const file of outputs) file.close()
+  report({ state: 'started' })
+  const outcome = await runWithOutput(
+    context,
+    task,
+    ['stdout', 'stderr'].map((stream) => printer(context, node, stream)),
+  )
   report({ state: 'ended', outcome })
   return outcome
+}
+
+/** `readers` get the lines of stdout and of stderr. */
+export async function runWithOutput(
+  { output, cwd }: CommandContext,
+  task: NodeCommand,
+  readers: readonly ((line: string) => void)[],
+): Promise<CommandOutcome> {
+  const outputs: OutputFile[] = []
+  try {
+    task.signal.throwIfAborted()
+    for (const reader of readers) outputs.push(openOutputFile(reader))
+    return await supervise(task, cwd, outputs)
+  } catch (error) {
+    output.note(`kobe: the command for ${task.values.node} cannot be run: ${errorMessage(error)}`)
+    return 'NotStarted'
+  } finally {
+    await Promise.all(outputs.map((file) => file.close()))
+  }
 }
 
 async function supervise(
@@ -106,6 +120,8 @@ async function supervise(
   // On Windows, a missing program is reported only now. The error is thrown below.
   exited.catch(() => undefined)
   while (isRunning() && !signal.aborted && systemClock.monotonic() < deadline) await pause()
+  // If this process was suspended past the deadline, the news of the command's exit may still be queued.
+  if (isRunning()) await pause()
   if (!isRunning()) return await exited
   const outcome = signal.aborted ? 'Interrupted' : 'TimedOut'
   await endProcesses(child.pid, pause)

@@ -5,6 +5,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../core/maintain/command-stage.ts'
+import { doubtedNodes, isSuspectOfRun } from '../../../core/maintain/node-changes.ts'
 import {
   finishedCount,
   MOST_NODES,
@@ -24,7 +25,7 @@ import { randomHex } from '../../../operator/random-hex.ts'
 import { RUN_DEFAULTS } from '../../nodes/maintain-options.ts'
 import { usageError } from '../../user-error.ts'
 import type { MaintainRequest } from './request.ts'
-import { refusal } from './session.ts'
+import { howToRepair, refusal } from './session.ts'
 
 export function refuseUnfinished(stored: StoredRun | undefined): void {
   if (stored === undefined) return
@@ -59,17 +60,35 @@ export function recordToResume(
   nodes: readonly Node[],
 ): RunRecord {
   if (stored === undefined) throw refusal('this cluster has no unfinished run', undefined, 'start one without --resume')
-  const record = resumedRecord(withFinishedNodes(readable(stored), nodes), nodes, request, Date.now())
-  if (request.hasSelectors && !sameStatus(request.selection, record.selection))
+  const before = withFinishedNodes(readable(stored), nodes)
+  if (request.hasSelectors && !sameStatus(request.selection, before.selection))
     throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
-  const unfinished = new Map(unfinishedCommands(record))
-  const stray = [...request.retry, ...request.assumeDone].find((name) => !unfinished.has(name))
+  const open = [...unfinishedCommands(before).map(([name]) => name), ...doubtedNodes(before, nodes)]
+  const stray = [...request.retry, ...request.assumeDone].find((name) => !open.includes(name))
   if (stray !== undefined)
     throw usageError(
-      `${stray} has no unfinished command`,
-      `nodes that have one: ${[...unfinished.keys()].join(', ') || 'none'}`,
+      `${stray} has no unfinished command, and is not suspect`,
+      `nodes that you can name: ${open.join(', ') || 'none'}`,
     )
-  const unknown = [...unfinished].filter(([, command]) => mayStillRun(command))
+  const record = resumedRecord(before, nodes, request, Date.now())
+  const suspects = doubtedNodes(record, nodes).filter((name) =>
+    nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
+  )
+  if (suspects.length > 0)
+    throw refusal(
+      `pods failed on ${named(suspects)} after the command`,
+      'the same command would probably break the next node too',
+      howToRepair(suspects),
+    )
+  const [deleted] =
+    unfinishedCommands(record).find(([name]) => !nodes.some(({ metadata }) => metadata.name === name)) ?? []
+  if (deleted !== undefined)
+    throw refusal(
+      `the Node ${deleted} was deleted during its turn`,
+      'the command may be removing nodes',
+      `wait until it has registered again, or go on without it with --assume-done ${deleted}`,
+    )
+  const unknown = unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
   if (unknown.length === 0) return record
   throw refusal(
     'a command of this run may still be running',
@@ -122,6 +141,16 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
       .map(valuesOf)
       .flatMap((values) => (planned.has(values.node) && valuesProblem(values, request.command)) || [])
     return message === undefined ? undefined : { reason: NodeReason.SelectorRefused, message }
+  },
+  function onlyWorkerWithoutRoom({ plan, record, nodes }) {
+    const pods = plan.batches.flatMap((batch) => batch.nodes.flatMap((node) => node.pods ?? []))
+    const stuck = pods.find(({ verdict }) => verdict === 'DoesNotFit')
+    const isAlone = nodes.filter((node) => !isControlNode(node)).length <= 1 && plan.totalNodes === 1
+    if (stuck === undefined || !isAlone || record.options.overrides?.allowNoRoom) return undefined
+    return {
+      reason: NodeReason.NoRoom,
+      message: `${stuck.pod} would have no place (${stuck.reason}): add a worker, or relax that limit`,
+    }
   },
   function tooMany({ plan }) {
     const message = `one run takes at most ${MOST_NODES} nodes: select fewer with --zone or --label`

@@ -1,4 +1,4 @@
-/** `--report`: the timeline of a run, which exists only in this process. */
+/** The report of a run: for `--report`, and for a later `kobe node report` on this machine. */
 import { accessSync, constants, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
@@ -7,9 +7,13 @@ import { saveFile, writing } from '../../../client/save-file.ts'
 import { operationReport } from '../../../http/operations/operation-report.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { markdownReport } from '../../nodes/markdown-report.ts'
+import type { RunReport } from '../../nodes/run-report.ts'
+import { keptReportPath } from '../../nodes/run-report.ts'
 import { usageError } from '../../user-error.ts'
 import type { Run } from './follow-run.ts'
 import type { MaintainRequest } from './request.ts'
+import type { RunResult } from './run-result.ts'
+import { describeCounts } from './run-result.ts'
 import type { Session } from './session.ts'
 
 /** Fails before any node is touched. */
@@ -20,7 +24,7 @@ export function requireReportFile({ reportFile, mode }: MaintainRequest, cwd: st
   if (stats?.isDirectory()) throw usageError(`--report ${reportFile} is a folder`, 'name a file')
   if (stats?.isFile() && stats.size > 0 && mode === 'resume')
     throw usageError(
-      `--report ${reportFile} exists, and the report of a resumed run lacks the earlier nodes`,
+      `--report ${reportFile} exists, and a resume does not overwrite an earlier report`,
       'name another file',
     )
   writing(path, () => accessSync(stats ? path : dirname(path), constants.W_OK))
@@ -38,27 +42,53 @@ export async function askRequester({ cluster, context: { signal } }: Session): P
   return `${user ?? `the user of context ${cluster.context}`} on ${hostname()}`
 }
 
-/** A file that cannot be written must not keep the run from cleaning up, so the report then goes to stderr. */
-export async function writeReport({ context, request, cluster, engine }: Run, requestedBy: string): Promise<void> {
-  const { reportFile, command, mode } = request
-  if (reportFile === undefined || engine.operation === undefined) return
-  const whole = operationReport(engine.operation, await engine.timeline(), Date.now())
-  const report = {
-    ...whole,
-    operation: { ...whole.operation, cluster: cluster.context, requestedBy },
-    // Its arguments may be secret.
-    request: `Drain each node, and run ${basename(command[0] ?? '')} for it`,
-    omissions: [
-      ...(mode === 'resume' ? ['This report covers the run since it was resumed.'] : []),
-      ...(whole.operation.ended ? [] : ['The run was interrupted.']),
-      ...whole.omissions,
-    ],
-  }
-  const text = reportFile.endsWith('.json') ? `${JSON.stringify(report, null, 2)}\n` : markdownReport(report)
+/** Returns why the file could not be written. That must not hide the run's result. */
+function trySave(path: string, text: string): string | undefined {
   try {
-    saveFile(resolve(context.cwd, reportFile), text)
+    saveFile(path, text)
+    return undefined
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
-    context.output.note([`kobe: ${error.message} (${error.why}), so here is the report:`, ...text.split('\n')])
+    return `${error.message} (${error.why})`
   }
+}
+
+/** `result` is absent if the run could not clean up. */
+export async function writeReport(
+  { context, request, cluster, engine, store }: Run,
+  requestedBy: string,
+  result: RunResult | undefined,
+): Promise<void> {
+  const { reportFile, command } = request
+  if (engine.operation === undefined) return
+  const whole = operationReport(engine.operation, await engine.timeline(), Date.now())
+  const { id, startedAt, earlierGaps = [] } = store.record
+  const { gaps } = whole.operation
+  const report: RunReport = {
+    ...whole,
+    operation: {
+      ...whole.operation,
+      ...(gaps && earlierGaps.length > 0 && { gaps: { ...gaps, items: [...earlierGaps, ...(gaps.items ?? [])] } }),
+      cluster: cluster.context,
+      startedAt,
+      requestedBy,
+    },
+    // Its arguments may be secret.
+    request: `Drain each node, and run ${basename(command[0] ?? '')} for it`,
+    omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
+    ...(result && { counts: describeCounts(result), systems: result.systems }),
+  }
+  saveReport(context, report, id, reportFile)
+}
+
+function saveReport(context: Run['context'], report: RunReport, id: string, reportFile: string | undefined): void {
+  const json = `${JSON.stringify(report, null, 2)}\n`
+  const notKept = trySave(keptReportPath(context, id), json)
+  if (reportFile === undefined) {
+    if (notKept !== undefined) context.output.hint(`the report is not kept: ${notKept}`)
+    return
+  }
+  const text = reportFile.endsWith('.json') ? json : markdownReport(report)
+  const problem = trySave(resolve(context.cwd, reportFile), text)
+  if (problem !== undefined) context.output.note([`kobe: ${problem}, so here is the report:`, ...text.split('\n')])
 }

@@ -1,15 +1,23 @@
 /** Reads the command line of `kobe node maintain`. */
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { splitWords } from '../../../base/split-words.ts'
 import type { RunOptions, RunRecord } from '../../../core/maintain/record.ts'
 import type { Resumption } from '../../../core/maintain/resume.ts'
 import { type CommandInput, durationText, flagOf, listOption, stringOption } from '../../define-command.ts'
-import { REFUSED_OPTIONS } from '../../nodes/maintain-options.ts'
+import { ASK_TIMEOUT, REFUSED_OPTIONS } from '../../nodes/maintain-options.ts'
 import { restartOf, scopeOf } from '../../nodes/rollout-options.ts'
 import { usageError } from '../../user-error.ts'
+import { parseUntil } from './until-option.ts'
 
 export interface MaintainRequest extends Resumption {
   readonly mode: 'start' | 'resume' | 'abort'
   readonly command: readonly string[]
+  /** The words of `--only-if`. Like the command, they are never stored. */
+  readonly onlyIf: readonly string[] | undefined
+  readonly askTimeout: string
+  readonly checksHosts: boolean
+  /** Epoch milliseconds. It holds for this process only. */
+  readonly until: number | undefined
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
   readonly reportFile: string | undefined
@@ -26,7 +34,7 @@ function refuseStrayOptions({ options, rest }: CommandInput): void {
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
   const decision = given(['retry', 'assumeDone'])
   if (decision && !options['resume']) throw usageError(`${decision} needs --resume`, 'add that option')
-  const besideAbort = given(['resume', 'report', ...SELECTORS]) ?? (rest.length > 0 && 'a command')
+  const besideAbort = given(['resume', 'report', 'onlyIf', 'until', ...SELECTORS]) ?? (rest.length > 0 && 'a command')
   if (options['abort'] && besideAbort)
     throw usageError(`--abort cannot be combined with ${besideAbort}`, 'remove one of them')
 }
@@ -35,12 +43,28 @@ function refuseContradictions(input: CommandInput): void {
   const { options, rest } = input
   if (!rest[0] && !options['abort'] && !options['dryRun'])
     throw usageError('the command is missing', 'add it after `--`, as in `kobe node maintain -- ./patch.sh {node}`')
+  if (options['reboots'] && options['settleEveryNode'])
+    throw usageError(
+      '--settle-every-node has no effect with --reboots, which waits for every reboot',
+      'remove one of them',
+    )
   const both = listOption(input, 'retry').find((node) => listOption(input, 'assumeDone').includes(node))
   if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
 }
 
 const durationOrZero = (input: CommandInput, name: string): string | undefined =>
   /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
+
+function onlyIfOf(input: CommandInput): string[] | undefined {
+  const line = stringOption(input, 'onlyIf')
+  if (line === undefined || input.options['resume']) return undefined
+  const words = splitWords(line)
+  if (words?.[0]) return words
+  throw usageError(
+    `--only-if ${words === undefined ? 'has a quote that is not closed' : 'names no program'}`,
+    "write it like --only-if 'ssh {node} test -f /var/run/reboot-required'",
+  )
+}
 
 export function parseRequest(input: CommandInput): MaintainRequest {
   refuseStrayOptions(input)
@@ -52,6 +76,10 @@ export function parseRequest(input: CommandInput): MaintainRequest {
   return {
     mode: (['abort', 'resume'] as const).find(flag) ?? 'start',
     command: input.rest,
+    onlyIf: onlyIfOf(input),
+    askTimeout: durationText(input, 'askTimeout') ?? ASK_TIMEOUT,
+    checksHosts: !flag('skipHostCheck'),
+    until: parseUntil(stringOption(input, 'until'), Date.now()),
     hasSelectors: SELECTORS.some((name) => input.options[name] !== undefined),
     selection: omitUndefined({ selector, groups, restart }),
     reportFile: stringOption(input, 'report'),
@@ -63,6 +91,9 @@ export function parseRequest(input: CommandInput): MaintainRequest {
       ...limits,
       commandTimeout: durationText(input, 'commandTimeout'),
       nodeTimeout: durationText(input, 'nodeTimeout'),
+      hasNodeTimeout: input.options['nodeTimeout'] !== undefined || undefined,
+      soak: durationOrZero(input, 'soak'),
+      settleEveryNode: flag('settleEveryNode'),
       drainTimeout: durationText(input, 'drainTimeout'),
       settleTime: durationOrZero(input, 'settleTime'),
       loadBalancerDelay: durationOrZero(input, 'loadBalancerDelay'),

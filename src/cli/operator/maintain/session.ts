@@ -1,6 +1,7 @@
 /** What starting, resuming and aborting a run have in common. */
 import type { Node } from '../../../api/builtin/node.ts'
 import { describeOutcome, mayStillRun } from '../../../core/maintain/command-stage.ts'
+import { isSuspectOfRun } from '../../../core/maintain/node-changes.ts'
 import { isFinished, type RunRecord } from '../../../core/maintain/record.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
@@ -66,6 +67,11 @@ export async function withRetries<T>({ lock }: Session, act: () => Promise<T>): 
   }
 }
 
+export function howToRepair(suspects: readonly string[]): string {
+  const each = (flag: string): string => suspects.map((name) => `${flag} ${name}`).join(' ')
+  return `continue with --resume ${each('--retry')} and a corrected command; if you have repaired it by hand, use ${each('--assume-done')} in place of --retry; or give up with --abort`
+}
+
 export interface CordonedNode {
   readonly node: string
   readonly why: string
@@ -74,10 +80,16 @@ export interface CordonedNode {
 export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefined): CordonedNode[] {
   return nodes
     .filter(
-      (node) => staysCordoned(node, record) || (node.spec?.unschedulable && record?.commands.has(node.metadata.name)),
+      (node) =>
+        staysCordoned(node, record) ||
+        isSuspectOfRun(node) ||
+        (node.spec?.unschedulable && record?.commands.has(node.metadata.name)),
     )
-    .map(({ metadata: { name } }) => {
+    .map((node) => {
+      const { name } = node.metadata
       const command = record?.commands.get(name)
+      if (isSuspectOfRun(node) && !staysCordoned(node, record))
+        return { node: name, why: 'moved pods failed on it after its command' }
       if (command === undefined) return { node: name, why: 'there is no record of its command' }
       if (isFinished(command))
         return {
@@ -91,6 +103,8 @@ export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefi
     })
 }
 
+export const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
+
 export function printCordoned({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
-  for (const { node, why } of cordoned) output.line(`${node} stays cordoned: ${why}`)
+  for (const one of cordoned) output.line(describeCordoned(one))
 }

@@ -1,0 +1,10 @@
+const PART = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\])/gs
+const WORD = new RegExp(`(?:${PART.source})+`, 'gs')
+
+/** Splits a line at spaces, with the quotes and backslashes of a POSIX shell. It expands nothing. Returns undefined if a quote is not closed. */
+export function splitWords(line: string): string[] | undefined {
+  if (line.replace(WORD, '').trim() !== '') return undefined
+  const unquoted = ([, single, double, escaped, plain]: RegExpExecArray): string | undefined =>
+    single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped ?? plain
+  return (line.match(WORD) ?? []).map((word) => [...word.matchAll(PART)].map(unquoted).join(''))
+}

@@ -1,0 +1,128 @@
+/** Whether the right nodes have changed: what each ran before and after, and which rebooted, joined or vanished. */
+import type { Node } from '../../api/builtin/node.ts'
+import { parseDuration } from '../../api/duration.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { fnv1a32 } from '../../base/fnv.ts'
+import { memoize } from '../../base/memoize.ts'
+import { MAINTENANCE_OWNER } from '../nodes/state/command.ts'
+import { momentOf } from '../nodes/state/run-facts.ts'
+import { suspicionOf } from '../nodes/state/suspect.ts'
+import { sameStatus } from '../status-equality.ts'
+import type { RunRecord, System } from './record.ts'
+import { finishedCount, isFinished, unfinishedCommands, withCommand } from './record.ts'
+
+export const currentBootId = (node: Node): string => node.status?.nodeInfo?.bootID ?? ''
+
+export const nodesByName = (nodes: readonly Node[]): Map<string, Node> =>
+  new Map(nodes.map((node) => [node.metadata.name, node]))
+
+const positions = memoize((names: readonly string[]) => new Map(names.map((name, index) => [name, index])))
+
+export const isChosen = ({ nodes }: RunRecord, name: string): boolean =>
+  nodes === undefined || positions(nodes).has(name)
+
+function systemOf({ status }: Node): System {
+  const { kernelVersion = '', osImage = '', containerRuntimeVersion = '', kubeletVersion = '' } = status?.nodeInfo ?? {}
+  return { kernel: kernelVersion, osImage, runtime: containerRuntimeVersion, kubelet: kubeletVersion }
+}
+
+/** Returns the record that has to be stored before the node's command starts. */
+export function withStartedCommand(
+  record: RunRecord,
+  node: Node,
+  nodes: ReadonlyMap<string, Node>,
+  startedAt: string,
+): RunRecord {
+  const { name } = node.metadata
+  const { systems = [] } = record
+  const known = record.commands.get(name)?.system ?? systems.findIndex((one) => sameStatus(one, systemOf(node)))
+  const bootOf = (other: Node | undefined): number =>
+    other && hasReadyCondition(other) ? fnv1a32(currentBootId(other)) : 0
+  return {
+    ...withCommand(record, name, {
+      startedAt,
+      bootId: currentBootId(node),
+      system: known < 0 ? systems.length : known,
+    }),
+    systems: known < 0 ? [...systems, systemOf(node)] : systems,
+    boots: record.boots ?? record.nodes?.map((one) => bootOf(nodes.get(one))),
+  }
+}
+
+const lastStart = memoize((commands: RunRecord['commands']): string =>
+  [...commands.values()].reduce((last, { startedAt }) => (startedAt > last ? startedAt : last), ''),
+)
+
+/** A new boot ID shows only once the node is back, which may be long after the command that caused it. So any since the first command counts. */
+export function hasStrayReboot({ commands, nodes = [], boots }: RunRecord, node: Node): boolean {
+  const { name } = node.metadata
+  const command = commands.get(name)
+  if (boots === undefined || currentBootId(node) === '') return false
+  if (command !== undefined)
+    return isFinished(command) && command.finalBootId !== currentBootId(node) && command.startedAt < lastStart(commands)
+  const before = boots[positions(nodes).get(name) ?? -1]
+  return Boolean(before) && before !== fnv1a32(currentBootId(node))
+}
+
+/** A command may delete its Node so that the kubelet registers it anew. */
+const REGISTRATION_MS = 120_000
+
+/** A spot machine may be reclaimed at any time. If it hits the first node, or happens twice, the command itself may be removing nodes. */
+export function withVanishedNodes(record: RunRecord, exists: (name: string) => boolean, now: number): RunRecord {
+  const { reboots, nodeTimeout } = record.options
+  const patienceMs = reboots ? (parseDuration(nodeTimeout) ?? 0) : REGISTRATION_MS
+  let next = record
+  for (const [name, command] of unfinishedCommands(record)) {
+    if (command.vanished || exists(name) || now < momentOf(command.endedAt, now) + patienceMs) continue
+    const isSuspicious =
+      finishedCount(next) === 0 || [...next.commands.values()].some((one) => one.vanished === 'Tolerated')
+    next = withCommand(next, name, { ...command, vanished: isSuspicious ? 'Stops' : 'Tolerated' })
+  }
+  return next
+}
+
+export interface NodeChange {
+  readonly node: string
+  readonly rebooted: boolean
+  /** Absent if release 0.5 started the command. */
+  readonly before: System | undefined
+  readonly after: System
+}
+
+export interface NodeChanges {
+  /** One for each node that has had a command. */
+  readonly systems: readonly NodeChange[]
+  /** The run has not maintained these. */
+  readonly joined: readonly string[]
+  readonly vanished: readonly string[]
+}
+
+export function nodeChanges(record: RunRecord, nodes: readonly Node[]): NodeChanges {
+  const present = nodesByName(nodes)
+  const isNew = ({ metadata: { name, creationTimestamp } }: Node): boolean =>
+    !isChosen(record, name) && momentOf(creationTimestamp, 0) > momentOf(record.startedAt, 0)
+  return {
+    systems: [...record.commands].flatMap(([name, { bootId, system = -1 }]) => {
+      const node = present.get(name)
+      if (node === undefined) return []
+      return {
+        node: name,
+        rebooted: currentBootId(node) !== bootId,
+        before: record.systems?.[system],
+        after: systemOf(node),
+      }
+    }),
+    joined: nodes.filter(isNew).map(({ metadata }) => metadata.name),
+    vanished: (record.nodes ?? []).filter((name) => !present.has(name)),
+  }
+}
+
+/** Whether a run has cordoned the node because moved pods failed on it. */
+export const isSuspectOfRun = (node: Node): boolean => suspicionOf(node, MAINTENANCE_OWNER) === 'Cordoned'
+
+/** The finished nodes on which pods have failed. Their command may run again. */
+export function doubtedNodes({ cluster, commands }: RunRecord, nodes: readonly Node[]): string[] {
+  const suspects = nodes.filter((node) => suspicionOf(node, MAINTENANCE_OWNER)).map(({ metadata }) => metadata.name)
+  const damaged = (cluster?.damage ?? []).flatMap(({ failingOn = [] }) => failingOn)
+  return [...new Set([...suspects, ...damaged])].filter((name) => isFinished(commands.get(name)))
+}

@@ -1,0 +1,197 @@
+/** How `kobe node maintain` guards against its command, its connection and the clock. It runs from the built package, on simulated nodes. */
+import { beforeAll, describe, expect, test } from 'vitest'
+import { DAEMON_SETS, DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import { hasReadyCondition } from '../../../src/api/node-facts.ts'
+import { readRun } from '../../../src/operator/maintain/run-store.ts'
+import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { startCuttingProxy } from '../../support/fakes/cutting-proxy.ts'
+import type { MaintainWorld } from '../../support/harness/maintain-world.ts'
+import {
+  ANSIBLE_STAND_IN,
+  expectEnd,
+  expectFinished,
+  installCli,
+  startMaintainWorld,
+} from '../../support/harness/maintain-world.ts'
+import { blocksOf, commandsIn, expectPrinted, isCommands } from '../../support/harness/manual.ts'
+import { WORKERS } from '../../support/harness/services-world.ts'
+import { until } from '../../support/run.ts'
+
+let cli: string
+beforeAll(async () => {
+  const installed = await installCli()
+  cli = installed.cli
+  return installed[Symbol.dispose]
+}, 300_000)
+
+const readyPods = async ({ client }: MaintainWorld) =>
+  (await client.list(PODS, { labelSelector: 'app=web' })).items.filter(
+    (pod) => hasReadyCondition(pod) && !pod.metadata.deletionTimestamp,
+  )
+
+describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
+  test('the guide: a bad patch stops at its first node, which a corrected command repairs', async () => {
+    await using world = await startMaintainWorld(cli)
+    const [patch, repair] = blocksOf('docs/guides/recover-from-a-bad-patch.md').filter(isCommands)
+    const start = (block: typeof patch) =>
+      world.shell(commandsIn(block!)[0]!.replace('maintain', 'maintain --yes --settle-time 0s'))
+    await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: 'true' })
+    expectPrinted(patch!, await expectEnd(start(patch), 9, '\n\nSuspect: worker-1.\n'))
+    expect([world.ran(), await world.cordoned(), (await readyPods(world)).length]).toEqual([
+      ['worker-1'],
+      ['worker-1'],
+      3,
+    ])
+    await expectEnd(world.maintain('--resume'), 11, '--resume --retry worker-1')
+    await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: null })
+    world.write('patch-v2.sh', world.read('patch.sh'))
+    const resumed = start(repair)
+    await expectFinished(world, resumed, ['worker-1', ...WORKERS])
+    expectPrinted(repair!, resumed.output())
+  })
+
+  test('a first Node that vanishes stops the run, and a resume goes on without it', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'hold; exit 255')
+    const run = world.maintain()
+    await run.runsFor('worker-1')
+    await world.client.delete(NODES, { name: 'worker-1' })
+    world.release('worker-1')
+    await expectEnd(run, 9, 'its Node was deleted and has not registered again')
+    await expectEnd(world.maintain('--resume'), 0, '2 of 3 nodes done. Vanished: worker-1.')
+  })
+
+  test('--until starts no further node, and leaves a run that can be resumed', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'hold')
+    const run = world.maintain('--until 90s')
+    await run.says('Context prod')
+    const end = Date.now() + 90_000
+    await until('the time is up', () => Date.now() > end, 120_000)
+    world.release('worker-1')
+    await expectEnd(run, 5, 'Not done: worker-2, worker-3.', '--resume')
+    expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], ['ConfigMap']])
+    const resumed = world.maintain('--resume --soak 3s')
+    await expectFinished(world, resumed)
+    expect(resumed.output()).toContain('must stay Ready until')
+  })
+
+  test('after its connections have fallen silent, it lists anew and keeps the last Ready replica', async () => {
+    await using world = await startMaintainWorld(cli)
+    await using proxy = await startCuttingProxy(world.host.url)
+    world.config.clusters[0].cluster.server = `https://127.0.0.1:${proxy.port}`
+    world.script('worker-1', 'hold')
+    const run = world.maintain()
+    await run.runsFor('worker-1')
+    await run.reaches(
+      'web has recovered',
+      async () => (await readRun(world.client))?.record?.cluster?.operation?.workloads?.[0]?.recovered,
+    )
+    const [last, ...others] = (await readyPods(world)).sort((a, b) => a.spec.nodeName!.localeCompare(b.spec.nodeName!))
+    async function setUnready(value: string | null): Promise<void> {
+      const body = { metadata: { annotations: { [POD_ANNOTATIONS.neverReady]: value } } }
+      for (const { metadata } of others) await world.client.patch(PODS, metadata, { type: 'merge', body })
+    }
+    proxy.hang(true)
+    await setUnready('true')
+    await run.says('the lock cannot be renewed')
+    proxy.hang(false)
+    world.release('worker-1')
+    await run.says('Deployment default/web has 1 of 3 pods Ready')
+    expect([await readyPods(world), world.ran()]).toEqual([[last], ['worker-1']])
+    await setUnready(null)
+    await expectFinished(world, run)
+    expect(run.output()).toContain('Not watched for gaps')
+  })
+
+  test('a command that reboots another node stops the run, and a resume accepts that', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.script('worker-1', 'hold')
+    const run = world.shell('kobe node maintain --yes --settle-time 0s -- ./patch.sh {name}')
+    await run.runsFor('worker-1')
+    await world.reboot('worker-3')
+    world.release('worker-1')
+    await expectEnd(run, 9, 'the command has neither {node} nor {address}', 'worker-3 rebooted without being drained')
+    expect(world.ran()).toEqual(['worker-1'])
+    await expectFinished(world, world.maintain('--resume'))
+  })
+
+  test('a playbook that would skip a node is refused before the first cordon', async () => {
+    await using world = await startMaintainWorld(cli)
+    world.write('bin/ansible-playbook', ANSIBLE_STAND_IN)
+    world.write('hosts.ini', 'worker-1\nworker-2\n')
+    const play = (flags: string) => world.shell(`kobe node maintain ${flags} -- ansible-playbook patch.yml -l {node}`)
+    await expectEnd(play('--yes'), 11, 'worker-3: it lists no play for this node')
+    await expectEnd(play('--dry-run --skip-host-check'), 0)
+    expect([world.ran(), await world.leftovers()]).toEqual([[], []])
+  })
+
+  test('--only-if chooses the nodes, is not stored, and does not run again on a resume', async () => {
+    await using world = await startMaintainWorld(cli)
+    await expectEnd(
+      world.maintain(`--only-if 'sh -c "echo no route >&2; exit 255"'`),
+      11,
+      'worker-1: it exited with 255 (no route)',
+    )
+    await expectEnd(world.maintain(`--only-if 'tail -f /dev/null' --ask-timeout 1s`), 11, 'ended at --ask-timeout')
+    await expectEnd(world.maintain('--only-if false'), 0)
+    world.write('ask.sh', '#!/bin/sh\necho "$2" >&2; [ $1 = worker-2 ]')
+    world.script('worker-2', 'exit 1')
+    expect(await expectEnd(world.maintain(`--only-if './ask.sh {node} "is $current"'`), 9)).toMatch(
+      /worker-3 +is \$current/,
+    )
+    expect(JSON.stringify((await readRun(world.client))?.object)).not.toMatch(/ask\.sh|\$current/)
+    world.script('worker-2', '')
+    await expectEnd(world.maintain('--resume --only-if false'), 0, '1 of 1 node done.')
+    expect(world.ran()).toEqual(['worker-2', 'worker-2'])
+  })
+
+  test('the result says which nodes rebooted, joined and vanished, and `node report` finds it', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 4 })
+    const { spec } = await world.client.get(DAEMON_SETS, { name: 'agent', namespace: 'default' })
+    const metadata = { labels: { app: 'lone' } }
+    const template = {
+      metadata,
+      spec: { ...spec.template.spec, nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } },
+    }
+    await world.client.create(DAEMON_SETS, {
+      metadata: { name: 'lone', namespace: 'default' },
+      spec: { selector: { matchLabels: metadata.labels }, template },
+    })
+    world.script('worker-2', 'hold; exit 255')
+    const variables = { XDG_CONFIG_HOME: 'config' }
+    const run = world.maintain('--node worker-1 --node worker-2 --node worker-4', variables)
+    await run.runsFor('worker-2')
+    await world.client.delete(NODES, { name: 'worker-4' })
+    await world.client.create(NODES, { metadata: { name: 'new-1' } })
+    await world.reboot('worker-2')
+    world.release('worker-2')
+    const counts = '2 of 3 nodes done. Vanished: worker-4. Joined during the run, and not maintained: new-1.'
+    const output = await expectEnd(run, 0, counts)
+    expect(output).toMatch(/^worker-1 +no .*\nworker-2 +yes /m)
+    expect(output).not.toContain('Without a Ready pod')
+    await expectEnd(
+      world.shell(`kobe node report ${/maintain-\w{8}/.exec(output)![0]}`, variables),
+      0,
+      counts,
+      '## Before and after',
+    )
+  })
+
+  test('the check names the control nodes or checks them, and a hopeless run on the only worker is refused', async () => {
+    await using world = await startMaintainWorld(cli, { workers: 1, control: 3 })
+    await expectEnd(world.shell('kobe node check'), 13, '--group control: control-1, control-2, control-3')
+    expect((await world.shell('kobe node check --group control').ended).output).toContain('Restarting 3 nodes')
+    const metadata = { name: 'web', namespace: 'default' }
+    await world.client.patch(DEPLOYMENTS, metadata, { type: 'merge', body: { spec: { replicas: 2 } } })
+    await world.client.create(DISRUPTION_BUDGETS, {
+      metadata,
+      spec: { selector: { matchLabels: { app: 'web' } }, minAvailable: 1 },
+    })
+    await until('both pods are Ready', async () => (await readyPods(world)).length === 2)
+    await expectEnd(world.maintain('--allow-last-worker'), 11, 'would have no place')
+  })
+})
