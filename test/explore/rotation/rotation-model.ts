@@ -241,11 +241,16 @@ function* steps(world: RotationWorld): Generator<Step<RotationWorld>> {
   }
 }
 
+/** What the group launches after somebody else's termination cannot be told from an autoscaler's machine, so it stays and is named. */
+const namesExtraMachine = ({ config, operation }: RotationWorld): boolean =>
+  Boolean(config.disturbances?.includes('kill') && operation.status?.message?.includes('cannot tell its own machines'))
+
 function missing(world: RotationWorld): string | undefined {
   const { config, hosts, group, cluster } = world
   if (!isOver(world)) return `the operation is ${world.operation.status?.phase}`
   const wrong = hosts.find((host) => !works(host) || host.image !== targetOf(world))
   if (wrong !== undefined) return `${wrong.name} is ${wrong.state} with image ${wrong.image}`
+  if (namesExtraMachine(world) && hosts.length === config.size + 1 && group.size === hosts.length) return undefined
   if (hosts.length !== config.size || group.size !== config.size)
     return `the group has ${hosts.length} machines and size ${group.size}`
   if (!config.scalingGroup && hosts.filter(({ zone }) => zone === 'a').length !== Math.ceil(config.size / 2))
@@ -265,7 +270,7 @@ export const rotationModel = (config: RotationConfig): Model<RotationWorld> => (
   },
   atRest: ({ hosts }) => hosts.flatMap(({ name, node }) => (node?.taints?.length ? `N4: ${name} stays tainted` : [])),
   ending: (world) => ({
-    desired: `${targetOf(world)}`,
+    desired: `${targetOf(world)}${namesExtraMachine(world) ? ' and a named machine' : ''}`,
     end: world.hosts.map(({ image, node }) => `${image} ${node?.cordon}`).join(),
   }),
 })

@@ -17,8 +17,13 @@ const [w1, w2] = ['w1', 'w2'].map((name) => worker(name, 60 * MINUTE))
 const ours = worker('ours', MINUTE)
 const theirs = worker('theirs', 1_000)
 
-function nextStatus(members: readonly ClusterNode[], lock: NonNullable<HeldOptions['lock']> = {}) {
+function nextStatus(
+  members: readonly ClusterNode[],
+  lock: NonNullable<HeldOptions['lock']> = {},
+  accepted: string[] = [],
+) {
   const over = {
+    acceptedTerminations: new Set(accepted),
     capabilities: { ...CAN_RESTART, restart: false, replace: true, scalingGroups: true },
     scalingGroups: [{ name: 'worker', size: members.length, settings: { offering: 'v2', image: 'b' } }],
   }
@@ -35,9 +40,11 @@ function nextStatus(members: readonly ClusterNode[], lock: NonNullable<HeldOptio
 
 test('once the old machine is terminated, the added one is not taken for surge', () => {
   const nodes = [{ name: 'w2', machineId: 'w2', terminateRequestedAt: startedAt }]
-  const { stored } = nextStatus([w1!, ours, theirs], {
-    batch: { group: 'worker', startedAt, drainStartedAt: startedAt, surge: true, nodes },
-  })
+  const lock = { batch: { group: 'worker', startedAt, drainStartedAt: startedAt, surge: true, nodes } }
+  expect(nextStatus([w1!, ours, theirs], lock).stored?.surges).toMatchObject([
+    { size: 2, peak: 3, grownByOthers: true },
+  ])
+  const { stored } = nextStatus([w1!, ours, theirs], lock, ['w2'])
   expect([stored?.operation?.done, stored?.surges]).toEqual([1, undefined])
 })
 

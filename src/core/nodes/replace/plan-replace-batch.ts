@@ -180,7 +180,8 @@ function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'ac
   const operation = finishBatch({ ...lock, done: (lock.done ?? 0) + replaced.length }, views, now)
   // Otherwise a machine that an autoscaler added during the batch would pass for surge that is left over.
   const terminated = views.filter(({ entry, member }) => entry.terminateRequestedAt !== undefined && !isAlive(member))
-  const ledger = settledLedger(afterTerminations(facts.observed, lock.batch?.group, terminated.length))
+  const machineIds = terminated.flatMap(({ entry }) => entry.machineId ?? [])
+  const ledger = settledLedger(afterTerminations(facts.observed, lock.batch?.group ?? '', machineIds))
   const status = omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...ledger, operation })
   const message = `batch ${operation.batches} is over: ${named(replaced.map(({ entry }) => entry)) || 'no node'} terminated, ${operation.done} in total`
   return { actions: [setCluster(cluster, status)], notes: [note(NodeReason.BatchDone, message)] }

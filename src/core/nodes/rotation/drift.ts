@@ -10,7 +10,7 @@ import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
 import { dryRun } from '../preview/dry-run.ts'
 import { spent } from '../run/plan-next.ts'
 import { lockOf } from '../state/held-cluster.ts'
-import { settledLedger } from '../state/ledger.ts'
+import { isUnclear, settledLedger } from '../state/ledger.ts'
 import { outOfDate, type ReplacementTarget, replacementReasons } from '../state/out-of-date.ts'
 import { named, type Problem } from '../state/problem.ts'
 import { replacementTarget, wantedOf } from '../state/run-facts.ts'
@@ -65,7 +65,9 @@ export function findDrift(observed: RotationObserved, now: number): Drift[] {
 function unbalancedGroups(observed: RotationObserved): { name: string }[] {
   if (lockOf(observed.cluster) !== undefined) return []
   const { replacements = [], surges = [] } = settledLedger(observed)
-  return [...new Set([...replacements, ...surges].map(({ group }) => group))].map((name) => ({ name: `group ${name}` }))
+  // A rotation would leave a machine that may be an autoscaler's, and so be started over and over.
+  const own = surges.filter((surge) => !isUnclear(surge))
+  return [...new Set([...replacements, ...own].map(({ group }) => group))].map((name) => ({ name: `group ${name}` }))
 }
 
 export const describeDrift = (drifts: readonly Drift[]): string =>

@@ -5,7 +5,6 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED, type OperationResult } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
-import type { Member } from '../'
 import { damageAfter } from '../availability/damage.ts'
 import { endedJobs, notAwaited, titled } from '../availability/interruptions.ts'
 import { lacksProof } from '../availability/proof.ts'
@@ -16,9 +15,10 @@ import { unreadyHint } from '../batches/preflight.ts'
 import { describeGaps, namesOfOngoingGaps } from '../gaps/report-gaps.ts'
 import type { LeftOut } from '../limits/left-out.ts'
 import { isWorthNaming } from '../limits/left-out.ts'
+import type { ClusterNode } from '../model.ts'
 import { excludingDaemons } from '../neighbours/guards.ts'
 import { runsCommands } from '../state/command.ts'
-import { describeLedger } from '../state/ledger.ts'
+import { describeLedger, isUnclear, settledLedger } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { named } from '../state/problem.ts'
@@ -129,13 +129,15 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
     ),
     ...list('blocked too', alsoBlocked(facts, outcome)),
     ...list(
-      isDeleted(facts) ? 'left to you' : 'left for the next rotation',
+      isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
     ),
     ...list('needs attention', [...leftBehind(facts), ...excludedNodes(facts)]),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
 }
+
+const hasUnclearSurge = ({ observed }: RunFacts): boolean => settledLedger(observed).surges?.some(isUnclear) ?? false
 
 const list = (title: string, parts: readonly string[]): string[] =>
   parts.length === 0 ? [] : [`${title}: ${parts.join('; ')}`]
@@ -185,7 +187,7 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
 const leftBehind = (facts: RunFacts): string[] =>
   facts.observed.members.flatMap((member) => describeLeft(facts, member))
 
-function describeLeft(facts: RunFacts, member: Member): string[] {
+function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
   const { node, name } = member
   if (isSuspect(member)) return [`${name}: it stays cordoned until a repeat has changed it again, or you uncordon it`]
   const entry = facts.entries.get(name)

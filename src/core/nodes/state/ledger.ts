@@ -64,18 +64,28 @@ export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): 
   return surge === undefined ? size : size - Math.max(0, Math.min(size, surge.peak) - surge.size)
 }
 
+/** Whether the group has an extra machine that Kobe leaves, because it may be an autoscaler's. */
+export const isUnclear = ({ grownByOthers, peak, size }: Surge): boolean => grownByOthers === true && peak > size
+
 /** A scaling group does not say who asked for which machine. After growth beyond Kobe's surge, any new one may be an autoscaler's. */
 export function isGrownByOthers(view: ClusterView, { name, size }: ScalingGroupFacts): boolean {
   const surge = surgeOf(view, name)
   return surge !== undefined && (surge.grownByOthers === true || size > surge.peak)
 }
 
-/** Returns the view without the part of a group's surge that these terminations have taken back. */
-export function afterTerminations(view: ClusterView, group: string | undefined, count: number): ClusterView {
-  const { cluster } = view
-  const surges = cluster.status?.surges?.map((surge) =>
-    surge.group === group ? { ...surge, peak: Math.max(surge.size, surge.peak - count) } : surge,
-  )
+/**
+ * Returns the view without the part of a group's surge that Kobe has taken back with these machines. If somebody else terminated one
+ * first, the group has not shrunk, which looks like an autoscaler's growth. Only the provider's answer tells the two apart.
+ */
+export function afterTerminations(view: NodesObserved, group: string, machineIds: readonly string[]): ClusterView {
+  const { cluster, acceptedTerminations } = view
+  const accepted = machineIds.filter((id) => acceptedTerminations?.has(id))
+  const surges = cluster.status?.surges?.map((surge) => {
+    if (surge.group !== group) return surge
+    const peakWithout = ({ length }: readonly string[]): number => Math.max(surge.size, surge.peak - length)
+    const isLarger = (scalingGroupOf(view, group)?.size ?? 0) > peakWithout(machineIds)
+    return { ...surge, peak: peakWithout(accepted), ...(isLarger && { grownByOthers: true }) }
+  })
   return surges === undefined ? view : { ...view, cluster: { ...cluster, status: { ...cluster.status, surges } } }
 }
 
