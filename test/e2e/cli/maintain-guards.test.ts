@@ -46,6 +46,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
       3,
     ])
     await expectEnd(world.maintain('--resume'), 11, '--resume --retry worker-1')
+    expect((await world.shell('kobe node check').ended).output).toMatch(/worker-1 +it is cordoned, because pods failed/)
     await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: null })
     world.write('patch-v2.sh', world.read('patch.sh'))
     const resumed = start(repair)
@@ -137,7 +138,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
       'worker-1: it exited with 255 (no route)',
     )
     await expectEnd(world.maintain(`--only-if 'tail -f /dev/null' --ask-timeout 1s`), 11, 'ended at --ask-timeout')
-    await expectEnd(world.maintain('--only-if false'), 0)
+    await expectEnd(world.maintain(`--only-if 'false | true'`), 0, 'has no shell')
     world.write('ask.sh', '#!/bin/sh\necho "$2" >&2; [ $1 = worker-2 ]')
     world.script('worker-2', 'exit 1')
     expect(await expectEnd(world.maintain(`--only-if './ask.sh {node} "is $current"'`), 9)).toMatch(

@@ -56,7 +56,7 @@ async function askEach(
 }
 
 function describeAnswer({ values, outcome, lastLine }: Answer): string {
-  const ended = outcome === 'TimedOut' ? 'was ended at --ask-timeout' : 'could not be started'
+  const ended = outcome === 'TimedOut' ? 'was ended at --ask-timeout, which you can raise' : 'could not be started'
   const what = outcome === 0 ? 'lists no play for this node' : `exited with ${outcome}`
   return `${values.node}: it ${typeof outcome === 'number' ? what : ended}${lastLine && ` (${lastLine})`}`
 }
@@ -68,6 +68,12 @@ export async function askOnlyIf(
   nodes: readonly Node[],
 ): Promise<SkippedNode[]> {
   const refuses = ({ outcome }: Answer): boolean => outcome !== 0 && outcome !== 1
+  // What follows `ssh` is read by the node's shell.
+  const operator = onlyIf.find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
+  if (operator?.endsWith('ssh') === false)
+    session.context.output.note(
+      `kobe: --only-if has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`,
+    )
   if (isText(session.context)) session.context.output.hint(`running --only-if for ${plural(nodes.length, 'node')}`)
   const answers = await askEach(session, onlyIf, nodes, refuses)
   if (answers.some(refuses))

@@ -30,7 +30,7 @@ export const leftOutError = (nodes: readonly string[], why: string | undefined):
 
 function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
   const patched = suspects.filter((name) => isFinished(record.commands.get(name)))
-  if (patched.length > 0) return howToRepair(patched)
+  if (patched.length > 0) return howToRepair(patched, record)
   const choices = unfinishedCommands(record).map(([name, command]) => {
     const flags = `--retry ${name} or --assume-done ${name}`
     if (command.vanished) return `that goes on without ${name}`

@@ -64,11 +64,13 @@ export function recordToResume(
   if (request.hasSelectors && !sameStatus(request.selection, before.selection))
     throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
   const open = [...unfinishedCommands(before).map(([name]) => name), ...doubtedNodes(before, nodes)]
-  const stray = [...request.retry, ...request.assumeDone].find((name) => !open.includes(name))
+  const stray = [...request.retry.filter((name) => !before.commands.has(name)), ...request.assumeDone].find(
+    (name) => !open.includes(name),
+  )
   if (stray !== undefined)
     throw usageError(
       `${stray} has no unfinished command, and is not suspect`,
-      `nodes that you can name: ${open.join(', ') || 'none'}`,
+      `nodes that you can name: ${open.join(', ') || 'none'}; --retry also takes a node that is done`,
     )
   const record = resumedRecord(before, nodes, request, Date.now())
   const suspects = doubtedNodes(record, nodes).filter((name) =>
@@ -78,7 +80,7 @@ export function recordToResume(
     throw refusal(
       `pods failed on ${named(suspects)} after the command`,
       'the same command would probably break the next node too',
-      howToRepair(suspects),
+      howToRepair(suspects, record),
     )
   const [deleted] =
     unfinishedCommands(record).find(([name]) => !nodes.some(({ metadata }) => metadata.name === name)) ?? []

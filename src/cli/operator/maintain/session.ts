@@ -1,5 +1,6 @@
 /** What starting, resuming and aborting a run have in common. */
 import type { Node } from '../../../api/builtin/node.ts'
+import { someOf } from '../../../base/some-of.ts'
 import { describeOutcome, mayStillRun } from '../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun } from '../../../core/maintain/node-changes.ts'
 import { isFinished, type RunRecord } from '../../../core/maintain/record.ts'
@@ -67,9 +68,14 @@ export async function withRetries<T>({ lock }: Session, act: () => Promise<T>): 
   }
 }
 
-export function howToRepair(suspects: readonly string[]): string {
+export function howToRepair(suspects: readonly string[], { commands }: RunRecord): string {
   const each = (flag: string): string => suspects.map((name) => `${flag} ${name}`).join(' ')
-  return `continue with --resume ${each('--retry')} and a corrected command; if you have repaired it by hand, use ${each('--assume-done')} in place of --retry; or give up with --abort`
+  const done = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
+  const others =
+    done.length === 0
+      ? ''
+      : ` the command has also run on ${someOf(done)}: add --retry for each that needs the correction;`
+  return `continue with --resume ${each('--retry')} and a corrected command;${others} if you have repaired it by hand, use ${each('--assume-done')} in place of --retry; or give up with --abort`
 }
 
 export interface CordonedNode {
@@ -94,7 +100,7 @@ export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefi
       if (isFinished(command))
         return {
           node: name,
-          why: `it is done, but the cordon is not from this run; \`kubectl uncordon ${name}\` removes it`,
+          why: `it is done, but the cordon is not from this run, so no new pod has tried it; \`kubectl uncordon ${name}\` removes it`,
         }
       return {
         node: name,

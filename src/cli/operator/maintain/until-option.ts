@@ -29,7 +29,7 @@ export function parseUntil(text: string | undefined, now: number): number | unde
   const moment = parseMoment(text, now)
   if (moment > now) return moment
   throw usageError(
-    `--until ${text} ${Number.isNaN(moment) ? 'is neither a time nor a duration' : 'has passed'}`,
+    `--until ${text} ${Number.isNaN(moment) ? 'is neither a time nor a duration above zero' : 'has passed'}`,
     `give a duration such as 2h, a time in the next ${MAX_HOURS_AHEAD} hours such as 05:30, or a date and time such as 2030-01-31T05:30Z`,
   )
 }

@@ -1,6 +1,8 @@
 /** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
 
 import { controllerOf } from '../../../api/resource.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { atOnce } from '../../../base/steps.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
@@ -91,6 +93,7 @@ export function checkCluster(observed: Observed, now: number): ClusterCheck {
     warnings: [
       ...findings.filter(({ blocks, kind }) => !blocks && kind !== 'EmptyDir').map(asNodeFinding),
       ...interceptedEvictions(facts, pods),
+      ...suspectNodes(observed),
     ],
     gaps: allGaps.filter(({ workload }) => !addOns.has(workload)),
     addOns: allGaps.filter(({ workload }) => addOns.has(workload)),
@@ -182,6 +185,15 @@ const withoutRoom = ({ members, waitsFor }: PredictedBatch): NodeFinding[] =>
 
 const about = (what: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${what}: ${someOf([...new Set(names)])}`]
+
+const suspectNodes = ({ members }: Observed): NodeFinding[] =>
+  members
+    .filter(({ node }) => node?.annotations?.[Annotation.suspectedBy] !== undefined && node.cordon !== 'none')
+    .map(({ name }) => ({
+      node: name,
+      reason: NodeReason.NodeSuspect,
+      message: 'it is cordoned, because pods failed on it after its last change: repair it, and resume that run',
+    }))
 
 function otherGroups({ cluster, ungrouped }: Observed): string[] {
   if (cluster.spec.nodeGroups.every(({ type }) => type === 'worker'))

@@ -16,6 +16,7 @@ import { type Finding, withFindings } from '../../findings.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { finalGaps } from '../gaps/report-gaps.ts'
+import { runsCommands } from '../state/command.ts'
 import { stateOf } from '../state/held-cluster.ts'
 import { ENDS } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
@@ -113,7 +114,9 @@ function countsOf(facts: RunFacts): OperationCounts {
   const waiting = queue
     .flatMap(({ candidates }) => candidates)
     .filter(({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name)).length
-  const done = (facts.lock.done ?? 0) - blamed.filter((name) => facts.lock.changed?.includes(name)).length
+  // A resumed maintenance run also counts the nodes of its earlier parts.
+  const done =
+    (facts.lock.done ?? 0) - blamed.filter((name) => runsCommands(facts) || facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + inFlight
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,
