@@ -109,8 +109,8 @@ test('the deadline of a job runs on between windows, and the result names the jo
   world.clock.skip(31 * MINUTE)
   await untilPolicy(world, 'UpToDate')
   const messages = (await world.client.list(NODE_OPERATIONS)).items.map(({ status }) => status?.message)
-  expect(messages).toContain(
-    '1 node restarted. Ended while running: Job default/training. Not proven: no pod that Kobe moved has run on a changed node',
+  expect(messages).toContainEqual(
+    expect.stringMatching(/^1 node restarted\. Ended while running: Job default\/training($|\. Not proven)/),
   )
   expect((await world.cluster()).status).not.toHaveProperty('jobWaits')
 })

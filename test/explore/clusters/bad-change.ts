@@ -10,6 +10,10 @@ import type { App, Ingredient, Scenario } from './scenario.ts'
 import { appsOf, FAILURES } from './scenario.ts'
 import { REPAIRED, scripted } from './tenants.ts'
 
+const STOP_LAG_MS = 1_000
+
+const isBackingOff = ({ status }: Stored): boolean => /BackOff/.test(JSON.stringify(status.containerStatuses ?? []))
+
 export class BadChange {
   /** Whether a pod has failed through the change. That may stop an operation. */
   hasStruck = false
@@ -21,6 +25,8 @@ export class BadChange {
   readonly #broken = new Set<string>()
   /** UIDs of the pods that fail through the change. */
   readonly #spoiled = new Set<string>()
+  /** UIDs of the pods whose failure began so recently that Kobe may have asked for a stop before it. */
+  readonly #justFailed = new Set<string>()
   /** The apps from which the running operation has evicted a Ready pod. */
   readonly #moved = new Set<string>()
 
@@ -36,6 +42,11 @@ export class BadChange {
       else if (object.kind === 'Node' && type === 'MODIFIED') this.#nodeChanged(object, old)
       else if (object.kind === 'Pod' && type === 'MODIFIED' && !old.spec.nodeName)
         clock.setTimer(0, () => this.#spoil(object))
+    })
+    api.listeners.push(({ object, old }) => {
+      if (!this.#spoiled.has(object.metadata.uid) || !old || isBackingOff(old) || !isBackingOff(object)) return
+      this.#justFailed.add(object.metadata.uid)
+      clock.setTimer(STOP_LAG_MS, () => this.#justFailed.delete(object.metadata.uid))
     })
   }
 
@@ -62,8 +73,7 @@ export class BadChange {
       return this.#moved.has(name) && !(flaps ?? brokenPod ?? trouble ?? later ?? turnsOver)
     })
 
-  #failing = (): Stored | undefined =>
-    this.#victims().find(({ status }) => /BackOff/.test(JSON.stringify(status.containerStatuses ?? [])))
+  #failing = (): Stored | undefined => this.#victims().find(isBackingOff)
 
   #spoil(pod: Stored): void {
     const { name, kind = 'DaemonSet' } = this.#appOf(pod) ?? {}
@@ -87,7 +97,8 @@ export class BadChange {
   #evicted(pod: Stored): void {
     if (!isReady(pod) || this.#broken.has(pod.spec.nodeName)) return
     this.#harm(`${pod.metadata.name} is evicted`, this.#failing())
-    this.#moved.add(pod.metadata.labels?.app)
+    // These rules are for changes in place. The observer's other rules judge a rotation whose new nodes are broken.
+    if (this.#operation !== 'rotation') this.#moved.add(pod.metadata.labels?.app)
   }
 
   #nodeChanged(node: Stored, old: Stored): void {
@@ -96,16 +107,18 @@ export class BadChange {
     if (isPoweredOff(node) && !isPoweredOff(old) && isReady(old) && !this.#broken.has(name)) {
       // A change that breaks every pod is never proven. Only a pod that waits for this node lets it go without a proof.
       const needsProof = !this.#breaks?.only && this.#api.all(PODS).every(({ spec }) => spec.nodeName)
-      this.#harm(`${name} goes down`, needsProof ? this.#victims()[0] : this.#failing())
+      const isKnown = (pod: Stored): boolean => isBackingOff(pod) && !this.#justFailed.has(pod.metadata.uid)
+      this.#harm(
+        `${name} goes down`,
+        this.#victims().find((pod) => needsProof || isKnown(pod)),
+      )
     }
     if (differs('bootID') || differs('kubeletVersion')) this.#broken.add(name)
   }
 
   /** Judges an operation that has ended. */
   ended(message: string): void {
-    // A rotation changes no node in place. It names the new node on which a pod fails.
-    const title = this.#operation === 'rotation' ? 'BackOff on ' : 'Suspect: [^.]*'
-    const isSuspect = (node: string): boolean => new RegExp(`${title}${node}\\b`).test(message)
+    const isSuspect = (node: string): boolean => new RegExp(`Suspect: [^.]*${node}\\b`).test(message)
     const node = this.#failing()?.spec.nodeName
     if (node !== undefined && !isSuspect(node))
       this.#report({ kind: 'Untruth', message: `pods fail on ${node}, which is not named as suspect in: ${message}` })

@@ -74,7 +74,7 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
       'run/release',
       'damage: damageAfter(facts, outcome)',
       'damage: undefined',
-      'nodes-web-damage',
+      'nodes-web-daemon-damage',
     ],
     [
       'a deferred operation clears the damage',

@@ -102,7 +102,8 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     lock.from,
     age(world, lock.wanted === undefined ? lock.startedAt : undefined),
     lock.wanted?.map(({ settings }) => settings.offering).join(),
-    age(world, batch?.startedAt),
+    age({ ...world, now: world.now - (lock.proven ? (batch?.soakSeconds ?? 0) * 1000 : 0) }, batch?.startedAt),
+    lock.daemons?.sets.length && lock.batches === 1 && batch === undefined ? age(world, lock.lastBatchAt) === '0' : '',
     nodes.join(','),
     world.cluster.spec.pace.bakeTime === undefined ? '' : age(world, lock.lastBatchAt),
     age(world, lock.holdSince),
@@ -111,7 +112,7 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     lock.gone,
     JSON.stringify(lock.lostCordons),
     ...ofRecords(world, lock),
-    ...(world.service ? ofProof(world, lock) : []),
+    ...(world.service ? ofProof(world, lock) : [lock.proven, lock.soakingPod !== undefined]),
     (lock.skipped ?? []).map(({ name }) => name).join(),
     lock.outcome === undefined ? '' : lock.outcome.phase + lock.outcome.reason,
   ].join(';')

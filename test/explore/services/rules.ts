@@ -139,7 +139,8 @@ function store(scene: Scene, next: OperationLock): Effect {
   const claimed = up.filter((name) => is.includes(name) && !was.includes(name) && !lacksDaemon(service, name))
   const done = up.filter((name) => was.includes(name) && !is.includes(name) && next.done !== lock.done)
   const succeeds = lock.outcome === undefined && next.outcome?.phase === 'Succeeded'
-  const deferred = next.outcome?.reason === 'DamageRemains'
+  const namesDamage = next.outcome?.reason === 'DamageRemains'
+  const deferred = namesDamage || (isAutomatic(scene) && next.outcome?.reason === 'NodeSuspect')
   const isHeld = isBelow(service, service.damage)
   // A person may do a node again on which a successor fails.
   const untouched = claimed.filter(
@@ -156,7 +157,7 @@ function store(scene: Scene, next: OperationLock): Effect {
   const drains = service.drains.filter((name) => is.includes(name))
   return effect({ ...service, drains, deferred, restarted: service.restarted && is.length > 0 }, [
     ...(isOverridden(scene) ? [] : overridable),
-    [succeeds && deferred && !isHeld, 'N17: an operation is held without cause'],
+    [succeeds && namesDamage && !isHeld, 'N17: an operation is held without cause'],
     [claimed.some((name) => isBlocked(service, name)) && hasOtherWork(scene), 'N18: a blocked worker is not the last'],
     ...failureBreaches(scene, failureOf(lock) === undefined ? failureOf(next) : undefined),
   ])

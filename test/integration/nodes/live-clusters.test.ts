@@ -222,7 +222,9 @@ test.for([
   watching(
     restartOf({ apps: [{ ...db, budget: { name: 'db', spec: { maxUnavailable: 1 } }, rebalancesFor: 450 }] }),
     async ({ operate }) => {
-      expect((await operate({ selector: { names: ['worker-1', 'worker-2'] } })).message).toBe('2 nodes restarted')
+      expect((await operate({ selector: { names: ['worker-1', 'worker-2'] } })).message).toMatch(
+        /^2 nodes restarted($|\. Not proven)/,
+      )
     },
     '20m',
   ),

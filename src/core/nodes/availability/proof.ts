@@ -10,7 +10,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
-import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -114,6 +114,10 @@ export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
   return isInDoubt ? next : omitUndefined<OperationLock>({ ...next, failingSince: undefined })
 }
 
+/** The drain stands still until Kobe has seen the end of the soak, which is late if the operator was down. */
+const withOverrun = (batch: Batch | undefined, ms: number): Batch | undefined =>
+  batch?.soakSeconds === undefined ? batch : { ...batch, soakSeconds: batch.soakSeconds + Math.floor(ms / 1000) }
+
 function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const soaking = soakingPod(facts)
   const pod = soaking ?? readyOnChangedNodes(facts)[0]
@@ -121,7 +125,13 @@ function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const until = soaking === undefined ? facts.now + soakMs(facts) : momentOf(lock.soakUntil, 0)
   // The soak counts against no timeout, so a wait between batches starts again after it.
   if (facts.now >= until && failingOnChangedNodes(facts) === undefined)
-    return omitUndefined<OperationLock>({ ...lock, ...NO_SOAK, proven: true, holdSince: undefined })
+    return omitUndefined<OperationLock>({
+      ...lock,
+      ...NO_SOAK,
+      proven: true,
+      holdSince: undefined,
+      batch: withOverrun(lock.batch, facts.now - until),
+    })
   if (soaking !== undefined) return lock
   return omitUndefined<OperationLock>({
     ...lock,

@@ -226,13 +226,15 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes }: Susp
   const workloads = unique(
     controllers.flatMap((uid) => findWorkload(facts, uid)?.name ?? []).concat(pods.map(ownerName)),
   )
+  // A new revision may have replaced the failing pods by now.
+  const owners = named(workloads) || `their workloads (${cause})`
   if (culprit === 'Drain') {
-    const message = `pods of ${named(workloads)} crashed while other pods waited for a drained node, and recovered with them: to accept that outage, annotate the workload with ${Annotation.waitForReady}=false`
+    const message = `pods of ${owners} crashed while other pods waited for a drained node, and recovered with them: to accept that outage, annotate the workload with ${Annotation.waitForReady}=false`
     return { reason: NodeReason.PodsFailing, message }
   }
   return {
     reason: failure === undefined ? NodeReason.PodsNotReady : NodeReason.PodsFailing,
-    message: `new pods of ${named(workloads)} do not run on unchanged nodes either (${failure ?? 'not Ready'}), so the change of ${named(nodes)} is not the cause`,
+    message: `new pods of ${owners} do not run on unchanged nodes either (${failure ?? 'not Ready'}), so the change of ${named(nodes)} is not the cause`,
   }
 }
 
