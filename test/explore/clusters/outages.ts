@@ -76,7 +76,7 @@ export class Outages {
   #look(): void {
     const levels = new Map(this.#levels().map((level) => [level.name + level.loses, level]))
     const now = this.#clock.now()
-    const isUnseen = this.#silence.since !== undefined
+    const isUnseen = this.#silence.since !== undefined || now - this.#silence.endedAt <= TOLERANCE_MS
     for (const outage of this.#seen) if (levels.get(outage.name + outage.loses)?.isUp !== false) outage.until ??= now
     for (const [key, { name, loses, isUp }] of levels)
       if (!isUp && this.#up.has(key)) this.#seen.push({ name, loses, since: now, isUnseen })

@@ -15,6 +15,7 @@ const UNREADY_MS = 100_000
 export class Silence {
   /** Since when the operator's open watch of pods has been silent. */
   since: number | undefined
+  endedAt = Number.NEGATIVE_INFINITY
   readonly #clock: Clock
 
   constructor(clock: Clock) {
@@ -47,10 +48,15 @@ export class Silence {
     return { ...client, watch: (type, options) => this.#watch(client.watch(type, options), type.plural === 'pods') }
   }
 
+  #end(): void {
+    if (this.since !== undefined) this.endedAt = this.#clock.now()
+    this.since = undefined
+  }
+
   async *#watch(source: AsyncIterable<Stored>, isOfPods: boolean): AsyncGenerator<Stored> {
     const events = source[Symbol.asyncIterator]()
     const bookmark = { value: { type: 'BOOKMARK', object: { metadata: {} } }, done: false }
-    if (isOfPods) this.since = undefined
+    if (isOfPods) this.#end()
     for (let next = events.next(); ; ) {
       const due = Promise.withResolvers<typeof bookmark>()
       const cancel = this.#clock.setTimer(BOOKMARK_MS, () => due.resolve(bookmark))

@@ -205,6 +205,15 @@ test.for([
   }),
 )
 
+test('the soak ends although its pods are deleted again and again', () =>
+  inCluster(
+    { apps: [{ ...WEB, replicas: 2, on: 2, script: { 'ready-delay': '70s' }, turnsOver: true }] },
+    async ({ operate, configure }) => {
+      configure({ pace: { soakTime: '2m' }, nodeTimeout: '10m' })
+      expect((await operate()).phase).toBe('Succeeded')
+    },
+  ))
+
 test('a restart does not succeed during the soak', () =>
   inCluster({ apps: [PINNED] }, async ({ operate, configure, clock }) => {
     configure({ pace: { soakTime: '5m' }, nodeTimeout: '2m' })

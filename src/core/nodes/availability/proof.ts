@@ -118,11 +118,17 @@ export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
 const withOverrun = (batch: Batch | undefined, ms: number): Batch | undefined =>
   batch?.soakSeconds === undefined ? batch : { ...batch, soakSeconds: batch.soakSeconds + Math.floor(ms / 1000) }
 
+/** Another pod then continues the soak. It would never end for a workload that replaces its pods more often. */
+const isSoakingPodDeleted = ({ lock, observed: { scheduling } }: RunFacts): boolean =>
+  lock.soakingPod !== undefined &&
+  scheduling?.pods.every(({ metadata }) => metadata.uid !== lock.soakingPod || metadata.deletionTimestamp) === true
+
 function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const soaking = soakingPod(facts)
   const pod = soaking ?? readyOnChangedNodes(facts)[0]
-  if (pod === undefined) return omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
-  const until = soaking === undefined ? facts.now + soakMs(facts) : momentOf(lock.soakUntil, 0)
+  const goesOn = soaking !== undefined || isSoakingPodDeleted(facts)
+  if (pod === undefined) return goesOn ? lock : omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
+  const until = goesOn ? momentOf(lock.soakUntil, 0) : facts.now + soakMs(facts)
   // The soak counts against no timeout, so a wait between batches starts again after it.
   if (facts.now >= until && failingOnChangedNodes(facts) === undefined)
     return omitUndefined<OperationLock>({
