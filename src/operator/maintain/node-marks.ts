@@ -70,6 +70,12 @@ export async function keepOwnerMark(
 
 const MARK_RENEWAL_MS = 300_000
 
+/** With the annotation of its first turn, a retried node would count as finished before Kobe has checked it. @throws KubeError */
+export async function reopenNodes(client: KubeClient, names: readonly string[]): Promise<void> {
+  const body = { metadata: { annotations: { [Annotation.restartId]: null } } }
+  for (const name of names) await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body }))
+}
+
 /** Without a record, nothing is known of the node's command. */
 export function staysCordoned(node: Node, record: RunRecord | undefined): boolean {
   if (!node.spec?.unschedulable) return false

@@ -16,7 +16,7 @@ import { systemClock as clock } from '../../../kube/clock.ts'
 import { clientsWith } from '../../../operator/connect-cluster.ts'
 import { deniedRights } from '../../../operator/doctor/examination.ts'
 import { Engine } from '../../../operator/maintain/engine.ts'
-import { listNodes } from '../../../operator/maintain/node-marks.ts'
+import { listNodes, reopenNodes } from '../../../operator/maintain/node-marks.ts'
 import { RunLock } from '../../../operator/maintain/run-lock.ts'
 import { RunStore, readRun, type StoredRun } from '../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../operator/random-hex.ts'
@@ -208,5 +208,6 @@ async function claim(session: Session, store: RunStore, plan: RolloutPlan): Prom
   requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))
   context.signal.throwIfAborted()
   await store.save()
+  await reopenNodes(cluster.client, request.retry)
   return true
 }

@@ -74,7 +74,7 @@ function renewedMember(facts: RunFacts, member: ClusterNode): ClusterNode {
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
   return {
     ...rest,
-    machine: { ...machine, settings },
+    machine: { ...machine, settings, ...(machine.command && { command: { stage: 'Done' } }) },
     ...(node === undefined ? {} : { node: releasedNode(node, restartIdOf(facts)) }),
   }
 }

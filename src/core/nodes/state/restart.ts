@@ -26,7 +26,7 @@ export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>):
 export const isRestart = (run: Run): boolean => restartIdOf(run) !== undefined
 
 export function completedRestart(run: Run, { name, node, machine }: ClusterNode): boolean {
-  if (node?.suspect === 'Cordoned') return false
+  if (node?.suspect === 'Cordoned' || machine?.command?.stage === 'Due') return false
   if (machine?.command?.stage === 'Done') return true
   if (node === undefined) return run.lock.restarted?.includes(name) ?? false
   return isRestart(run) && node.annotations?.[Annotation.restartId] === restartIdOf(run)
