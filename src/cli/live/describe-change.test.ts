@@ -119,3 +119,10 @@ test('a cause that follows another one closely is printed later, also without a 
   await presenter.done(undefined)
   expect(lines.slice(1)).toEqual([expect.stringContaining('checking'), expect.stringContaining('apt-get holds a lock')])
 })
+
+test('the count that a resumed run begins with makes no node done', () => {
+  const log = createChangeLog()
+  log.push(operation(0, [], { phase: 'Pending' }), 0)
+  log.push(operation(1, [node('b', 'Draining')]), 1)
+  expect(log.push(operation(1, []), 2)).toEqual([])
+})

@@ -22,7 +22,7 @@ const REPEAT_MS = 15_000
 /** `isNews` tells whether a cause has yet to be printed. */
 export function createChangeLog(isNews: (cause: string) => boolean = () => true): ChangeLog {
   const told = new Map<string, ChangeLine>()
-  const finished: Finished = { names: new Set(), counted: undefined }
+  const finished: Finished = { names: new Set(), counted: 0 }
   let last: OperationView | undefined
   return {
     push(operation, now) {
@@ -84,7 +84,7 @@ function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: 
 /** Nodes that are no longer shown and not yet reported, and how many of the operation's count are accounted for. */
 interface Finished {
   readonly names: Set<string>
-  counted: number | undefined
+  counted: number
 }
 
 /**
@@ -95,7 +95,8 @@ function doneLines(told: Map<string, ChangeLine>, finished: Finished, operation:
   const { phase, progress } = operation
   collectGone(told, finished, operation)
   const names = [...finished.names]
-  finished.counted ??= progress?.done ?? 0
+  // A resumed run gets its first count late, and that includes the nodes of its earlier parts.
+  if (told.size + names.length === 0) finished.counted = progress?.done ?? 0
   const isCounted = phase === 'Succeeded' || finished.counted + names.length <= (progress?.done ?? 0)
   if (isCounted || phase === 'Frozen') finished.names.clear()
   if (!isCounted || phase === 'Failed') return []

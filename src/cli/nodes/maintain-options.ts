@@ -87,7 +87,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
-  repeated('--retry <node>', 'with --resume: run the command again for this unfinished or suspect node'),
+  repeated('--retry <node>', 'with --resume: run the command again for this unfinished, suspect or finished node'),
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
   { flags: '--abort', description: 'give up the unfinished run, and remove its marks, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
