@@ -70,10 +70,7 @@ describe.runIf(needs('kubectl', 'cluster'))(`pods and data on real kubelets`, { 
     await world.patchSpec('prod', { policy: closedUntil(opens) })
     await until('the restart is over', async () => (await status())?.lastOperation)
     const [operation] = await operations()
-    expect(operation?.status).toMatchObject({
-      phase: 'Succeeded',
-      message: '1 node restarted. Not proven: no pod that Kobe moved has run on a changed node',
-    })
+    expect(operation?.status).toMatchObject({ phase: 'Succeeded', message: '1 node restarted' })
     expect(Date.parse(operation!.status!.startedAt!)).toBeGreaterThanOrEqual(opens)
     expect(boots()).toEqual([1, 0])
 

@@ -66,14 +66,7 @@ describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
     await demo.patchSpec({ policy: { exceptions: closedUntil(opens) } })
     await untilPolicy('every node is on target')
     const { items } = await demo.client.list(NODE_OPERATIONS)
-    expect(items).toMatchObject([
-      {
-        status: {
-          phase: 'Succeeded',
-          message: '1 node restarted. Not proven: no pod that Kobe moved has run on a changed node',
-        },
-      },
-    ])
+    expect(items).toMatchObject([{ status: { phase: 'Succeeded', message: '1 node restarted' } }])
     expect(Date.parse(items[0]!.status!.startedAt!)).toBeGreaterThanOrEqual(opens)
     const after = await demo.node('worker-2')
     expect(after.status?.nodeInfo?.bootID).not.toBe(before.status?.nodeInfo?.bootID)
