@@ -46,7 +46,9 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
       3,
     ])
     await expectEnd(world.maintain('--resume'), 11, '--resume --retry worker-1')
-    expect((await world.shell('kobe node check').ended).output).toMatch(/worker-1 +it is cordoned as suspect, because pods failed/)
+    expect((await world.shell('kobe node check').ended).output).toMatch(
+      /worker-1 +it is cordoned as suspect, because pods failed/,
+    )
     await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: null })
     world.write('patch-v2.sh', world.read('patch.sh'))
     const resumed = start(repair)

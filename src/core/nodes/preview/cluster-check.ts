@@ -192,7 +192,8 @@ const suspectNodes = ({ members }: Observed): NodeFinding[] =>
     .map(({ name }) => ({
       node: name,
       reason: NodeReason.NodeSuspect,
-      message: 'it is cordoned as suspect, because pods failed on it after its last change: repair it, and resume that run',
+      message:
+        'it is cordoned as suspect, because pods failed on it after its last change: repair it, and resume that run',
     }))
 
 function otherGroups({ cluster, ungrouped }: Observed): string[] {
