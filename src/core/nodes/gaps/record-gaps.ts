@@ -162,8 +162,10 @@ const evictedSubjects = (facts: RunFacts): Subject[] =>
     subjectsOfWorkload(workload).filter(({ majority = 1 }) => Math.min(baseline, workload.wanted) >= majority),
   )
 
-/** Once the list is full, its last period grows. */
+/** The last period grows if the new one adjoins it, or if the list is full. */
 function withUnwatched({ unwatched = [], watchedUntil }: GapRecord, now: number): GapRecord['unwatched'] {
-  const since = unwatched[MAX_LISTED - 1]?.since ?? watchedUntil
-  return [...unwatched.slice(0, MAX_LISTED - 1), { since, until: instant(now) }]
+  const earlier = unwatched.filter(({ until }) => until < watchedUntil).slice(0, MAX_LISTED - 1)
+  const joined = unwatched[earlier.length]?.since ?? watchedUntil
+  const since = joined < watchedUntil ? joined : watchedUntil
+  return [...earlier, { since, until: instant(now) }]
 }
