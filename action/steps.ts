@@ -22,7 +22,7 @@ import { parseCertificates, readUserFile } from '../src/client/user-file.ts'
 import {
   adviceAfterTimeout,
   describeWait,
-  outdatedWarning,
+  templateWarning,
   type UsableLease,
   waitForLease,
 } from '../src/client/wait-for-lease.ts'
@@ -96,7 +96,7 @@ export async function lease(runner: Runner, given: string | undefined, signal: A
   const outputs = { kubeconfig, 'lease-id': id, cluster: bound.cluster_name ?? '', ...served }
   runner.publish(folder, { ...local, variables, outputs })
   runner.report('info', `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`)
-  const warning = outdatedWarning(bound)
+  const warning = templateWarning(bound)
   if (warning !== undefined) runner.report('warning', warning)
 }
 

@@ -64,7 +64,7 @@ var UserError = class extends Error {
 	}
 };
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
-EXIT.notFound, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
+EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
 // src/cli/standard-streams.ts
 const READER_LEFT = [
@@ -1139,13 +1139,14 @@ const FIX_THE_POOL = "fix the pool, since waiting longer will not help; `kobe ex
 const ADVICE_BY_REASON = {
 	Backoff: FIX_THE_POOL,
 	Paused: FIX_THE_POOL,
+	UpgradeFloor: "raise the pool's maxClusters, lower its upgradePolicy.minReadyDuringUpgrade, or leave out --fresh",
 	HostFull: "make room on the host, or allow a longer wait",
 	Quarantined: "release the quarantined members, which `kobe quarantine list` shows",
 	QuotaReached: "release one of your leases, or allow a longer wait",
 	NotAllowed: "ask an administrator to check your AccessPolicy"
 };
 const adviceAfterTimeout = ({ reason = "" }) => ADVICE_BY_REASON[reason] ?? "allow a longer wait, or enlarge the pool";
-const outdatedWarning = ({ id, outdated }) => outdated && `the cluster of ${id} is outdated: ${outdated}`;
+const templateWarning = ({ id, outdated, warning }) => warning ?? (outdated && `the cluster of ${id} is outdated: ${outdated}`);
 function createStallCheck(api, signal) {
 	let lastReason;
 	let dueAt = 0;
@@ -1160,18 +1161,21 @@ function createStallCheck(api, signal) {
 			maxRetries: 0
 		};
 		const pool = await api.call("getPool", { params: { name: lease.profile } }, limits).catch(ignoreError());
-		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled);
-		if (pool?.failing !== void 0 && lease.reason === "Backoff") throw stalledPoolError(pool.name, {
+		if (pool?.stalled !== void 0 && stallBlocksLease(pool, lease)) throw stalledPoolError(pool, pool.stalled);
+		if (pool?.failing !== void 0 && lease.reason === "Backoff") throw stalledPoolError(pool, {
 			reason: "CreateFailed",
 			message: pool.failing
 		});
 	};
 }
 function stalledPoolError(pool, { reason, message }) {
-	return new KobeError("stalled", `pool ${pool} is stalled: ${reason}`, {
+	return new KobeError("stalled", `pool ${pool.name} is stalled: ${reason}`, {
 		why: message,
-		fix: `fix the pool and try again; \`kobe explain pool ${pool}\` shows the details`
+		fix: adviceForStall(pool)
 	});
+}
+function adviceForStall({ name, undoTo }) {
+	return undoTo === void 0 ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details` : `run \`kobe pool undo ${name}\` to return to revision ${undoTo}, or correct the template`;
 }
 function stallBlocksLease({ stalled, ready }, { reason }) {
 	if (stalled === void 0) return false;
@@ -1510,10 +1514,11 @@ var Bundle = class {
 	}
 };
 const sizeOf = (value) => Buffer.byteLength(JSON.stringify(value));
+// src/api/last-applied.ts
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 // src/diagnostics/redact.ts
 init_is_record();
 const LEFT_OUT = "(left out)";
-const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 const PLAIN_CREDENTIAL = /(passw(or)?d|passphrase|authorization|cookie|(private|api|access|secret)[-_]?key)s?$/i;
 const LIKELY_CREDENTIAL = /(secret|token|credential|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i;
 const isCredential = (name) => PLAIN_CREDENTIAL.test(name) || LIKELY_CREDENTIAL.test(name);
@@ -2230,6 +2235,34 @@ var init_routes = __esmMin((() => {
 			method: "GET",
 			path: "/v1/pools/{name}/leases"
 		},
+		getPoolStatus: {
+			method: "GET",
+			path: "/v1/pools/{name}/status"
+		},
+		getPoolHistory: {
+			method: "GET",
+			path: "/v1/pools/{name}/history"
+		},
+		pausePool: {
+			method: "POST",
+			path: "/v1/pools/{name}/pause"
+		},
+		resumePool: {
+			method: "POST",
+			path: "/v1/pools/{name}/resume"
+		},
+		restartPool: {
+			method: "POST",
+			path: "/v1/pools/{name}/restart"
+		},
+		undoPool: {
+			method: "POST",
+			path: "/v1/pools/{name}/undo"
+		},
+		diffPools: {
+			method: "POST",
+			path: "/v1/pool-diff"
+		},
 		listQuarantine: {
 			method: "GET",
 			path: "/v1/quarantine"
@@ -2550,6 +2583,9 @@ var init_api = __esmMin((() => {
 	IDEMPOTENT = [
 		"planRolloutOfSettings",
 		"planRotation",
+		"diffPools",
+		"pausePool",
+		"resumePool",
 		"heartbeatLease",
 		"keepLease",
 		"releaseLease",
@@ -2571,25 +2607,29 @@ const RELEASE_OPTIONS = {
 	patienceMs: 6e4,
 	timeoutMs: ATTEMPT_TIMEOUT_MS
 };
-const keepLease = async (api, id, ttl) => (await api.call("keepLease", {
+const keepLease = async (api, id, ttl, { job } = {}) => (await api.call("keepLease", {
 	params: { id },
+	query: job ? { job } : {},
 	body: { ttl }
 }, RELEASE_OPTIONS)).expires_at;
 const FORK_PATIENCE_MS = 3e4;
-async function releaseAfterForks(api, id) {
+async function releaseAfterForks(api, id, report) {
 	const { clock = systemClock } = api;
 	const leftMs = countDown(FORK_PATIENCE_MS, clock);
 	for (;;) try {
-		return await releaseLease(api, id);
+		return await releaseLease(api, id, void 0, report);
 	} catch (error) {
 		if (!(error instanceof KobeError) || error.reason !== "fork_pending" || leftMs() === 0) throw error;
 		await clock.pause(500, {});
 	}
 }
-async function releaseLease(api, id, signal, reason) {
+async function releaseLease(api, id, signal, { reason, job } = {}) {
 	const input = {
 		params: { id },
-		query: reason === void 0 ? {} : { reason }
+		query: {
+			...reason !== void 0 && { reason },
+			...job && { job }
+		}
 	};
 	return await api.call("releaseLease", input, {
 		...RELEASE_OPTIONS,
@@ -2862,7 +2902,7 @@ async function lease(runner, given, signal) {
 		outputs
 	});
 	runner.report("info", `${id}: cluster ${outputs.cluster} of pool ${pool} is ready`);
-	const warning = outdatedWarning(bound);
+	const warning = templateWarning(bound);
 	if (warning !== void 0) runner.report("warning", warning);
 }
 function requestSwitches(runner) {

@@ -87,6 +87,7 @@ admin:
       maxExtensions: 10
       leases: [view, release]
       quarantine: [view, retry, release]
+      upgrades: [pause, resume, restart, undo]
       clusters:
         - names: ["*"]
           verbs: [view, create, set, rollout, power, destroy]

@@ -278,6 +278,18 @@ spec:
                             - release
                             - inspect
                           description: One verb.
+                      upgrades:
+                        description: "The commands of `kobe pool` that may change the upgrades of `pools`. Default: none."
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - pause
+                            - resume
+                            - restart
+                            - undo
+                          description: One verb.
                       sandbox:
                         description: "Not implemented: there are no sandbox pools, so this grants nothing. Permissions on sandbox pools."
                         type: object

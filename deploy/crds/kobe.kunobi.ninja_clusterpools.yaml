@@ -1412,6 +1412,12 @@ spec:
                         - None
                         - LastWorking
                       description: "`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`."
+                    keptTemplates:
+                      description: "How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or a pin needs. Default: 10."
+                      format: int32
+                      minimum: 0
+                      maximum: 10
+                      type: integer
                   default: {}
                 maxConcurrentCreates:
                   description: "Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and for `embedded` 2 per core, or 16 in a shared process."
@@ -1615,7 +1621,7 @@ spec:
                     - bootstraps
                     - workload
                 workingSpecHash:
-                  description: Spec hash of the last template with a Ready member whose addons started. Only in a pool with addons or `upgradePolicy.fallback`.
+                  description: Spec hash of the last template with a Ready member whose addons started.
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 excusedWorkloads:
@@ -1627,9 +1633,15 @@ spec:
                     minLength: 1
                     type: string
                 fallback:
-                  description: Set while the pool is refilled from the last template that worked.
+                  description: Set while the pool is refilled from an earlier revision, because of `upgradePolicy.fallback` or a pause.
                   type: object
                   properties:
+                    revision:
+                      description: Its number.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
                     specHash:
                       description: Spec hash of the members that are made from it.
                       pattern: ^[0-9a-f]{16}$
@@ -1691,6 +1703,184 @@ spec:
                     - specHash
                     - consecutiveFailures
                     - failures
+                revision:
+                  description: Number of the current revision.
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                  type: integer
+                revisions:
+                  description: The history, oldest first.
+                  x-kubernetes-list-type: atomic
+                  type: array
+                  items:
+                    description: One change of the spec hash.
+                    type: object
+                    properties:
+                      number:
+                        description: Its number, which is never used again.
+                        format: int32
+                        minimum: 1
+                        maximum: 2147483647
+                        type: integer
+                      createdAt:
+                        description: When Kobe first saw it.
+                        format: date-time
+                        type: string
+                      source:
+                        type: string
+                        enum:
+                          - Initial
+                          - Spec
+                          - BootstrapConfig
+                          - Restart
+                          - Kobe
+                        description: What made the change.
+                      changes:
+                        description: The first changed fields.
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          description: The path of a field, without its value.
+                          type: string
+                      specHash:
+                        description: Spec hash of its members.
+                        pattern: ^[0-9a-f]{16}$
+                        type: string
+                      template:
+                        description: Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
+                        pattern: ^[0-9a-f]{16}$
+                        type: string
+                      restart:
+                        description: The value that `status.restart` has with this revision.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      outcome:
+                        type: string
+                        enum:
+                          - Progressing
+                          - Untried
+                          - Complete
+                          - Failed
+                          - Superseded
+                        description: The result of the upgrade to it.
+                      worked:
+                        description: Whether one of its members has been Ready with its addons started.
+                        type: boolean
+                      undone:
+                        description: Whether it was undone. Its idle members are not handed out.
+                        type: boolean
+                      jobs:
+                        description: The results that `kobe with-lease` has reported.
+                        type: object
+                        properties:
+                          passed:
+                            description: Commands that exited with 0.
+                            format: int64
+                            minimum: 0
+                            type: integer
+                          failed:
+                            description: Commands that failed.
+                            format: int64
+                            minimum: 0
+                            type: integer
+                        required:
+                          - passed
+                          - failed
+                    required:
+                      - number
+                      - createdAt
+                      - source
+                      - specHash
+                      - template
+                      - outcome
+                trial:
+                  description: What is known about a current template that has not worked yet.
+                  type: object
+                  properties:
+                    unstartedSince:
+                      description: When its addons were first seen not to have started.
+                      format: date-time
+                      type: string
+                    failure:
+                      description: Why the template counts as failed.
+                      type: string
+                    undoTo:
+                      description: The revision that `kobe pool undo` would return to.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                pin:
+                  description: "Set by `kobe pool undo`: the pool uses `status.revision` in place of its spec."
+                  type: object
+                  properties:
+                    since:
+                      description: When it was set.
+                      format: date-time
+                      type: string
+                    from:
+                      description: The revision that the pool returns to when the pin is cleared.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    template:
+                      description: Digest of the template in the spec. The pin ends when that changes.
+                      pattern: ^[0-9a-f]{16}$
+                      type: string
+                  required:
+                    - since
+                    - from
+                pause:
+                  description: Set by `kobe pool pause`.
+                  type: object
+                  properties:
+                    since:
+                      description: When it was set.
+                      format: date-time
+                      type: string
+                    revision:
+                      description: The revision that leases get, and that the pool is refilled from.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    problem:
+                      description: Why that revision cannot be built. The pool then serves the current one.
+                      type: string
+                  required:
+                    - since
+                    - revision
+                restart:
+                  description: Set by `kobe pool restart`. It is part of the spec hash.
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                  type: integer
+                queueTimeouts:
+                  description: The latest series of leases that timed out in the queue, each within an hour of the one before.
+                  type: object
+                  properties:
+                    count:
+                      description: How many there were.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    since:
+                      description: When the first timed out.
+                      format: date-time
+                      type: string
+                    lastAt:
+                      description: When the last timed out.
+                      format: date-time
+                      type: string
+                  required:
+                    - count
+                    - since
+                    - lastAt
                 highestIndex:
                   description: Highest number ever given to a member; numbers are never used again.
                   format: int64

@@ -24,7 +24,7 @@ const GROUPS: readonly Group[] = [
     names: ['up', 'down', 'backup', 'open', 'doctor', 'operator', 'sync', 'demo'],
   },
   LEASES,
-  { title: 'Pool commands', file: 'pool.md', names: ['status', 'pools', 'explain', 'plan', 'quarantine'] },
+  { title: 'Pool commands', file: 'pool.md', names: ['status', 'pool', 'pools', 'explain', 'plan', 'quarantine'] },
   { title: 'Cluster commands', file: 'cluster.md', names: ['cluster'] },
   { title: 'Node commands', file: 'node.md', names: ['node'] },
   { title: 'Client commands', file: 'client.md', names: ['login', 'logout', 'config', 'completion', 'version'] },

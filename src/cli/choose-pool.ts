@@ -1,7 +1,7 @@
 /** Picks the pool when none is given: the only one, or the one the user selects. */
 import type { CallOptions } from '../client/api.ts'
 import { choose } from './choose.ts'
-import type { CommandContext } from './define-command.ts'
+import type { ArgumentDefinition, CommandContext, CommandInput } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 export async function choosePool(
@@ -27,3 +27,14 @@ export async function choosePool(
     exitCode: EXIT.usage,
   })
 }
+
+export const POOL_ARGUMENT: ArgumentDefinition = {
+  name: 'pool',
+  description: 'name of the pool (default: the only pool)',
+  required: false,
+  complete: 'pool',
+}
+
+/** The pool that a subcommand of `kobe pool` is about. */
+export const poolArgument = async (context: CommandContext, { args }: CommandInput, verb: string): Promise<string> =>
+  args[0] ?? (await choosePool(context, {}, `kobe pool ${verb} <pool>`))

@@ -43,6 +43,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/pools.ts')).poolsCommand,
   },
   {
+    name: 'pool',
+    summary: "Preview, follow, pause and undo a pool's upgrade",
+    load: async () => (await import('./commands/pool.ts')).poolCommand,
+  },
+  {
     name: 'lease',
     summary: 'Lease a cluster and write its kubeconfig',
     load: async () => (await import('./commands/lease.ts')).leaseCommand,

@@ -1,6 +1,7 @@
 /** When `with-lease` reports on its cluster: after the command has failed, or as soon as a signal ends the job. */
+
 import { resolve } from 'node:path'
-import type { LeasedCluster } from '../client/lease-cluster.ts'
+import type { LeasedCluster } from '../client/leased-cluster.ts'
 import type { CommandContext } from './define-command.ts'
 import { interruptCode } from './interrupt.ts'
 import { followSimulation, reportSimulation, STRICT_FAILURES, type Told } from './simulation-report.ts'
@@ -87,4 +88,9 @@ export function watchJob(
       clearTimeout(timer)
     },
   }
+}
+
+/** A job that was cancelled says nothing about its cluster. */
+export function reportJob({ signal }: CommandContext, cluster: LeasedCluster, exitCode: number, loss: unknown): void {
+  if (!signal.aborted) cluster.reportJob(exitCode === 0 && loss === undefined ? 'passed' : 'failed')
 }

@@ -2,7 +2,8 @@
 
 import { shellQuoted } from '../base/shell-quoted.ts'
 import type { LeaseDetail } from '../client/api.ts'
-import { describeWait, outdatedWarning } from '../client/wait-for-lease.ts'
+import type { TemplateState } from '../client/wait-for-lease.ts'
+import { describeWait, templateWarning } from '../client/wait-for-lease.ts'
 import { processEnv } from '../config.ts'
 import type { CommandContext } from './define-command.ts'
 import { piece } from './live/line.ts'
@@ -53,8 +54,8 @@ export function printFields(
   for (const [name, value] of rows) if (value) output.line([piece(name.padEnd(width), 'faint'), piece(value)])
 }
 
-export function warnIfOutdated({ output }: CommandContext, lease: { id: string; outdated?: string | undefined }): void {
-  const warning = outdatedWarning(lease)
+export function warnIfOutdated({ output }: CommandContext, lease: TemplateState): void {
+  const warning = templateWarning(lease)
   if (warning !== undefined) output.note(`kobe: warning: ${warning}`)
 }
 

@@ -154,6 +154,9 @@ function delayed(signal: AbortSignal, ms: number): AbortSignal {
 const IDEMPOTENT: readonly OperationId[] = [
   'planRolloutOfSettings',
   'planRotation',
+  'diffPools',
+  'pausePool',
+  'resumePool',
   'heartbeatLease',
   'keepLease',
   'releaseLease',

@@ -6,18 +6,24 @@ import { ATTEMPT_TIMEOUT_MS, countDown, systemClock } from './retry.ts'
 /** A job should not wait long for its release: the idle timeout ends the lease anyway. */
 export const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
 
-export const keepLease = async (api: KobeApi, id: string, ttl: string): Promise<string> =>
-  (await api.call('keepLease', { params: { id }, body: { ttl } }, RELEASE_OPTIONS)).expires_at
+export interface JobReport {
+  /** The result of the work that the cluster was leased for. The pool's history counts it for the cluster's revision. */
+  readonly job?: 'passed' | 'failed' | undefined
+}
+
+export const keepLease = async (api: KobeApi, id: string, ttl: string, { job }: JobReport = {}): Promise<string> =>
+  (await api.call('keepLease', { params: { id }, query: job ? { job } : {}, body: { ttl } }, RELEASE_OPTIONS))
+    .expires_at
 
 const FORK_PATIENCE_MS = 30_000
 
 /** For a holder that ends unattended. The wait is limited, because a queued fork may need the room of this very lease. */
-export async function releaseAfterForks(api: KobeApi, id: string): Promise<boolean> {
+export async function releaseAfterForks(api: KobeApi, id: string, report?: JobReport): Promise<boolean> {
   const { clock = systemClock } = api
   const leftMs = countDown(FORK_PATIENCE_MS, clock)
   for (;;) {
     try {
-      return await releaseLease(api, id)
+      return await releaseLease(api, id, undefined, report)
     } catch (error) {
       if (!(error instanceof KobeError) || error.reason !== 'fork_pending' || leftMs() === 0) throw error
       await clock.pause(500, {})
@@ -26,8 +32,13 @@ export async function releaseAfterForks(api: KobeApi, id: string): Promise<boole
 }
 
 /** Returns whether the lease existed. The holder of someone else's lease gets to read `reason`. Throws `KobeError`. */
-export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal, reason?: string): Promise<boolean> {
-  const input = { params: { id }, query: reason === undefined ? {} : { reason } }
+export async function releaseLease(
+  api: KobeApi,
+  id: string,
+  signal?: AbortSignal,
+  { reason, job }: JobReport & { readonly reason?: string | undefined } = {},
+): Promise<boolean> {
+  const input = { params: { id }, query: { ...(reason !== undefined && { reason }), ...(job && { job }) } }
   const released = api.call('releaseLease', input, { ...RELEASE_OPTIONS, signal }).then(() => true)
   return (await released.catch(ignoreError(isNotFound))) ?? false
 }

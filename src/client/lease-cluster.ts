@@ -5,15 +5,15 @@ import { parseDuration } from '../api/duration.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
-import { keepLease, RELEASE_OPTIONS, releaseAfterForks, releaseLease } from './end-lease.ts'
+import { RELEASE_OPTIONS, releaseLease } from './end-lease.ts'
 import { KobeError } from './errors.ts'
-import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-alive.ts'
+import { DEFAULT_IDLE_TIMEOUT } from './keep-alive.ts'
+import type { LeasedCluster } from './leased-cluster.ts'
+import { hold } from './leased-cluster.ts'
 import { ATTEMPT_TIMEOUT_MS, countDown, isTransient, retryPauseMs, systemClock } from './retry.ts'
 import { resolveTarget } from './target.ts'
-import { writeTemporary } from './temporary-kubeconfig.ts'
 import { warnOfUnknownOptions } from './unknown-options.ts'
 import { adviceAfterTimeout, type UsableLease, waitForLease } from './wait-for-lease.ts'
-import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
 export interface LeaseClusterOptions {
   /** Pool to lease from. Required, unless `from` is given. */
@@ -80,37 +80,6 @@ const OPTION_NAMES = Object.keys({
   onTrouble: true,
   onEnded: true,
 } satisfies Record<keyof LeaseClusterOptions, true>)
-
-/** `await using` calls `check` and then `release`, so a scope whose cluster was lost rejects. */
-export interface LeasedCluster extends AsyncDisposable {
-  /** Id of the lease. */
-  readonly id: string
-  readonly pool: string
-  /** Name of the cluster. */
-  readonly clusterName: string
-  /** Where the cluster's Ingresses are served, if its pool gives it a name. */
-  readonly url: string | undefined
-  /** Why the cluster was not known to be of the pool's current template when it was leased; otherwise undefined. */
-  readonly outdated: string | undefined
-  /** The kubeconfig itself. It is a credential. */
-  readonly kubeconfig: string
-  /** Path of the kubeconfig file (mode 0600); removed by `release`. */
-  readonly kubeconfigPath: string
-  /** When the lease ends unless it is extended (RFC 3339). */
-  readonly expiresAt: string | undefined
-  /** Aborts when the lease ends before `release`. Its reason is a `KobeError` `ended`, whose `why` has the cause. */
-  readonly signal: AbortSignal
-  /** Rejects with `KobeError` `ended` if the lease has ended, or the cluster is down and stays so for 15 seconds. */
-  check(): Promise<void>
-  /** Releases the cluster. Idempotent, and not an error if the lease has already ended. */
-  release(): Promise<void>
-  /** In place of `release`: leaves the cluster for inspection, for `ttl` or as long as the policy allows. Returns its expiry. */
-  keep(ttl: string): Promise<string>
-  /** With `verified`, after `release`: waits for the teardown receipt. Only `state: 'verified'` is proof. */
-  receipt(options?: ReceiptOptions): Promise<CleanupResult>
-  /** Lets the server delete the lease and its final receipt. */
-  acknowledgeReceipt(): Promise<void>
-}
 
 /**
  * Resolves once the cluster is usable. Throws `KobeError`. A failure never leaks a lease: it is released, or ends at its
@@ -238,57 +207,4 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
 /** Ignores failure so as not to mask the original error; the idle timeout ends the lease anyway. */
 async function releaseQuietly(api: KobeApi, id: string): Promise<void> {
   await releaseLease(api, id).catch(() => undefined)
-}
-
-function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): LeasedCluster {
-  const { id, profile: pool, cluster_name: clusterName = '', kubeconfig } = lease
-  const file = writeTemporary(lease)
-  const alive = keepAlive(api, lease, options)
-  const remove = () =>
-    file.remove().catch((error: unknown) => {
-      if (!(error instanceof KobeError)) throw error
-      options.onTrouble?.(error)
-    })
-  // A lease that has ended needs no release, so a refusal must not hide why it ended.
-  const ignoreIfEnded = (error: unknown) => {
-    if (!alive.signal.aborted) throw error
-  }
-  let released: Promise<unknown> | undefined
-  const release = async () => {
-    alive.stop()
-    released ??= Promise.all([remove(), releaseAfterForks(api, id).catch(ignoreIfEnded)])
-    await released
-  }
-  const check = async () => (released === undefined ? await alive.check() : undefined)
-  return {
-    id,
-    pool,
-    clusterName,
-    url: lease.url,
-    outdated: lease.outdated,
-    kubeconfig,
-    kubeconfigPath: file.path,
-    get expiresAt() {
-      return alive.expiresAt
-    },
-    signal: alive.signal,
-    check,
-    release,
-    async keep(ttl) {
-      alive.stop()
-      const expiresAt = await keepLease(api, id, ttl)
-      released ??= remove()
-      await released
-      return expiresAt
-    },
-    receipt: (waiting) => waitForReceipt(api, id, waiting),
-    acknowledgeReceipt: () => api.call('acknowledgeReceipt', { params: { id } }),
-    async [Symbol.asyncDispose]() {
-      try {
-        await check()
-      } finally {
-        await release()
-      }
-    },
-  }
 }

@@ -60,6 +60,7 @@ const FIX_THE_POOL = 'fix the pool, since waiting longer will not help; `kobe ex
 const ADVICE_BY_REASON: Readonly<Record<string, string>> = {
   Backoff: FIX_THE_POOL,
   Paused: FIX_THE_POOL,
+  UpgradeFloor: "raise the pool's maxClusters, lower its upgradePolicy.minReadyDuringUpgrade, or leave out --fresh",
   HostFull: 'make room on the host, or allow a longer wait',
   Quarantined: 'release the quarantined members, which `kobe quarantine list` shows',
   QuotaReached: 'release one of your leases, or allow a longer wait',
@@ -70,9 +71,15 @@ const ADVICE_BY_REASON: Readonly<Record<string, string>> = {
 export const adviceAfterTimeout = ({ reason = '' }: KobeError): string =>
   ADVICE_BY_REASON[reason] ?? 'allow a longer wait, or enlarge the pool'
 
-/** The warning for a job's log; undefined if the cluster is of the pool's current template. */
-export const outdatedWarning = ({ id, outdated }: { id: string; outdated?: string | undefined }): string | undefined =>
-  outdated && `the cluster of ${id} is outdated: ${outdated}`
+export interface TemplateState {
+  readonly id: string
+  readonly outdated?: string | undefined
+  readonly warning?: string | undefined
+}
+
+/** The warning for a job's log; undefined if the cluster is of the pool's current template, and nothing is known against that. */
+export const templateWarning = ({ id, outdated, warning }: TemplateState): string | undefined =>
+  warning ?? (outdated && `the cluster of ${id} is outdated: ${outdated}`)
 
 /** Reads the pool when the wait reason changes, and otherwise rarely, so that a long queue does not double the request rate. */
 function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
@@ -85,17 +92,26 @@ function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
     const limits = { signal, leftMs, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
     // The next poll of the lease reports a missing pool, revoked access or an unreachable server.
     const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch(ignoreError())
-    if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled)
+    if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool, pool.stalled)
     if (pool?.failing !== undefined && lease.reason === 'Backoff')
-      throw stalledPoolError(pool.name, { reason: 'CreateFailed', message: pool.failing })
+      throw stalledPoolError(pool, { reason: 'CreateFailed', message: pool.failing })
   }
 }
 
-export function stalledPoolError(pool: string, { reason, message }: NonNullable<PoolView['stalled']>): KobeError {
-  return new KobeError('stalled', `pool ${pool} is stalled: ${reason}`, {
+export function stalledPoolError(
+  pool: Pick<PoolView, 'name' | 'undoTo'>,
+  { reason, message }: NonNullable<PoolView['stalled']>,
+): KobeError {
+  return new KobeError('stalled', `pool ${pool.name} is stalled: ${reason}`, {
     why: message,
-    fix: `fix the pool and try again; \`kobe explain pool ${pool}\` shows the details`,
+    fix: adviceForStall(pool),
   })
+}
+
+export function adviceForStall({ name, undoTo }: Pick<PoolView, 'name' | 'undoTo'>): string {
+  return undoTo === undefined
+    ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details`
+    : `run \`kobe pool undo ${name}\` to return to revision ${undoTo}, or correct the template`
 }
 
 /** A stalled pool still hands out the members it has, and one whose upgrade is stalled also replaces them. */

@@ -13,6 +13,8 @@ import type { Informer } from '../kube/cache/informer.ts'
 export const BY_NAME = 'name'
 /** Index of instances and leases by the name of their pool. */
 export const BY_POOL = 'pool'
+/** Index of Secrets by the UID of the pool that owns them. */
+export const BY_OWNING_POOL = 'owning-pool'
 /** Index of leases by the name of the instance they are bound to, or about to be. */
 export const BY_INSTANCE = 'instance'
 /** Index of instances by the UID of the lease that they name. */
@@ -29,6 +31,7 @@ export interface ControllerCaches {
   readonly leases: Informer<ClusterLease>
   readonly bootstraps: Informer<BootstrapConfig>
   readonly policies: Informer<AccessPolicy>
+  /** Indexed: `BY_OWNING_POOL`. */
   readonly secrets: Informer<Secret>
   readonly clusters: Informer<ManagedCluster>
   /** Indexed: `BY_CLUSTER`. */

@@ -46,6 +46,8 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly nodeCrdGuard: CrdGuard
   /** Why the API server last refused to create a member, by pool key. */
   readonly createRefusals: Map<string, string>
+  /** The template that the API server last refused to store, by pool key. */
+  readonly storeRefusals: Map<string, { readonly digest: string; readonly retryAt: number }>
   readonly specInputs: SpecInputs
   /** Without it, no chart is installed. */
   readonly charts?: ChartSettings | undefined

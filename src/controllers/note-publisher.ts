@@ -2,6 +2,7 @@
  * Publishes plan notes as log lines and Events. Each is published once, when it was absent from the previous reconcile.
  */
 import type { KubeObject } from '../api/resource.ts'
+import { Reason } from '../api/v1alpha1/reasons.ts'
 import type { Note } from '../core/plan.ts'
 import type { EventRecorder, EventSubject } from '../kube/events/event-recorder.ts'
 import type { Log } from '../kube/log.ts'
@@ -41,9 +42,16 @@ export function createNotePublisher(recorder: EventRecorder, log: Log): NotePubl
   }
 }
 
+const ONCE_PER_CHANGE: ReadonlySet<string> = new Set([Reason.SpecChanged, Reason.UpgradeFailed])
+
 export function recordEvent(recorder: EventRecorder, about: EventSubject, { level, reason, message }: Note): void {
   if (level === 'Debug') return
-  recorder.record(about, { type: level === 'Warning' ? 'Warning' : 'Normal', reason, message })
+  recorder.record(about, {
+    type: level === 'Warning' ? 'Warning' : 'Normal',
+    reason,
+    message,
+    ...(ONCE_PER_CHANGE.has(reason) && { isUnlimited: true }),
+  })
 }
 
 const fingerprint = ({ reason, message, about }: Note): string => `${reason}\n${about?.name ?? ''}\n${message}`

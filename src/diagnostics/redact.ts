@@ -1,9 +1,10 @@
 /** Redacts objects for a bundle: removes bookkeeping and anything that may contain a credential. */
+
+import { LAST_APPLIED } from '../api/last-applied.ts'
 import type { DraftObject } from '../api/resource.ts'
 import { isRecord } from '../base/is-record.ts'
 
 const LEFT_OUT = '(left out)'
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 /** These names are credentials in every kind. Others, such as `secret`, also name references in built-in kinds. */
 const PLAIN_CREDENTIAL = /(passw(or)?d|passphrase|authorization|cookie|(private|api|access|secret)[-_]?key)s?$/i
 const LIKELY_CREDENTIAL =

@@ -28,8 +28,10 @@ import { operationsRoutes } from './operations/routes/operations.ts'
 import { overviewRoutes } from './overview/routes.ts'
 import { loginLinkRoutes } from './page/login-links.ts'
 import { pageRoute } from './page/page-route.ts'
+import { diffRoute } from './pools/routes/diff.ts'
 import { poolRoutes } from './pools/routes/pools.ts'
 import { quarantineRoutes } from './pools/routes/quarantine.ts'
+import { upgradeRoutes } from './pools/routes/upgrades.ts'
 import { rotationRoutes } from './rotation/routes.ts'
 import { auditRefusals, requestIdOf } from './server/audit-call.ts'
 import { doctorRoute } from './server/doctor-route.ts'
@@ -97,6 +99,8 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     leasePlanRoutes(scope, leases)
     leaseReceiptRoutes(scope, leases)
     poolRoutes(scope, leases)
+    upgradeRoutes(scope, route)
+    diffRoute(scope, route)
     quarantineRoutes(scope, route)
     const notes = createOperationNotes(deps)
     cloudStackRoutes(scope, clusters)

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
 import type { Secret } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
+import type { BootstrapConfig } from '../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
@@ -132,6 +133,8 @@ export interface HttpDeps {
   readonly registry: Registry
   /** What a reconcile of the pool would observe now; undefined if it is not cached. */
   observePool(name: string): PoolObserved | undefined
+  /** What it would observe if this pool and these BootstrapConfigs were stored. */
+  observeEdit(pool: ClusterPool, configs: readonly BootstrapConfig[]): PoolObserved
   /** What a reconcile of the lease would observe now; undefined if it is not cached. */
   observeLease(name: string): Promise<LeaseObserved | undefined>
   /** The leases and members that the pool had in the last day. @throws KubeError */

@@ -39,6 +39,7 @@ export async function describeApi(version: string): Promise<object> {
     guestKubeconfig: async () => undefined,
     registry: new Registry(),
     observePool: () => undefined,
+    observeEdit: unused,
     providerTypes: [],
     examine: unused,
     readTimeline: unused,

@@ -5,6 +5,7 @@ export type AuditEvent =
   | `lease.${'create' | 'extend' | 'keep' | 'inspect' | 'release' | 'revoke' | 'bound' | 'ended'}`
   | `cleanup.${'verified' | 'quarantined' | 'abandoned'}`
   | `quarantine.${'retry' | 'release'}`
+  | `pool.${'pause' | 'resume' | 'restart' | 'undo'}`
   | 'receipt.acknowledge'
   | 'connect'
   | 'connect.open'

@@ -14,6 +14,7 @@ import {
   MANAGED_CLUSTERS,
   NODE_OPERATIONS,
 } from '../api/v1alpha1/resources.ts'
+import { BY_OWNING_POOL } from '../controllers/caches.ts'
 import { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches } from '../controllers/deps.ts'
 import { leaseUidOf } from '../core/instance/holder.ts'
 import { createInformer, type Informer } from '../kube/cache/informer.ts'
@@ -57,7 +58,13 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     }),
     bootstraps: createInformer(client, BOOTSTRAP_CONFIGS, common),
     policies: createInformer(client, ACCESS_POLICIES, common),
-    secrets: createInformer(client, SECRETS, common),
+    secrets: createInformer(client, SECRETS, {
+      ...common,
+      indexes: {
+        [BY_OWNING_POOL]: ({ metadata: { ownerReferences = [] } }) =>
+          ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ uid }) => uid),
+      },
+    }),
     clusters: createInformer(client, MANAGED_CLUSTERS, common),
     operations: createInformer(client, NODE_OPERATIONS, {
       ...common,

@@ -111,6 +111,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       notify: sessions.notify,
       checked: (result) => meter.checked(result),
     }),
+    storeRefusals: new Map(),
     specInputs: createSpecInputs(options.charts?.isLocal),
     charts: options.charts,
     crdGuard: createCrdGuard({ client, clock, log, recorder }),

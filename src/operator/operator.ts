@@ -11,7 +11,8 @@ import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { ChartSettings } from '../controllers/instance/setup/charts/helm.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
-import { observePool } from '../controllers/pool/observe.ts'
+import { observeApplied, observePool } from '../controllers/pool/observe.ts'
+import { appliedTemplate } from '../controllers/pool/stored-templates.ts'
 import { createApp } from '../http/app.ts'
 import type { HttpDeps, HttpLimits, LoginLinks } from '../http/deps.ts'
 import { type RunningHttp, type ServedApp, startHttp } from '../http/listen.ts'
@@ -268,6 +269,7 @@ async function serve(
       onNodesChange: deps.sessions.on,
       metricsAuth: options.metricsAuth,
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
+      observeEdit: (pool, configs) => observeApplied(deps, SEES_ALL, pool, appliedTemplate(deps, pool, configs)),
       readUsage: (pool) => deps.usage.read(pool),
       readTimeline: (operation) => deps.timelines.read(operation),
       ownAttention: options.ownAttention,

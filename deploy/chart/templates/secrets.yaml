@@ -14,9 +14,12 @@ metadata:
   {{- include "kobe.metadata" . | nindent 2 }}
 data:
   {{- $rules := deepCopy .Values.admin.rules }}
-  {{- /* `helm upgrade --reuse-values` brings the previous default, which could do everything. Other rules are never widened. */}}
+  {{- /* `helm upgrade --reuse-values` brings an earlier default, which could do everything. Other rules are never widened. */}}
   {{- if eq (toJson $rules) `[{"clusters":[{"names":["*"],"verbs":["view","create","set","rollout","power","destroy"]}],"maxConcurrentLeases":100,"maxExtensions":10,"maxTtl":"24h","pools":["*"],"quarantine":["view","retry","release"]}]` }}
   {{- $_ := set (first $rules) "leases" (list "view" "release") }}
+  {{- end }}
+  {{- if eq (toJson $rules) `[{"clusters":[{"names":["*"],"verbs":["view","create","set","rollout","power","destroy"]}],"leases":["view","release"],"maxConcurrentLeases":100,"maxExtensions":10,"maxTtl":"24h","pools":["*"],"quarantine":["view","retry","release"]}]` }}
+  {{- $_ := set (first $rules) "upgrades" (list "pause" "resume" "restart" "undo") }}
   {{- end }}
   rules.json: {{ toJson $rules | b64enc }}
   {{- $given := has .Values.tls.source (list "secret" "certManager") | ternary (include "kobe.tlsSecret" .) "" }}

@@ -125,6 +125,9 @@ const ClusterGrantSchema = object('Permissions on managed clusters.', {
   ),
 })
 
+export const UPGRADE_VERBS = ['pause', 'resume', 'restart', 'undo'] as const
+export type UpgradeVerb = (typeof UPGRADE_VERBS)[number]
+
 export const QUARANTINE_VERBS = ['view', 'retry', 'release'] as const
 export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
 
@@ -173,6 +176,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
     list(
       "Permissions on other requesters' leases in `pools`. `view`: list them, with their CI job but without credentials or other metadata. `release`: end them; needs `view` too. `inspect`: download their diagnostics, and use a cluster that its holder has kept after a failure. Default: none.",
       choice(LEASE_VERBS, 'One verb.'),
+    ),
+  ),
+  upgrades: optional(
+    list(
+      'The commands of `kobe pool` that may change the upgrades of `pools`. Default: none.',
+      choice(UPGRADE_VERBS, 'One verb.'),
     ),
   ),
   sandbox: optional(notImplemented(SandboxSchema, 'there are no sandbox pools, so this grants nothing')),

@@ -25,7 +25,8 @@ import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema } from './lease-binding.ts'
 import { INSTANCE_PHASES } from './phases.ts'
 import { HealthCheckSchema, ReadinessGatesSchema, SnapshotSchema } from './pool-policy.ts'
-import { SPEC_HASH, SpecHashSourcesSchema } from './pool-status.ts'
+import { SPEC_HASH } from './pool-revisions.ts'
+import { SpecHashSourcesSchema } from './pool-status.ts'
 
 const TEARDOWN_SUBJECTS = [
   'agentDeployment',

@@ -24,6 +24,7 @@ import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind
 import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema, TeardownReceiptSchema } from './lease-binding.ts'
 import { LEASE_PHASES } from './phases.ts'
+import { JOB_RESULTS } from './pool-revisions.ts'
 
 export const CLEANUP_MODES = ['Standard', 'VerifiedDestroy'] as const
 export type CleanupMode = (typeof CLEANUP_MODES)[number]
@@ -136,6 +137,7 @@ const LeaseStatusSchema = object('The answer.', {
       'Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.',
     ),
   ),
+  job: optional(choice(JOB_RESULTS, 'The result of the command that used the cluster, as its holder reported it.')),
   keptAt: optional(
     timestamp('When its holder left the cluster for inspection. From then on, `idleTimeout` does not apply.'),
   ),

@@ -174,7 +174,10 @@ export function instanceIndex(pool: string, name: string): number | undefined {
 /** Secret with the admin kubeconfig of an instance. */
 export const kubeconfigSecretName = (instance: string): string => `${instance}-kubeconfig`
 
-/** The Secret with the last template of a pool that worked. */
+/** The Secret with one template of a pool. */
+export const templateSecretName = (pool: string, digest: string): string => `pool-${pool}-template-${digest}`
+
+/** The Secret in which releases without revisions stored the last template that worked. */
 export const workingTemplateSecretName = (pool: string): string => `pool-${pool}-working-template`
 
 /** Secret with the token that `/connect/<lease>` asks for. */

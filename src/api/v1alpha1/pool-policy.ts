@@ -1,6 +1,7 @@
 /** How many members a pool keeps, when they count as ready, how they are probed, rolled, and restored. */
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, count, defaulted, duration, flag, list, name, object, optional, withRules } from '../field.ts'
+import { MAX_REVISIONS } from './pool-revisions.ts'
 
 /** What a member offers, from least to most: an API, workloads that come up (perhaps simulated), real containers. */
 const MEMBER_RUNTIMES = ['api', 'workloads', 'containers'] as const
@@ -111,6 +112,12 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
     choice(
       ['None', 'LastWorking'],
       '`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`.',
+    ),
+  ),
+  keptTemplates: optional(
+    count(
+      'How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or a pin needs. Default: 10.',
+      { maximum: MAX_REVISIONS },
     ),
   ),
 })

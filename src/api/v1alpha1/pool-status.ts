@@ -16,8 +16,7 @@ import {
 } from '../field.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { POOL_PHASES } from './phases.ts'
-
-export const SPEC_HASH = { pattern: '^[0-9a-f]{16}$' }
+import { PauseSchema, PinSchema, RevisionSchema, SPEC_HASH, TrialSchema } from './pool-revisions.ts'
 
 const digest = (description: string) => text(description, SPEC_HASH)
 
@@ -48,13 +47,17 @@ const CreationFailureSchema = object('One member that could not be created.', {
   specHash: optional(text('Its spec hash; a changed template is retried immediately.', SPEC_HASH)),
 })
 
-const FallbackStatusSchema = object('Set while the pool is refilled from the last template that worked.', {
-  specHash: text('Spec hash of the members that are made from it.', SPEC_HASH),
-  consecutiveFailures: count('Creation failures of such members since one last became Ready.'),
-  failures: keyedList('Those failures, oldest first.', CreationFailureSchema, ['uid'], { maxItems: 64 }),
-  nextAttemptAt: optional(timestamp('No such member is created before this time.')),
-  lastFailureReason: optional(text('The most recent failure.')),
-})
+const FallbackStatusSchema = object(
+  'Set while the pool is refilled from an earlier revision, because of `upgradePolicy.fallback` or a pause.',
+  {
+    revision: optional(count('Its number.')),
+    specHash: text('Spec hash of the members that are made from it.', SPEC_HASH),
+    consecutiveFailures: count('Creation failures of such members since one last became Ready.'),
+    failures: keyedList('Those failures, oldest first.', CreationFailureSchema, ['uid'], { maxItems: 64 }),
+    nextAttemptAt: optional(timestamp('No such member is created before this time.')),
+    lastFailureReason: optional(text('The most recent failure.')),
+  },
+)
 
 const SnapshotStatusSchema = object('The snapshot that members are restored from, and what it saves.', {
   message: text('Human-readable status.'),
@@ -85,15 +88,25 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   currentSpecHash: optional(text('Spec hash of the current template.', SPEC_HASH)),
   specHashSources: optional(SpecHashSourcesSchema),
   workingSpecHash: optional(
-    text(
-      'Spec hash of the last template with a Ready member whose addons started. Only in a pool with addons or `upgradePolicy.fallback`.',
-      SPEC_HASH,
-    ),
+    text('Spec hash of the last template with a Ready member whose addons started.', SPEC_HASH),
   ),
   excusedWorkloads: optional(
     list('Workloads that hold no upgrade, because they did not start in earlier members either.', name('A workload.')),
   ),
   fallback: optional(FallbackStatusSchema),
+  revision: optional(count('Number of the current revision.')),
+  revisions: optional(list('The history, oldest first.', RevisionSchema)),
+  trial: optional(TrialSchema),
+  pin: optional(PinSchema),
+  pause: optional(PauseSchema),
+  restart: optional(count('Set by `kobe pool restart`. It is part of the spec hash.')),
+  queueTimeouts: optional(
+    object('The latest series of leases that timed out in the queue, each within an hour of the one before.', {
+      count: longCount('How many there were.'),
+      since: timestamp('When the first timed out.'),
+      lastAt: timestamp('When the last timed out.'),
+    }),
+  ),
   highestIndex: defaulted(longCount('Highest number ever given to a member; numbers are never used again.'), 0),
   effectiveSurge: optional(count('Surge that fits under the pool limit right now.')),
   upgrade: optional(UpgradeStatusSchema),

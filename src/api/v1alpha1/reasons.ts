@@ -49,7 +49,7 @@ export const Reason = {
   HoldingForSurge: 'HoldingForSurge',
   /** The limit of concurrent recycles is reached. */
   RecyclingLimited: 'RecyclingLimited',
-  /** The upgrade is paused: `maxRecycling` is 0. */
+  /** The upgrade is paused, by `kobe pool pause` or because `maxRecycling` is 0. */
   UpgradePaused: 'UpgradePaused',
   /** No outdated member is replaced until a member of the new template is Ready and its addons have started. */
   UpgradeHeld: 'UpgradeHeld',
@@ -57,13 +57,27 @@ export const Reason = {
   AddonsStarting: 'AddonsStarting',
   /** A workload of an addon does not start; the message names the pod and the cause. */
   AddonNotStarted: 'AddonNotStarted',
-  /** A member is created from the last template that worked. */
+  /** A member is created from an earlier revision, because of a fallback or a pause. */
   FallingBack: 'FallingBack',
-  /** The last template that worked cannot be stored, or members cannot be made from it any more. */
+  /** The template that a fallback or a pause needs cannot be stored, or members cannot be made from it any more. */
   FallbackFailed: 'FallbackFailed',
   /** Members are being replaced because the template changed. */
   Upgrading: 'Upgrading',
-  /** No member is outdated any more. */
+  /** The new template has not worked: three members in a row failed, or its addons did not start within `creatingTimeout`. */
+  UpgradeFailed: 'UpgradeFailed',
+  /** The new template has not been tried, because the pool needs no member or has no place for one. */
+  UpgradeUntried: 'UpgradeUntried',
+  /** After `kobe pool undo`, the pool uses an earlier revision in place of its spec. */
+  Pinned: 'Pinned',
+  /** An idle member is recycled because its revision was undone, or a pause needs its place. */
+  Withdrawn: 'Withdrawn',
+  /** The API server refused the Secret for a template, so no undo can return to its revision. */
+  TemplateNotStored: 'TemplateNotStored',
+  /** Far more jobs fail on the current revision than on the one before. */
+  JobsFailing: 'JobsFailing',
+  /** A new pool relies on a default that few users want. */
+  RiskyDefault: 'RiskyDefault',
+  /** The current template has worked, and no free member is outdated. */
   UpgradeComplete: 'UpgradeComplete',
   /** The floor can never be kept with `maxSurge` 0: no outdated member can ever be replaced. */
   FloorNeverSatisfied: 'FloorNeverSatisfied',

@@ -2,9 +2,9 @@ import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
-import { explainPool } from '../explain-pool.ts'
 import { findLease } from '../find-lease.ts'
 import { printCauses, printMoments, SUBJECT_ARGUMENTS, shownNotes } from '../planner-notes.ts'
+import { explainPool } from '../pools/explain-pool.ts'
 import { printFields } from '../show-lease.ts'
 
 type LeaseExplanation = Answer<'explainLease'>

@@ -20,7 +20,8 @@ export const extendCommand = defineCommand({
   async run(context, input) {
     const body = { extend_ttl: durationText(input, 'ttl') ?? '30m' }
     const id = await findLease(context, input.args[0])
-    const { expires_at: expiresAt } = await context.call('extendLease', { params: { id }, body })
+    const { expires_at: expiresAt, warning } = await context.call('extendLease', { params: { id }, body })
+    if (warning !== undefined) context.output.note(`kobe: warning: ${warning}`)
     await context.output.result({ leaseId: id, expiresAt }, () => context.output.line(`${id} expires ${expiresAt}`))
   },
 })

@@ -1,5 +1,5 @@
 import { defineCommand } from '../define-command.ts'
-import { printPools } from '../pool-table.ts'
+import { printPools } from '../pools/pool-table.ts'
 
 export const poolsCommand = defineCommand({
   examples: [

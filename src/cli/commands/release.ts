@@ -33,7 +33,9 @@ export const releaseCommand = defineCommand({
       const text = `nothing was released: ${noLeaseText(target, 'active')}`
       return await output.result({ status: 'not_found' }, () => output.line(text))
     }
-    const status = (await releaseLease(api, id, signal, stringOption(input, 'reason'))) ? 'released' : 'not_found'
+    const status = (await releaseLease(api, id, signal, { reason: stringOption(input, 'reason') }))
+      ? 'released'
+      : 'not_found'
     const files = filesOf(context, api, [id])
     // Someone else's lease is not found either, and its kubeconfig is still in use.
     const { removed, updated } = await cleanUp(

@@ -8,7 +8,7 @@ import { isActive } from '../find-lease.ts'
 import { errorLines } from '../handle-error.ts'
 import { orphansAmong, recordedFiles } from '../lease-files.ts'
 import { printLeases } from '../lease-table.ts'
-import { printPools } from '../pool-table.ts'
+import { printPools } from '../pools/pool-table.ts'
 import { printFields } from '../show-lease.ts'
 import { EXIT, userErrorOf } from '../user-error.ts'
 

@@ -1,4 +1,5 @@
 import { waitForLease } from '../../client/wait-for-lease.ts'
+import type { OptionDefinition } from '../define-command.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -9,19 +10,27 @@ import {
 } from '../define-command.ts'
 import { findLeaseToWaitFor } from '../find-lease.ts'
 import { writeLeaseFile } from '../lease-files.ts'
-import { printPools } from '../pool-table.ts'
+import { printPools } from '../pools/pool-table.ts'
+import { parsePoolGoal, waitForPool } from '../pools/wait-for-pool.ts'
 import { reportWaiting, showLease, warnIfOutdated } from '../show-lease.ts'
 import { EXIT, usageError } from '../user-error.ts'
-import { parsePoolGoal, waitForPool } from '../wait-for-pool.ts'
+
+export const POOL_WAIT_DETAILS = [
+  'Pool states: healthy (default), ready (at least one free member), ready=<n>, empty (no members).',
+  'A pool is healthy if it is filled or scaled to zero, and no upgrade waits for its template to work.',
+  'With several --for options, any one of them ends the wait.',
+  '',
+  'Exits with code 8 if the pool is stalled or its members keep failing, unless it is ready or empty as asked.',
+  'Exits with code 5 after --timeout. Both print the cause.',
+].join('\n')
+
+export const WAIT_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--for <state>', description: 'what to wait for; may be repeated', repeatable: true },
+  { flags: '--timeout <duration>', description: 'give up waiting after this long (default: never)' },
+]
 
 export const waitCommand = defineCommand({
-  details: [
-    'Lease states: bound (default), ended.',
-    'Pool states: healthy (default), ready (at least one free member), ready=<n>, empty (no members).',
-    'With several --for options, any one of them ends the wait.',
-    '',
-    'Exits with code 8 if the pool is stalled, and with code 5 after --timeout. Both print the cause.',
-  ].join('\n'),
+  details: `Lease states: bound (default), ended.\n${POOL_WAIT_DETAILS}`,
   examples: [
     ['kobe wait lease dev --kubeconfig ./kubeconfig', 'for a lease requested with --no-wait'],
     ['kobe wait pool ci-small --for ready=2 --timeout 5m', 'for two free clusters'],
@@ -37,8 +46,7 @@ export const waitCommand = defineCommand({
     },
   ],
   options: [
-    { flags: '--for <state>', description: 'what to wait for; may be repeated', repeatable: true },
-    { flags: '--timeout <duration>', description: 'give up waiting after this long (default: never)' },
+    ...WAIT_OPTIONS,
     { flags: '--kubeconfig <path>', description: 'kubeconfig to create or add the lease to', complete: 'file' },
   ],
   async run(context, input) {
@@ -60,7 +68,9 @@ async function waitPool(
   const { output, format } = context
   const goals = (options.states.length === 0 ? ['healthy'] : options.states).map(parsePoolGoal)
   const pool = await waitForPool(context, await context.api(), { ...options, goals })
-  await output.result(pool, () => printPools(output, format, [pool]))
+  if (pool === undefined)
+    await output.result({ name: options.name, deleted: true }, () => output.line(`pool ${options.name} is deleted`))
+  else await output.result(pool, () => printPools(output, format, [pool]))
   return EXIT.ok
 }
 

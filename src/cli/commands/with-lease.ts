@@ -3,7 +3,8 @@ import { resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KobeApi } from '../../client/api.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
-import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
+import { leaseWith } from '../../client/lease-cluster.ts'
+import type { LeasedCluster } from '../../client/leased-cluster.ts'
 import { countDown } from '../../client/retry.ts'
 import { engineArchives } from '../../container-engine/save-image.ts'
 import { findSuitableEngine } from '../../container-engine/suitable-engine.ts'
@@ -22,7 +23,7 @@ import { leaseVariables } from '../dotenv.ts'
 import { findLease } from '../find-lease.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
-import { watchJob } from '../job-report.ts'
+import { reportJob, watchJob } from '../job-report.ts'
 import {
   fileOption,
   type OpenFile,
@@ -226,6 +227,7 @@ async function runWithLease(
       : await runChild(context, command, { variables, gracePeriodMs, stop: cluster.signal })
     loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
     if (loss === undefined) exitCode = await report.afterCommand(exitCode)
+    reportJob(context, cluster, exitCode, loss)
     isKept = exitCode !== 0 && loss === undefined && (await report.afterFailure())
   } finally {
     await report.finish()

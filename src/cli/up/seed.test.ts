@@ -34,11 +34,17 @@ it('adds cluster permissions to an older policy, and keeps explicit ones', async
   await write([rule])
   await ensureLocalAdmin(kube, NAMESPACE)
   expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
-    { ...rule, leases: ['view', 'release'], quarantine: ['view', 'retry', 'release'], clusters: ALL },
+    {
+      ...rule,
+      leases: ['view', 'release'],
+      quarantine: ['view', 'retry', 'release'],
+      upgrades: ['pause', 'resume', 'restart', 'undo'],
+      clusters: ALL,
+    },
   ])
-  await write([{ ...rule, leases: [], quarantine: [], clusters: [] }])
+  await write([{ ...rule, leases: [], quarantine: [], upgrades: [], clusters: [] }])
   await ensureLocalAdmin(kube, NAMESPACE)
   expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
-    { ...rule, leases: [], quarantine: [], clusters: [] },
+    { ...rule, leases: [], quarantine: [], upgrades: [], clusters: [] },
   ])
 })

@@ -3,11 +3,10 @@
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../../api/builtin/core.ts'
 import type { Draft } from '../../api/resource.ts'
-import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../../api/v1alpha1/access-policy.ts'
+import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS, UPGRADE_VERBS } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ControllerCaches } from '../../controllers/deps.ts'
 import { LOCAL_ADMIN } from '../../core/access/rule.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
@@ -53,6 +52,7 @@ export const ADMIN_RULE: AccessRule = {
   // `inspect` opens the Secrets of others, so nobody gets it unasked.
   leases: ['view', 'release'],
   quarantine: [...QUARANTINE_VERBS],
+  upgrades: [...UPGRADE_VERBS],
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],
 }
 
@@ -91,8 +91,7 @@ async function grantNewPermissions(client: KubeClient, namespace: string): Promi
   const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
   const [first, ...others] = policy.spec.rules
   if (first === undefined) return
-  const { clusters = ADMIN_RULE.clusters, quarantine = ADMIN_RULE.quarantine, leases = ADMIN_RULE.leases } = first
-  const rules: AccessRule[] = [omitUndefined({ ...first, clusters, quarantine, leases }), ...others]
+  const rules: AccessRule[] = [{ ...ADMIN_RULE, ...first }, ...others]
   const patch = fencedPatch(policy, { spec: { ...policy.spec, rules } })
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }

@@ -5,6 +5,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { describePause, describePin } from '../../core/pool/revisions/notices.ts'
 import type { RunningOperator } from '../../operator/operator.ts'
 import type { PoolFile } from './pool-file.ts'
 
@@ -38,6 +39,8 @@ function summarizeRequested(
   const summary = summarize(pool)
   if (status === undefined || status.observedGeneration !== metadata.generation)
     return { ...summary, ready: 0, blocked: metadata.deletionTimestamp !== undefined, isOutdated: true }
+  // A paused pool makes no member of the requested template.
+  if (status.pause !== undefined) return summary
   // A script may apply its BootstrapConfigs after the start.
   const missing = missingBootstrap?.(pool, caches.bootstraps.list())
   if (missing !== undefined) return { ...summary, details: missing.message, blocked: true }
@@ -59,7 +62,14 @@ export function summarize(pool: ClusterPool): PoolSummary {
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,
     target: spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1),
-    details: `${detailsOf(pool)}${problem === undefined ? '' : `; ${problem}`}`,
+    details: [
+      detailsOf(pool),
+      problem,
+      status && describePin(pool.metadata.name, status),
+      status && describePause(pool.metadata.name, status),
+    ]
+      .filter(Boolean)
+      .join('; '),
     blocked: problem !== undefined,
   }
 }

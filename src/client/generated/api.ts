@@ -517,6 +517,10 @@ export interface Operations {
        */
       outdated?: string
       /**
+       * While Bound: an addon that had not started in this cluster, whose template has never worked.
+       */
+      warning?: string
+      /**
        * Absent when there are none.
        *
        * Items: One aspect of the state of the object.
@@ -601,6 +605,10 @@ export interface Operations {
        * The new expiry (RFC 3339).
        */
       expires_at: string
+      /**
+       * Set if the pool is being deleted, which waits for this lease.
+       */
+      warning?: string
     }
   }
   /**
@@ -614,6 +622,10 @@ export interface Operations {
       id: string
     }
     query?: {
+      /**
+       * The result of the holder's command, which the pool's history counts.
+       */
+      job?: 'passed' | 'failed'
       /**
        * Why somebody else's lease is ended, as one line. Its holder is shown this text.
        */
@@ -635,6 +647,10 @@ export interface Operations {
        * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
+      /**
+       * The result of the holder's command, which the pool's history counts.
+       */
+      job?: 'passed' | 'failed'
     }
     body: {
       /**
@@ -650,6 +666,10 @@ export interface Operations {
        * The new expiry (RFC 3339).
        */
       expires_at: string
+      /**
+       * Set if the pool is being deleted, which waits for this lease.
+       */
+      warning?: string
     }
   }
   /**
@@ -1032,6 +1052,10 @@ export interface Operations {
        * While Bound: why the cluster is not known to be of the pool's current template.
        */
       outdated?: string
+      /**
+       * While Bound: an addon that had not started in this cluster, whose template has never worked.
+       */
+      warning?: string
       /**
        * Absent when there are none.
        *
@@ -1422,6 +1446,34 @@ export interface Operations {
        */
       failing?: string
       /**
+       * Number of the current revision.
+       */
+      revision?: number
+      /**
+       * Why the upgrade has failed. The pool still serves leases, so this is not part of `stalled`.
+       */
+      failedUpgrade?: string
+      /**
+       * While the current template has not worked: the revision that an undo returns to.
+       */
+      undoTo?: number
+      /**
+       * An edit has not been read yet, or an upgrade waits for its template to work.
+       */
+      unproven?: boolean
+      /**
+       * No member has tried the edited template, because the pool needs none or has no place for one.
+       */
+      untried?: boolean
+      /**
+       * Set after an undo: which revision the pool uses in place of its spec.
+       */
+      pinned?: string
+      /**
+       * Set during a pause: which revision the pool serves.
+       */
+      paused?: string
+      /**
        * The pool's configuration.
        */
       policy: {
@@ -1544,6 +1596,34 @@ export interface Operations {
        * The last error, if three or more members of the current template have failed in a row with an error.
        */
       failing?: string
+      /**
+       * Number of the current revision.
+       */
+      revision?: number
+      /**
+       * Why the upgrade has failed. The pool still serves leases, so this is not part of `stalled`.
+       */
+      failedUpgrade?: string
+      /**
+       * While the current template has not worked: the revision that an undo returns to.
+       */
+      undoTo?: number
+      /**
+       * An edit has not been read yet, or an upgrade waits for its template to work.
+       */
+      unproven?: boolean
+      /**
+       * No member has tried the edited template, because the pool needs none or has no place for one.
+       */
+      untried?: boolean
+      /**
+       * Set after an undo: which revision the pool uses in place of its spec.
+       */
+      pinned?: string
+      /**
+       * Set during a pause: which revision the pool serves.
+       */
+      paused?: string
       /**
        * The pool's configuration.
        */
@@ -1939,7 +2019,7 @@ export interface Operations {
         timedOut: number
       }[]
       /**
-       * The last change of the spec that a running operator saw.
+       * The latest revision, unless it is the first.
        */
       lastChange?: {
         /**
@@ -1949,7 +2029,7 @@ export interface Operations {
         /**
          * The first ten fields.
          *
-         * Items: Its path, with the values unless they may be secret.
+         * Items: Its path.
          */
         fields: string[]
       }
@@ -2213,6 +2293,410 @@ export interface Operations {
        */
       requester?: string
     }[]
+  }
+  /**
+   * Get the state of a pool's upgrade.
+   */
+  getPoolStatus: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * The state of a pool's upgrade.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * Number of the current revision; absent while the template cannot be read.
+       */
+      revision?: number
+      /**
+       * Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
+       */
+      template?: string
+      /**
+       * The result so far.
+       */
+      state: 'Progressing' | 'Paused' | 'Untried' | 'Complete' | 'Failed' | 'Stalled'
+      /**
+       * The progress, or the cause of a failure.
+       */
+      message: string
+      /**
+       * What changed, without values.
+       *
+       * Items: The path of a field, or the source.
+       */
+      changes: string[]
+      /**
+       * Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.
+       */
+      notice?: {
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * The cause, and what to do.
+         */
+        message: string
+      }
+      /**
+       * While the current template has not worked: the revision that an undo returns to.
+       */
+      undoTo?: number
+      /**
+       * Set after an undo: which revision the pool uses in place of its spec.
+       */
+      pinned?: string
+      /**
+       * Set during a pause: which revision the pool serves.
+       */
+      paused?: string
+      /**
+       * Members that can be leased now.
+       */
+      ready: number
+      /**
+       * Ready members that an upgrade must leave.
+       */
+      floor: number
+      /**
+       * The members by revision, newest first.
+       *
+       * Items: The members of one revision.
+       */
+      members: {
+        /**
+         * Its number; absent if it is not in the history.
+         */
+        revision?: number
+        /**
+         * Members that can be leased now.
+         */
+        ready: number
+        /**
+         * Members that are bound to a lease.
+         */
+        leased: number
+        /**
+         * Members being created.
+         */
+        creating: number
+        /**
+         * Ready members that an undo or a pause keeps from leases.
+         */
+        withdrawn: number
+      }[]
+      /**
+       * The outdated members that are leased.
+       *
+       * Items: One member.
+       */
+      holders: {
+        /**
+         * Its name.
+         */
+        member: string
+        /**
+         * Its revision.
+         */
+        revision?: number
+        /**
+         * ID of its lease.
+         */
+        lease: string
+        /**
+         * Who holds it; only for your own leases, or with `view` under `leases`.
+         */
+        holder?: string
+        /**
+         * When the lease ends unless it is extended (RFC 3339).
+         */
+        expiresAt?: string
+      }[]
+    }
+  }
+  /**
+   * List the revisions of a pool.
+   */
+  getPoolHistory: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * Oldest first.
+     *
+     * Items: One change of the spec hash.
+     */
+    answer: {
+      /**
+       * Its number, which is never used again.
+       */
+      number: number
+      /**
+       * When Kobe first saw it.
+       */
+      createdAt: string
+      /**
+       * What made the change.
+       */
+      source: 'Initial' | 'Spec' | 'BootstrapConfig' | 'Restart' | 'Kobe'
+      /**
+       * What changed, without values.
+       *
+       * Items: The path of a field, or the source.
+       */
+      changes: string[]
+      /**
+       * Spec hash of its members.
+       */
+      specHash: string
+      /**
+       * Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
+       */
+      template: string
+      /**
+       * The value that `status.restart` has with this revision.
+       */
+      restart?: number
+      /**
+       * The result of the upgrade to it.
+       */
+      outcome: 'Progressing' | 'Untried' | 'Complete' | 'Failed' | 'Superseded'
+      /**
+       * Whether one of its members has been Ready with its addons started.
+       */
+      worked?: boolean
+      /**
+       * Whether it was undone. Its idle members are not handed out.
+       */
+      undone?: boolean
+      /**
+       * The results that `kobe with-lease` has reported.
+       */
+      jobs?: {
+        /**
+         * Commands that exited with 0.
+         */
+        passed: number
+        /**
+         * Commands that failed.
+         */
+        failed: number
+      }
+      /**
+       * Whether it is the current revision.
+       */
+      current: boolean
+      /**
+       * Whether its template is stored, which an undo needs.
+       */
+      stored: boolean
+    }[]
+  }
+  /**
+   * Keep a pool on the revision that served before its unfinished upgrade.
+   */
+  pausePool: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * What the command has changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+    }
+  }
+  /**
+   * End the pause of a pool.
+   */
+  resumePool: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * What the command has changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+    }
+  }
+  /**
+   * Replace the members of a pool with new ones of the same template.
+   */
+  restartPool: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * What the command has changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+    }
+  }
+  /**
+   * Pin a pool to an earlier revision, or end the pin.
+   */
+  undoPool: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    body: {
+      /**
+       * The revision to pin. Default: the last one that worked and has another template.
+       */
+      to?: number
+      /**
+       * End the pin, so that the pool follows its spec again.
+       */
+      clear?: boolean
+    }
+    /**
+     * What the command has changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+    }
+  }
+  /**
+   * Preview whether applying ClusterPools and BootstrapConfigs would replace members.
+   */
+  diffPools: {
+    body: {
+      /**
+       * ClusterPools and BootstrapConfigs.
+       *
+       * @minItems 1
+       * @maxItems 200
+       */
+      objects: {
+        [k: string]: unknown
+      }[]
+    }
+    /**
+     * What applying the objects would do.
+     */
+    answer: {
+      /**
+       * The given pools, and those that use a given BootstrapConfig.
+       *
+       * Items: One pool.
+       */
+      pools: {
+        /**
+         * Name of the pool.
+         */
+        name: string
+        /**
+         * Whether its spec hash would change.
+         */
+        rolls: boolean
+        /**
+         * What changed, without values.
+         *
+         * Items: The path of a field, or the source.
+         */
+        changes: string[]
+        /**
+         * Members that would be replaced right away.
+         */
+        idle: number
+        /**
+         * Members that would be replaced when their leases end.
+         */
+        leased: number
+        /**
+         * How long the idle members would take, if new ones start as fast as they did.
+         */
+        estimateSeconds?: number
+        /**
+         * What else to know.
+         *
+         * Items: A sentence.
+         */
+        notes: string[]
+        /**
+         * Why no member could be made from the template.
+         */
+        problem?: string
+      }[]
+    }
   }
   /**
    * List quarantined members.
@@ -10811,6 +11295,34 @@ export interface Operations {
          * The last error, if three or more members of the current template have failed in a row with an error.
          */
         failing?: string
+        /**
+         * Number of the current revision.
+         */
+        revision?: number
+        /**
+         * Why the upgrade has failed. The pool still serves leases, so this is not part of `stalled`.
+         */
+        failedUpgrade?: string
+        /**
+         * While the current template has not worked: the revision that an undo returns to.
+         */
+        undoTo?: number
+        /**
+         * An edit has not been read yet, or an upgrade waits for its template to work.
+         */
+        unproven?: boolean
+        /**
+         * No member has tried the edited template, because the pool needs none or has no place for one.
+         */
+        untried?: boolean
+        /**
+         * Set after an undo: which revision the pool uses in place of its spec.
+         */
+        pinned?: string
+        /**
+         * Set during a pause: which revision the pool serves.
+         */
+        paused?: string
         /**
          * The pool's configuration.
          */

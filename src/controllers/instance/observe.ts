@@ -14,10 +14,9 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/instance/holder.ts'
 import { leaseHolds } from '../../core/instance/lease-holds.ts'
 import type { ForkSource, InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
-import type { Template } from '../../core/pool/observed.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
-import { readWorkingTemplate } from '../pool/working-template.ts'
+import { refillTemplate, withPin } from '../pool/stored-templates.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import { madeWith } from './member-target.ts'
 import type { MemberSetup } from './setup/member-setup.ts'
@@ -46,8 +45,7 @@ export async function observeInstance(
   return {
     instance,
     lease,
-    pool,
-    template: fallbackOf(deps, instance, pool),
+    ...withStoredTemplate(deps, instance, pool),
     source: sourceOf(deps, lease),
     defaultGates: defaultGatesOf(deps, instance),
     crdProblem: deps.crdGuard.problem(),
@@ -57,12 +55,16 @@ export async function observeInstance(
   }
 }
 
-function fallbackOf(deps: ControllerDeps, { status }: ClusterInstance, pool: PoolOfInstance): Template | undefined {
-  if (pool.state !== 'found' || status?.phase !== InstancePhase.Creating) return undefined
-  const stored = readWorkingTemplate(deps, pool.pool)
-  if (stored?.state !== 'usable' || stored.hash !== status.specHash) return undefined
-  const current = deps.specInputs.hashOf(pool.pool, deps)
-  return current.state === 'known' && current.hash === stored.hash ? undefined : stored
+function withStoredTemplate(
+  deps: ControllerDeps,
+  { status }: ClusterInstance,
+  found: PoolOfInstance,
+): Pick<InstanceObserved, 'pool' | 'template'> {
+  if (found.state !== 'found') return { pool: found }
+  const { pool, pinned } = withPin(deps, found.pool)
+  const stored = status?.phase === InstancePhase.Creating ? [pinned, refillTemplate(deps, pool)] : []
+  const template = stored.filter((one) => one?.state === 'usable').find(({ hash }) => hash === status?.specHash)
+  return { pool: { state: 'found', pool }, template }
 }
 
 function sourceOf({ caches }: ControllerDeps, held: LeaseOfInstance): ForkSource | undefined {

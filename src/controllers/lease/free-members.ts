@@ -1,8 +1,7 @@
 /** Lists the free members of a pool, best first. Sorting a large pool for every new lease would cost more than binding the lease. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { type Candidate, compareCandidates, isFree, toCandidate } from '../../core/lease/candidates.ts'
-import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
+import { type Candidate, candidateInputs, compareCandidates, isFree, toCandidate } from '../../core/lease/candidates.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 
 /** Index of free instances by pool. */
@@ -34,9 +33,7 @@ export class FreeMembers {
   }
 
   #sort(pool: ClusterPool, instances: readonly ClusterInstance[]): Candidate[] {
-    const { metadata, status } = pool
-    const hashes = `${status?.currentSpecHash} ${status?.workingSpecHash}`
-    const template = `${metadata.uid} ${metadata.generation} ${hashes} ${whyTemplateUnknown(pool)}`
+    const template = candidateInputs(pool)
     const free: Candidate[] = []
     for (const instance of instances) {
       let known = this.#candidates.get(instance)

@@ -5,6 +5,7 @@
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { canCopy } from '../../backends/backend.ts'
@@ -22,6 +23,7 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { inspectMember } from '../instance/inspect-member.ts'
+import { refillTemplate, withPin } from '../pool/stored-templates.ts'
 import { type Binder, PENDING } from './binder.ts'
 import type { Captures } from './diagnostics/captures.ts'
 
@@ -58,9 +60,8 @@ export async function observeLease(
     inspection,
     crdProblem: deps.crdGuard.problem(),
     probes: deps.probes,
-    supportsVerifiedDestroy: supportsVerifiedDestroy(deps, pool?.spec.backend),
+    ...observeBackend(deps, lease, pool),
     source: lease.spec.from && caches.leases.get(namespace, lease.spec.from.name),
-    supportsFork: pool !== undefined && canCopy(deps.backends.get(pool.spec.backend.type), 'fork', pool.spec.backend),
     connectTokenExists: token !== undefined && isTokenOf(token, lease),
     bindingId: deps.random.uuid(),
     queue,
@@ -142,3 +143,19 @@ function supportsVerifiedDestroy(deps: ControllerDeps, backend: ClusterInstanceB
 }
 
 type ClusterInstanceBackend = NonNullable<ClusterInstance['spec']['backend']>
+
+function observeBackend(
+  deps: ControllerDeps,
+  lease: ClusterLease,
+  pool: ClusterPool | undefined,
+): Pick<LeaseObserved, 'servingBackend' | 'supportsVerifiedDestroy' | 'supportsFork'> {
+  // Reading a stored template takes time, and only these leases depend on the backend.
+  const isNeeded = pool !== undefined && (wantsProof(lease) || lease.spec.from !== undefined)
+  const serving = isNeeded ? ((pool.status?.pause && refillTemplate(deps, pool)) ?? withPin(deps, pool).pool) : pool
+  const backend = serving?.spec.backend
+  return {
+    servingBackend: backend,
+    supportsVerifiedDestroy: supportsVerifiedDestroy(deps, backend),
+    supportsFork: backend !== undefined && canCopy(deps.backends.get(backend.type), 'fork', backend),
+  }
+}

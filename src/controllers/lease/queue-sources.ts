@@ -3,7 +3,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { ownerOf } from '../../core/access/owner.ts'
-import { isFree } from '../../core/lease/candidates.ts'
+import { candidateInputs, isFree } from '../../core/lease/candidates.ts'
 import { isPending, phaseOf } from '../../core/lease/lease-state.ts'
 import { isQueued } from '../../core/lease/queue.ts'
 import type { Change } from '../../kube/cache/informer.ts'
@@ -100,19 +100,18 @@ export function createQueueSources(
 }
 
 /** Returns what the queue depends on. The counts of a pool are left out, because they change all the time. */
-function queueInputs({ metadata, status }: ClusterPool): string {
-  const { phase, creating = 0, currentSpecHash, nextAttemptAt, conditions } = status ?? {}
+function queueInputs(pool: ClusterPool): string {
+  const { phase, creating = 0, observedGeneration, nextAttemptAt, conditions } = pool.status ?? {}
   const findings = [ConditionType.CapacityBlocked, ConditionType.Stalled]
     .map((type) => findCondition(conditions, type))
     .map((condition) => [condition?.status, condition?.reason])
   const notice = findCondition(conditions, ConditionType.Notice)?.message
   return JSON.stringify([
-    metadata.generation,
-    status?.observedGeneration,
+    candidateInputs(pool),
+    observedGeneration,
     phase,
     notice,
     creating > 0,
-    currentSpecHash,
     nextAttemptAt,
     findings,
   ])

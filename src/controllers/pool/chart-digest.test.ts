@@ -87,7 +87,10 @@ test('a member of an earlier release is stamped again, unless its chart has chan
   const { write, hashOf, poolOf } = aChart()
   const first = hashOf()
   const instances = [aReady({ specHash: (first.state === 'known' && first.formerHash?.()) || '', specHashVersion: 1 })]
-  const actions = () => planPool(observedPool({ pool: poolOf(), instances, specHash: hashOf() }), T0).actions
+  const actions = () =>
+    planPool(observedPool({ pool: poolOf(), instances, specHash: hashOf() }), T0).actions.filter(
+      ({ kind }) => kind !== 'StoreTemplate',
+    )
   expect(actions()).toMatchObject([{ kind: 'StampInstance', specHashVersion: 2 }])
   write('Chart.yaml', 'changed')
   expect(actions()).toMatchObject([{ kind: 'CreateInstance' }])

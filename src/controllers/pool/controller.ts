@@ -17,6 +17,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { CHART_POLL_MS, localPathsOf } from './chart-digest.ts'
 import { executePool } from './execute.ts'
+import { LeaseTally } from './lease-tally.ts'
 import { observePool } from './observe.ts'
 import { createFailingAddonGauge, observePoolMetrics } from './pool-metrics.ts'
 
@@ -29,12 +30,16 @@ export function createPoolController(deps: ControllerDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
   for (const invariant of CHECKED_INVARIANTS) deps.metrics.invariantViolations.inc({ invariant }, 0)
   const failingAddons = createFailingAddonGauge(deps.metrics)
+  const tally = new LeaseTally()
   const nextPass = new Map<string, number>()
   const controller = createController(deps, {
     name: 'pool',
     subjects: deps.caches.pools,
     filtersSubjects: true,
-    sources: (queue) => sources(deps, queue, { enqueue: enqueueInBurst }),
+    sources: (queue) => [
+      deps.caches.leases.on((change) => tally.see(change)),
+      ...sources(deps, queue, { enqueue: enqueueInBurst }),
+    ],
     guard: (guarded) => deps.crdGuard.monitor(guarded),
     reconcile,
     async forget(key) {
@@ -44,6 +49,8 @@ export function createPoolController(deps: ControllerDeps): Controller {
       failingAddons.forget(splitKey(key).name)
       deps.specInputs.forget(key)
       deps.createRefusals.delete(key)
+      deps.storeRefusals.delete(key)
+      tally.forget(key)
       await deps.metrics.forgetPool(splitKey(key).name)
     },
   })
@@ -55,21 +62,27 @@ export function createPoolController(deps: ControllerDeps): Controller {
     else controller.enqueue(key)
   }
 
-  async function reconcile({ metadata: { namespace = '', name } }: ClusterPool, key: string): Promise<ReconcileResult> {
+  async function reconcile(
+    { metadata: { namespace = '', name }, spec }: ClusterPool,
+    key: string,
+  ): Promise<ReconcileResult> {
     const began = deps.clock.monotonic()
     const observed = observePool(deps, expectations, { namespace, name })
     if (observed === undefined) return {}
     const now = deps.clock.now()
-    const plan = planPool(observed, now)
+    const reports = tally.of(key)
+    const plan = planPool({ ...observed, reports }, now)
     observePoolMetrics(deps.metrics, observed.pool, plan.status)
     failingAddons.observe(observed, now)
     checkInvariants(deps, observed, plan.status)
     const members = new Map<string, KubeObject>(observed.instances.map((item) => [item.metadata.uid, item]))
     notes.publish(observed.pool, plan.notes, (about) => members.get(about.uid ?? ''))
     nextPass.set(key, began + pauseAfter(deps.clock.monotonic() - began))
-    await executePool({ deps, expectations, observed, now }, plan)
+    await executePool({ deps, expectations, observed, now, onStatusWritten: () => tally.settle(key, reports) }, plan)
     const wait = expectations.waitMs(key)
-    const poll = observed.pool.spec.addons.some((addon) => localPathsOf(addon).length > 0) ? CHART_POLL_MS : undefined
+    const poll = [...spec.addons, ...observed.pool.spec.addons].some((addon) => localPathsOf(addon).length > 0)
+      ? CHART_POLL_MS
+      : undefined
     return { requeueAfterMs: earliest(plan.requeueAfterMs, wait, poll) }
   }
 
@@ -87,7 +100,7 @@ function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserve
   }
 }
 
-/** A pool is reconciled when it, one of its members, one of its leases, one of its bootstraps or its stored template changes. */
+/** A pool is reconciled when it, one of its members, one of its leases, one of its bootstraps or its stored templates changes. */
 function sources(
   { caches, crdGuard }: ControllerDeps,
   controller: Controller,

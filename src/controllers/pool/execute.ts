@@ -10,6 +10,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { createdStatus, type InstanceStamp, recyclingStatus } from '../../core/instance/instance-status.ts'
 import type { Plan } from '../../core/plan.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
+import { gatherFacts } from '../../core/pool/facts.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { renderInstance } from '../../core/pool/render-instance.ts'
 import { type PoolWrite, writeOrder } from '../../core/pool/write-order.ts'
@@ -21,7 +22,7 @@ import { createdWith } from './created-with.ts'
 import type { PoolPass } from './observe.ts'
 import { countRecycle } from './pool-metrics.ts'
 import { stillPlanned } from './recheck.ts'
-import { deleteWorkingTemplate, storeWorkingTemplate } from './working-template.ts'
+import { deleteTemplate, storeTemplate } from './stored-templates.ts'
 
 /** @throws KubeError; `Conflict` means a concurrent write, and the reconcile is retried soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
@@ -31,6 +32,7 @@ export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolSta
   const act = async (write: PoolWrite, current: ClusterPool): Promise<void> => {
     if (write.kind !== 'WriteStatus') return await carryOut(pass, write, current)
     pool = await writeStatus(pass.deps.client, pass.deps.caches.pools, current, write.status)
+    pass.onStatusWritten?.()
   }
   for (const step of writeOrder(plan)) {
     const current = pool
@@ -55,10 +57,10 @@ async function carryOut(pass: PoolPass, action: PoolAction, pool: ClusterPool): 
       return stampInstance(pass, action)
     case 'RecycleInstance':
       return recycleInstance(pass, action)
-    case 'StoreWorkingTemplate':
-      return storeWorkingTemplate(pass.deps, pool, action.specHash)
-    case 'DeleteWorkingTemplate':
-      return deleteWorkingTemplate(pass.deps, pool)
+    case 'StoreTemplate':
+      return storeTemplate(pass.deps, pool, action.digest)
+    case 'DeleteTemplate':
+      return deleteTemplate(pass.deps, pool, action.digest)
     default:
       return assertNever(action)
   }
@@ -117,15 +119,15 @@ async function stampInstance(pass: PoolPass, action: Stamp): Promise<void> {
 
 async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create | Stamp): Promise<void> {
   const { deps, observed, now } = pass
-  const { pool, specHash, lastWorking } = observed
-  const stored = lastWorking?.state === 'usable' && lastWorking.hash === action.specHash ? lastWorking : undefined
+  const { pool, specHash } = observed
   const current = specHash.state === 'known' && specHash.hash === action.specHash ? specHash : undefined
+  const stored = current ? undefined : gatherFacts(observed, now).fallback?.template
   const facts: InstanceStamp = omitUndefined({
     origin: action.origin,
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
     specHashSources: (current ?? stored)?.sources,
-    createdWith: createdWith(pool.metadata.uid, current || !stored ? pool.spec : stored.spec, deps.operator),
+    createdWith: createdWith(pool.metadata.uid, stored?.spec ?? pool.spec, deps.operator),
   })
   await writeInstance(pass, instance, createdStatus(instance, facts, now))
 }

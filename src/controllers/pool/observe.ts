@@ -2,11 +2,12 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceName } from '../../api/v1alpha1/labels.ts'
 import { canCopy } from '../../backends/backend.ts'
-import type { PoolCapabilities, PoolObserved } from '../../core/pool/observed.ts'
+import type { PoolCapabilities, PoolObserved, Template } from '../../core/pool/observed.ts'
+import { currentTemplate } from '../../core/pool/revisions/serving.ts'
 import type { Expectations } from '../../kube/cache/expectations.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
-import { readWorkingTemplate } from './working-template.ts'
+import { appliedTemplate, storedTemplates } from './stored-templates.ts'
 
 /** The context shared by all steps of one pool reconcile. */
 export interface PoolPass {
@@ -15,6 +16,7 @@ export interface PoolPass {
   readonly observed: PoolObserved
   /** Epoch milliseconds. */
   readonly now: number
+  readonly onStatusWritten?: () => void
 }
 
 /** For a backend that this operator does not have: it supports nothing and creates nothing. */
@@ -29,17 +31,32 @@ export function observePool(
   expectations: Pick<Expectations, 'satisfied'>,
   ref: { namespace: string; name: string },
 ): PoolObserved | undefined {
-  const pool = deps.caches.pools.get(ref.namespace, ref.name)
-  if (pool === undefined) return undefined
+  const applied = deps.caches.pools.get(ref.namespace, ref.name)
+  return applied && observeApplied(deps, expectations, applied)
+}
+
+/** With `edited`, returns what the operator would observe if that template were applied. */
+export function observeApplied(
+  deps: ControllerDeps,
+  expectations: Pick<Expectations, 'satisfied'>,
+  applied: ClusterPool,
+  edited?: Template,
+): PoolObserved {
+  const { name } = applied.metadata
+  const templates = storedTemplates(deps, applied)
+  const hash = edited
+    ? deps.specInputs.hashOfTemplate(applied, edited, deps, applied.status?.restart)
+    : deps.specInputs.hashOf(applied, deps)
+  const current = currentTemplate(applied, hash, templates)
+  const { pool, pinned } = current
   const backend = deps.backends.get(pool.spec.backend.type)
   return {
-    pool,
+    ...current,
     instances: membersOf(deps, pool),
-    leases: deps.caches.leases.byIndex(BY_POOL, ref.name),
-    specHash: deps.specInputs.hashOf(pool, deps),
-    lastWorking: readWorkingTemplate(deps, pool),
-    bootstrapJobs: jobsOf(deps, pool),
-    unsupportedSettings: backend?.unsupported?.({ ...pool.spec, name: instanceName(ref.name, HIGH_MEMBER_NUMBER) }),
+    leases: deps.caches.leases.byIndex(BY_POOL, name),
+    templates,
+    bootstrapJobs: jobsOf(pinned?.state === 'usable' ? pinned : (edited ?? appliedTemplate(deps, pool))),
+    unsupportedSettings: backend?.unsupported?.({ ...pool.spec, name: instanceName(name, HIGH_MEMBER_NUMBER) }),
     capabilities:
       backend === undefined
         ? { ...NO_CAPABILITIES, availableBackends: [...deps.backends.keys()] }
@@ -62,7 +79,6 @@ function membersOf(deps: ControllerDeps, pool: ClusterPool): readonly ClusterIns
 }
 
 /** A missing BootstrapConfig is skipped: it already blocks the pool. */
-function jobsOf({ caches }: ControllerDeps, { metadata, spec }: ClusterPool): ReadonlySet<string> {
-  const configs = spec.bootstraps.map(({ name }) => caches.bootstraps.get(metadata.namespace, name))
-  return new Set(configs.flatMap((config) => (config?.spec.job === undefined ? [] : [config.metadata.name])))
+function jobsOf({ bootstrapConfigs }: Template): ReadonlySet<string> {
+  return new Set(bootstrapConfigs.flatMap(({ metadata, spec }) => (spec.job === undefined ? [] : metadata.name)))
 }

@@ -12,15 +12,15 @@ import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
 import type { SpecHashState, Template } from '../../core/pool/observed.ts'
+import { withTemplate } from '../../core/pool/revisions/serving.ts'
 import {
-  explainDrift,
-  type InputChange,
   LOCAL_CHART_HASH_VERSION,
   SPEC_HASH_VERSION,
   type SpecHashInputs,
   specHash,
   specHashInputs,
   specHashSources,
+  templateDigest,
 } from '../../core/pool/spec-hash.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -32,14 +32,19 @@ interface HashSources {
   readonly backends: ReadonlyMap<string, Backend>
 }
 
-/** Remembers the inputs, and returns how they differ from those of `status.currentSpecHash` if those are known. */
-type CompareInputs = (pool: ClusterPool, hash: string, inputs: SpecHashInputs) => InputChange[] | undefined
+/** Remembers the inputs, and returns those of `status.currentSpecHash` if that is another hash and they are known. */
+type CompareInputs = (pool: ClusterPool, hash: string, inputs: SpecHashInputs) => SpecHashInputs | undefined
 
 export interface SpecInputs {
-  /** The hash of the pool's current template. */
+  /** The hash of the template in the pool's spec. */
   hashOf(pool: ClusterPool, sources: HashSources): SpecHashState
-  /** The hash that the pool would have with this template. */
-  hashOfTemplate(pool: ClusterPool, template: Template, sources: HashSources): SpecHashState
+  /** The hash that the pool would have with this template and this value of `status.restart`. */
+  hashOfTemplate(
+    pool: ClusterPool,
+    template: Template,
+    sources: HashSources,
+    restart: number | undefined,
+  ): SpecHashState
   /** The pool is gone. */
   forget(key: string): void
 }
@@ -58,26 +63,20 @@ export function createSpecInputs(readsLocalCharts = false): SpecInputs {
     const others = [...before].filter(([other]) => other !== hash)
     known.set(key, new Map([...others.slice(1 - KEPT), [hash, inputs]]))
     const current = pool.status?.currentSpecHash
-    const old = current === undefined || current === hash ? undefined : before.get(current)
-    return old === undefined ? undefined : explainDrift(old, inputs)
+    return current === undefined || current === hash ? undefined : before.get(current)
   }
   return {
-    hashOf: (pool, sources) => currentHash(sources, pool, compare, digests),
-    hashOfTemplate(pool, { spec, bootstrapConfigs }, { operator, backends }) {
+    hashOf: (pool, sources) => currentHash(sources, pool, { compare, digests, restart: pool.status?.restart }),
+    hashOfTemplate(pool, { spec, bootstrapConfigs }, { operator, backends }, restart) {
       const get = (_namespace: string | undefined, name: string) =>
         bootstrapConfigs.find(({ metadata }) => metadata.name === name)
       const sources = { operator, backends, caches: { bootstraps: { get } } }
-      return currentHash(sources, withTemplate(pool, spec), () => undefined, digests)
+      return currentHash(sources, withTemplate(pool, spec), { digests, restart })
     },
     forget: (key) => {
       known.delete(key)
     },
   }
-}
-
-function withTemplate(pool: ClusterPool, template: Template['spec']): ClusterPool {
-  const { resources: _resources, ...rest } = pool.spec
-  return { ...pool, spec: { ...rest, ...template } }
 }
 
 function refuseLocalChart(): never {
@@ -103,8 +102,14 @@ function chartDigests({ spec }: ClusterPool, digestOf: (path: string) => string)
   return digests
 }
 
+interface HashOptions {
+  readonly compare?: CompareInputs
+  readonly digests: Digests
+  readonly restart: number | undefined
+}
+
 /** An unreadable BootstrapConfig or chart postpones drift decisions. It never changes the hash. */
-function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInputs, digests: Digests): SpecHashState {
+function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, restart }: HashOptions): SpecHashState {
   let charts: Map<string, string>
   try {
     charts = chartDigests(pool, digests.digestOf)
@@ -127,6 +132,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
     operator: syncImage === undefined ? {} : { kobeSyncImage: syncImage },
     bootstraps: found,
     charts,
+    restart,
     fingerprint: deps.backends.get(backend.type)?.fingerprint(backend, cluster, pool.metadata.annotations),
   }
   const formerHash = (): string | undefined => {
@@ -140,14 +146,15 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
   const version = charts.size > 0 ? LOCAL_CHART_HASH_VERSION : SPEC_HASH_VERSION
   const inputs = specHashInputs(facts)
   const hash = specHash(inputs, sha256Hex)
-  const changes = compare(pool, hash, inputs)
   return omitUndefined({
     state: 'known',
     hash,
     version,
     formerHash: charts.size > 0 ? once(formerHash) : undefined,
     sources: { ...specHashSources(inputs, sha256Hex), version },
-    changes,
+    digest: templateDigest(inputs, backend, sha256Hex),
+    inputs,
+    previousInputs: compare?.(pool, hash, inputs),
   })
 }
 

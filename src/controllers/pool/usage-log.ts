@@ -7,7 +7,6 @@ import type { Backend } from '../../backends/backend.ts'
 import { limitingSetting, type SizeSetting } from '../../core/pool/limiting-setting.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import {
-  changedFields,
   entryId,
   type LeaseEntry,
   leaseEntry,
@@ -42,13 +41,11 @@ interface Seen {
   completeFrom: number
   readonly leases: Map<string, LeaseEntry>
   readonly members: Map<string, MemberEntry>
-  lastChange?: UsageRecord['lastChange']
   isUnsaved: boolean
   changesSinceTrim: number
 }
 
 const WRITE_INTERVAL_MS = 60_000
-const MOST_CHANGED_FIELDS = 10
 
 export class UsageLog {
   readonly #deps: UsageDeps
@@ -99,24 +96,17 @@ export class UsageLog {
   }
 
   #merged(pool: ClusterPool, stored: UsageRecord | undefined): UsageRecord {
-    const {
-      since = this.#now(),
-      completeFrom = 0,
-      leases,
-      members,
-      lastChange,
-    } = this.#seen.get(pool.metadata.uid) ?? {}
+    const { since = this.#now(), completeFrom = 0, leases, members } = this.#seen.get(pool.metadata.uid) ?? {}
     const merged = mergeUsage(stored, {
       since,
       leases: [...(leases?.values() ?? [])],
       members: [...(members?.values() ?? [])],
-      lastChange,
     })
     return trimUsage({ ...merged, since: Math.max(merged.since, completeFrom) }, this.#now())
   }
 
-  #seePool({ type, object: pool, old }: Change<ClusterPool>): void {
-    const { uid, name, generation, creationTimestamp } = pool.metadata
+  #seePool({ type, object: pool }: Change<ClusterPool>): void {
+    const { uid, name, creationTimestamp } = pool.metadata
     const seen = this.#seen.get(uid)
     if (type === 'DELETED') this.#seen.delete(uid)
     else if (seen === undefined) {
@@ -132,9 +122,6 @@ export class UsageLog {
       // The caches fill in any order.
       for (const lease of this.#deps.caches.leases.byIndex(BY_POOL, name)) this.#seeLease(lease, false)
       for (const member of this.#deps.caches.instances.byIndex(BY_POOL, name)) this.#seeMember(member, false)
-    } else if (old !== undefined && old.metadata.generation !== generation) {
-      seen.lastChange = { at: this.#now(), fields: changedFields(old.spec, pool.spec).slice(0, MOST_CHANGED_FIELDS) }
-      seen.isUnsaved = true
     }
   }
 

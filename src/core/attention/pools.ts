@@ -6,6 +6,9 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
+import { recentQueueTimeouts } from '../pool/queue-timeouts.ts'
+import { describePause, describePin } from '../pool/revisions/notices.ts'
+import { describeChanges } from '../pool/spec-change.ts'
 import { type Attention, MOST_OBJECTS } from './entry.ts'
 
 /** A sound pool has these notices too. */
@@ -16,6 +19,7 @@ const ROUTINE: ReadonlySet<string> = new Set([
   Reason.Bootstrapping,
   Reason.CreatesLimited,
   Reason.GateNotReady,
+  Reason.Pinned,
   Reason.PoolDeleting,
   Reason.SnapshotNotRequested,
   Reason.SnapshotSaving,
@@ -25,6 +29,8 @@ const ROUTINE: ReadonlySet<string> = new Set([
 /** `instances` is called only if the pool counts a quarantined member. It may also return those of other pools. */
 export const poolAttention = (pool: ClusterPool, instances: () => readonly ClusterInstance[]): Attention[] => [
   ...notice(pool),
+  ...pinAndPause(pool),
+  ...failingJobs(pool),
   ...(pool.status?.quarantined ? quarantine(pool, instances()) : []),
 ]
 
@@ -33,24 +39,113 @@ function notice({ metadata: { name }, status }: ClusterPool): Attention[] {
   const condition = stalled ?? findCondition(status?.conditions, ConditionType.Notice)
   if (condition === undefined || ROUTINE.has(condition.reason) || condition.reason === Reason.Quarantined) return []
   const { reason, message: cause, lastTransitionTime } = condition
+  if (reason === Reason.UpgradePaused && status?.pause) return []
   const isHeld = findCondition(status?.conditions, ConditionType.Upgrading)?.reason === Reason.UpgradeHeld
   const entry: Attention = {
-    name: `pool/${name}`,
-    pool: name,
+    ...about(name),
     severity: 'warning',
     title: isHeld ? `The upgrade of pool ${name} is held` : `Pool ${name} has a problem`,
     reason,
     cause,
-    objects: [{ kind: 'ClusterPool', name }],
     // The reason changes between the attempts of a pool whose members fail.
     since: status?.failures?.[0]?.at ?? lastTransitionTime,
     command: `kobe explain pool ${name}`,
   }
-  if (stalled) return [{ ...entry, severity: 'error', title: `Pool ${name} is stalled` }]
+  if (stalled) return [asStalled(entry, name, status?.trial?.undoTo)]
   return [
     reason === Reason.UpgradePaused
       ? { ...entry, severity: 'note', title: `The upgrade of pool ${name} is paused` }
       : entry,
+  ]
+}
+
+const about = (pool: string, topic = ''): Pick<Attention, 'name' | 'pool' | 'objects'> => ({
+  name: `pool/${pool}${topic}`,
+  pool,
+  objects: [{ kind: 'ClusterPool', name: pool }],
+})
+
+function asStalled(entry: Attention, pool: string, undoTo: number | undefined): Attention {
+  const title =
+    entry.reason === Reason.UpgradeFailed ? `The upgrade of pool ${pool} has failed` : `Pool ${pool} is stalled`
+  const isOfTemplate = entry.reason !== Reason.CrdOutdated && entry.reason !== Reason.FloorNeverSatisfied
+  return { ...entry, severity: 'error', title, ...(isOfTemplate && undoTo && { command: `kobe pool undo ${pool}` }) }
+}
+
+function pinAndPause({ metadata: { name }, status }: ClusterPool): Attention[] {
+  const entries: Attention[] = []
+  if (status?.pin)
+    entries.push({
+      ...about(name, '/pin'),
+      severity: 'warning',
+      title: `Pool ${name} differs from its manifest`,
+      reason: Reason.Pinned,
+      cause: describePin(name, status) ?? '',
+      since: status.pin.since,
+      advice: 'revert or correct the manifest',
+      command: `kobe pool status ${name} --wait`,
+    })
+  if (status?.pause)
+    entries.push({
+      ...about(name, '/pause'),
+      severity: status.pause.problem ? 'warning' : 'note',
+      title: `Pool ${name} is paused`,
+      reason: Reason.UpgradePaused,
+      cause: describePause(name, status) ?? '',
+      since: status.pause.since,
+      command: `kobe pool resume ${name}`,
+    })
+  return entries
+}
+
+const MIN_JOBS = 10
+/** In percentage points. */
+const MIN_RISE_OF_FAILURES = 40
+
+/** Callers can report what they like, so the counts only ever lead to this entry. */
+function failingJobs({ metadata: { name }, status }: ClusterPool): Attention[] {
+  const counted = (status?.revisions ?? []).flatMap(({ jobs, ...revision }) =>
+    jobs && jobs.passed + jobs.failed >= MIN_JOBS
+      ? { ...revision, failed: jobs.failed, total: jobs.passed + jobs.failed }
+      : [],
+  )
+  const place = counted.findIndex(({ number }) => number === status?.revision)
+  const current = counted[place]
+  const earlier = counted[place - 1]
+  if (current === undefined || earlier === undefined) return []
+  // Whole numbers, so that exactly 40 points count.
+  if (
+    100 * (current.failed * earlier.total - earlier.failed * current.total) <
+    MIN_RISE_OF_FAILURES * current.total * earlier.total
+  )
+    return []
+  return [
+    {
+      ...about(name, '/jobs'),
+      severity: 'warning',
+      title: `Jobs fail on revision ${current.number} of pool ${name}`,
+      reason: Reason.JobsFailing,
+      cause: `${current.failed} of ${current.total} jobs have failed, against ${earlier.failed} of ${earlier.total} on revision ${earlier.number}; it changed ${someOf(describeChanges(current))}`,
+      since: current.createdAt,
+      command: `kobe pool undo ${name} --to ${earlier.number}`,
+    },
+  ]
+}
+
+export function queueAttention(pool: ClusterPool, now: number): Attention[] {
+  const { name } = pool.metadata
+  const timeouts = recentQueueTimeouts(pool, now)
+  if (timeouts === undefined) return []
+  return [
+    {
+      ...about(name, '/timeouts'),
+      severity: 'warning',
+      title: `Leases time out in the queue of pool ${name}`,
+      reason: Reason.QueueTimeout,
+      cause: `${plural(timeouts.count, 'lease')} got no cluster, the last at ${timeouts.lastAt}`,
+      since: timeouts.since,
+      command: `kobe pool explain ${name}`,
+    },
   ]
 }
 

@@ -9,6 +9,7 @@ import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { hasUnobservedChange } from '../pool/revisions/history.ts'
 import { type Cause, settle, statusOf } from './instance-status.ts'
 import type { GateEvidence, InstanceObserved, MemberEvidence } from './observed.ts'
 import { requiredGates } from './required-gates.ts'
@@ -84,10 +85,9 @@ function hasGates(observed: InstanceObserved): boolean {
 
 function mayBeOutdated({ instance, pool, template }: InstanceObserved): boolean {
   if (pool.state !== 'found' || template !== undefined) return false
-  const { metadata, status } = pool.pool
+  const { status } = pool.pool
   if (status?.currentSpecHash === undefined) return false
-  const isChanged = (status.observedGeneration ?? metadata.generation) !== metadata.generation
-  return isChanged || status.currentSpecHash !== instance.status?.specHash
+  return hasUnobservedChange(pool.pool) || status.currentSpecHash !== instance.status?.specHash
 }
 
 function throughGates(observed: InstanceObserved, now: number): Step {

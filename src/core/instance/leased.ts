@@ -14,6 +14,7 @@ import { withNotice } from './instance-status.ts'
 import { endOfUse } from './lease-holds.ts'
 import type { InstanceObserved } from './observed.ts'
 import { arrival, keepRunning, note, type Step, toRecycling } from './step.ts'
+import { proveInUse } from './workloads.ts'
 
 export function planLeased(observed: InstanceObserved, now: number): Step {
   const { instance, lease } = observed
@@ -33,12 +34,12 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
   const deletion = note({ reason: Reason.WaitingForLease, message: `deletion waits for lease ${name} to end` })
   const waiting = instance.metadata.deletionTimestamp === undefined ? [] : [deletion]
   const leased = { reason: Reason.Leased, message: `leased by ${name}` }
-  const step = planFork(observed, lease.lease, now) ?? keepLeased(observed, now)
+  const step = planFork(observed, lease.lease, now) ?? keepLeased(observed, lease.lease, now)
   return { ...step, notes: [...arrival(observed, leased, now), ...waiting, ...(step.notes ?? [])] }
 }
 
 /** A broken cluster may come back and stays leased. One that has lost its data is recycled, which ends its lease. */
-function keepLeased(observed: InstanceObserved, now: number): Step {
+function keepLeased(observed: InstanceObserved, { spec }: ClusterLease, now: number): Step {
   const {
     instance,
     evidence: { member },
@@ -47,7 +48,11 @@ function keepLeased(observed: InstanceObserved, now: number): Step {
   if (member === undefined) return kept
   const { state, reason, message } = member
   if (state === 'Failed' && reason === Reason.DataLost) return toRecycling(observed, { reason, message }, now)
-  if (state === 'Running') return { ...kept, status: withNotice(instance, undefined, now) }
+  if (state === 'Running') {
+    const running = { ...kept, status: withNotice(instance, undefined, now) }
+    // A fork has the content of another cluster.
+    return spec.from === undefined ? proveInUse(observed, running, now) : running
+  }
   const fallback = state === 'Failed' ? Reason.UnhealthyMember : Reason.Restarting
   const cause = { reason: reason ?? fallback, message: `${NOT_READY}${message}` }
   const level = cause.reason === Reason.Restarting ? 'Info' : 'Warning'

@@ -129,7 +129,7 @@ export interface InstanceObserved {
   readonly backends?: BackendSet
   readonly instance: ClusterInstance
   readonly pool: PoolOfInstance
-  /** For a Creating member that has the last template that worked, and not its pool's current one. */
+  /** For a Creating member of a stored revision: that of a pin, a pause or a fallback. */
   readonly template?: Template | undefined
   readonly lease: LeaseOfInstance
   /** For a member that is reserved for a fork: the lease to copy from, and its member. */

@@ -1,8 +1,10 @@
 /**
- * Checks whether the workloads of a member have started, and records the result for its pool. That happens only before a lease, because
- * a holder can change the workloads, and only while the pool needs to know. A Ready member is checked in the background. Under a
- * fallback, a member of an unproven template stays Creating until its addons have started, so that no lease gets it before.
+ * Checks whether the workloads of a member have started, and records the result for its pool, while the pool needs to know. A Ready member
+ * is checked in the background. Under a fallback, a member of an unproven template stays Creating until its addons have started, so that no
+ * lease gets it before.
  */
+
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import {
@@ -13,12 +15,16 @@ import {
   haveStarted,
   holdsForAddons,
 } from '../pool/addon-workloads.ts'
+import { resolvePoolOptions } from '../pool/resolve-options.ts'
+import { isUpgradeUnproven } from '../pool/revisions/history.ts'
 import { settle, statusOf } from './instance-status.ts'
 import type { InstanceObserved } from './observed.ts'
 import { pollSoon, type Step } from './step.ts'
 
 /** A workload that never starts is looked at for as long as its member is free. */
 const LONGEST_POLL_MS = { creating: 2_000, ready: 30_000 }
+
+const FIRST_RESULT_MS = 10_000
 
 const poolOf = ({ pool }: InstanceObserved): ClusterPool | undefined => (pool.state === 'found' ? pool.pool : undefined)
 
@@ -37,11 +43,35 @@ export function watchWorkloads(observed: InstanceObserved, now: number): Step {
   return isDue ? pollSoon({ kind: 'CheckWorkloads' }, observed.evidence.workloads, LONGEST_POLL_MS.ready, now) : {}
 }
 
+/**
+ * For a Leased member. Its holder can change the workloads, so only a check that proves the template is recorded, and without the holder's
+ * own workloads.
+ */
+export function proveInUse(observed: InstanceObserved, step: Step, now: number): Step {
+  const { instance, evidence } = observed
+  const pool = poolOf(observed)
+  const status = step.status ?? statusOf(instance)
+  if (pool === undefined || !awaitsAddons(pool) || status.specHash !== pool.status?.currentSpecHash) return step
+  const excused = pool.status?.excusedWorkloads
+  const found = evidence.workloads?.result
+  if (haveStarted(pool.spec, status.workloads, excused)) return step
+  if (haveStarted(pool.spec, found, excused))
+    return { ...step, status: { ...status, workloads: { notStarted: awaitedWorkloads(pool.spec, found) } } }
+  const { actions = [], wakeAt = [] } = pollSoon(
+    { kind: 'CheckWorkloads' },
+    evidence.workloads,
+    LONGEST_POLL_MS.ready,
+    now,
+  )
+  return { ...step, actions: actions.concat(step.actions ?? []), wakeAt: wakeAt.concat(step.wakeAt ?? []) }
+}
+
 /** For a member that has passed its gates. Returns undefined if it may become Ready. */
 export function awaitWorkloads(observed: InstanceObserved, now: number): Step | undefined {
   const { instance, evidence } = observed
   const pool = poolOf(observed)
   if (pool === undefined || !isTrial(observed, pool)) return undefined
+  if (!hasFallback(pool.spec) && !awaitsFirstResult(observed, pool, now)) return undefined
   const workloads = latestWorkloads(observed)
   const excused = pool.status?.excusedWorkloads
   if (haveStarted(pool.spec, workloads, excused)) return undefined
@@ -58,7 +88,25 @@ export function awaitWorkloads(observed: InstanceObserved, now: number): Step | 
 }
 
 /** A golden member is never leased. The members that are restored from it are checked instead. */
-function isTrial({ instance: { status }, template }: InstanceObserved, { spec, status: pool }: ClusterPool): boolean {
-  const isProven = template !== undefined || status?.specHash === pool?.workingSpecHash
-  return hasFallback(spec) && holdsForAddons(spec) && !isProven && status?.golden === undefined
+function isTrial({ instance: { status } }: InstanceObserved, { spec, status: pool }: ClusterPool): boolean {
+  const isProven = [pool?.fallback?.specHash, pool?.workingSpecHash].includes(status?.specHash)
+  return holdsForAddons(spec) && !isProven && status?.golden === undefined
+}
+
+/**
+ * Without a fallback, a member of an unproven upgrade waits briefly for its addons to start or to show a fault. Otherwise a queue of short
+ * jobs would use up each member before it is checked, and the upgrade would never get a result.
+ */
+function awaitsFirstResult(observed: InstanceObserved, pool: ClusterPool, now: number): boolean {
+  const workloads = latestWorkloads(observed)
+  if (
+    !isUpgradeUnproven(pool) ||
+    workloads?.error ||
+    awaitedWorkloads(pool.spec, workloads, pool.status?.excusedWorkloads).some(({ reason }) => reason)
+  )
+    return false
+  const firstLook = observed.evidence.workloads?.since ?? now
+  const timeoutAt =
+    (parseTimestamp(observed.instance.status?.stateSince) ?? now) + resolvePoolOptions(pool.spec, 1).creatingTimeoutMs
+  return now - firstLook < Math.min(FIRST_RESULT_MS, (timeoutAt - firstLook) / 2)
 }

@@ -11,7 +11,8 @@ import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { awaitsAddons } from '../pool/addon-workloads.ts'
 import { bucketOf } from '../pool/member.ts'
-import { whyOutdated } from './current-template.ts'
+import { whyWithdrawn } from '../pool/revisions/history.ts'
+import { pausedHash, whyOutdated, whyTemplateUnknown } from './current-template.ts'
 
 export const isFree = (instance: ClusterInstance): boolean =>
   bucketOf(instance) === 'ready' && instance.metadata.deletionTimestamp === undefined
@@ -21,6 +22,8 @@ export interface Candidate {
   readonly uid: string
   /** Known to be made from the current template. */
   readonly current: boolean
+  /** Made from the revision that a paused pool serves. */
+  readonly paused: boolean
   /** How much its template is preferred; higher is better. */
   readonly preference: number
   /** The API server's timestamp, whose fixed format sorts as text. */
@@ -51,14 +54,15 @@ export const compareCandidates = (left: Candidate, right: Candidate): number =>
 
 const compareText = (left: string, right: string): number => (left === right ? 0 : left < right ? -1 : 1)
 
-/** Returns undefined if the instance is not free, or lacks a field that a binding records. */
+/** Returns undefined if the instance is not free, is withdrawn, or lacks a field that a binding records. */
 export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candidate | undefined {
-  if (!isFree(instance) || !isBindable(pool, instance)) return undefined
   const { metadata, status } = instance
+  if (!isFree(instance) || !isBindable(pool, instance) || whyWithdrawn(pool.status, status?.specHash)) return undefined
   return {
     instance,
     uid: metadata.uid,
     current: whyOutdated(pool, status?.specHash) === undefined,
+    paused: pausedHash(pool) === status?.specHash,
     preference: preferenceOf(pool, status?.specHash),
     createdAt: metadata.creationTimestamp ?? '',
     index: instanceIndex(pool.metadata.name, metadata.name) ?? 0,
@@ -67,6 +71,7 @@ export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candi
 
 function preferenceOf(pool: ClusterPool, specHash: string | undefined): number {
   const { currentSpecHash, workingSpecHash } = pool.status ?? {}
+  if (specHash === pausedHash(pool)) return 4
   if (specHash === currentSpecHash) return awaitsAddons(pool) ? 0 : 3
   return specHash === workingSpecHash ? 2 : 1
 }
@@ -79,10 +84,11 @@ function isBindable(pool: ClusterPool, { metadata, spec, status }: ClusterInstan
   return samePool && known && metadata.uid !== undefined && (metadata.generation ?? 0) >= 1
 }
 
-/** Eligibility for a verified cleanup is decided from the pool's current template. */
+/** Eligibility for a verified cleanup is decided from the pool's current template, or from that of its pause. */
 export const acceptsStale = (lease: ClusterLease): boolean => lease.spec.allowStale && !wantsProof(lease)
 
-export const accepts = (lease: ClusterLease, candidate: Candidate): boolean => acceptsStale(lease) || candidate.current
+export const accepts = (lease: ClusterLease, candidate: Candidate): boolean =>
+  acceptsStale(lease) || candidate.current || (lease.spec.allowStale && candidate.paused)
 
 /** Returns the binding record, or undefined if the instance or the pool lacks a field that it needs. */
 export function bindingOf(
@@ -117,3 +123,19 @@ export const instanceCarries = (lease: ClusterLease, instance: ClusterInstance):
 
 export const isReservedFor = ({ status }: ClusterInstance, { metadata }: ClusterLease): boolean =>
   status?.phase === 'Leased' && status.binding?.lease.uid === metadata.uid
+
+/** All that `toCandidate` reads from the pool, for callers that cache its results. */
+export function candidateInputs(pool: ClusterPool): string {
+  const { currentSpecHash, workingSpecHash, revisions = [] } = pool.status ?? {}
+  const withdrawn = revisions.map(({ specHash }) => specHash).filter((hash) => whyWithdrawn(pool.status, hash))
+  const { uid, generation } = pool.metadata
+  return [
+    uid,
+    generation,
+    currentSpecHash,
+    workingSpecHash,
+    pausedHash(pool),
+    whyTemplateUnknown(pool),
+    withdrawn,
+  ].join()
+}

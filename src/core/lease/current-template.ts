@@ -1,13 +1,17 @@
 /** Whether a cluster was built from its pool's current template. */
+
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { describeWorkload } from '../pool/addon-workloads.ts'
+import { hasUnobservedChange, revisionOfHash, undoAdvice } from '../pool/revisions/history.ts'
+import { describePause } from '../pool/revisions/notices.ts'
 
 /** While this returns a cause, `status.currentSpecHash` may be that of an earlier template. */
-export function whyTemplateUnknown({ metadata, status }: ClusterPool): string | undefined {
-  const unreadable = status?.conditions?.find(({ reason }) => reason === Reason.BootstrapUnreadable)
+export function whyTemplateUnknown(pool: ClusterPool): string | undefined {
+  const unreadable = pool.status?.conditions?.find(({ reason }) => reason === Reason.BootstrapUnreadable)
   if (unreadable !== undefined) return unreadable.message
-  const isUnobserved = (status?.observedGeneration ?? Number.POSITIVE_INFINITY) < (metadata.generation ?? 0)
-  return isUnobserved ? 'the pool has just been edited' : undefined
+  return hasUnobservedChange(pool) ? 'the pool has just been edited' : undefined
 }
 
 export const isOfEarlierTemplate = ({ status }: ClusterPool, specHash: string | undefined): boolean =>
@@ -17,9 +21,35 @@ export const isOfEarlierTemplate = ({ status }: ClusterPool, specHash: string | 
 export function whyOutdated(pool: ClusterPool, specHash: string | undefined): string | undefined {
   const { name } = pool.metadata
   if (isOfEarlierTemplate(pool, specHash)) {
-    const failure = pool.status?.lastFailureReason
+    if (specHash !== undefined && specHash === pausedHash(pool))
+      return `pool ${name} is paused at revision ${pool.status?.pause?.revision}`
+    const failure = pool.status?.trial?.failure ?? pool.status?.lastFailureReason
     return `it was built from an earlier template of pool ${name}${failure ? `, whose current one fails: ${failure}` : ''}`
   }
   const unknown = whyTemplateUnknown(pool)
   return unknown && `the current template of pool ${name} is not known: ${unknown}`
+}
+
+/** The hash of the members that a paused pool serves, if its current template waits. */
+export const pausedHash = ({ status }: ClusterPool): string | undefined => status?.pause && status.fallback?.specHash
+
+export function whyNoneIsFresh(pool: ClusterPool): string | undefined {
+  return pausedHash(pool) && describePause(pool.metadata.name, pool.status ?? {})
+}
+
+/** What the holder of a member is told if its template has never worked, and its addons had not started when it was leased. */
+export function unstartedAddon(
+  { metadata, status: pool }: ClusterPool,
+  { status }: ClusterInstance,
+): string | undefined {
+  const revision = revisionOfHash(pool, status?.specHash)
+  if (revision === undefined || status?.specHash === pool?.workingSpecHash) return undefined
+  const isCurrent = revision.number === pool?.revision
+  const first = status?.workloads?.notStarted.find(
+    ({ addon, workload }) => addon && !pool?.excusedWorkloads?.includes(workload),
+  )
+  if (first === undefined || (isCurrent ? pool.upgrade === undefined : revision.worked)) return undefined
+  const state = revision.outcome === 'Failed' ? 'has failed' : 'has not worked yet'
+  const undo = isCurrent && pool.trial?.undoTo ? `; ${undoAdvice(metadata.name, pool.trial.undoTo)}` : ''
+  return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: addon ${first.addon}: ${describeWorkload(first)}${undo}`
 }

@@ -1,7 +1,7 @@
 /** The input of `planLease`. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import type { LeasePolicy } from '../access/lease-grant.ts'
 import type { Inspection } from '../cleanup/inspection.ts'
 import type { CaptureState } from './diagnostics.ts'
@@ -41,6 +41,8 @@ export interface LeaseObserved {
    * an unknown requester counts as never served.
    */
   readonly lastServed: LastServed
+  /** The backend of the revision that serves, which a pin or a pause may choose. Default: that of the pool's spec. */
+  readonly servingBackend?: PoolSpec['backend'] | undefined
   /** Whether the backend of the pool can prove a cleanup. */
   readonly supportsVerifiedDestroy: boolean
   /** For a fork: the lease with the name in `spec.from`, and whether the backend of the pool can copy it. */

@@ -11,6 +11,7 @@ import { wantsProof } from '../cleanup/eligibility.ts'
 import { extendManifest } from '../cleanup/inspection.ts'
 import type { Note } from '../plan.ts'
 import { resolvePoolOptions } from '../pool/resolve-options.ts'
+import { whyWithdrawn } from '../pool/revisions/history.ts'
 import type { LeaseAction } from './action.ts'
 import { bindingOf, isFree, isReservedFor } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
@@ -68,7 +69,9 @@ function resume(observed: LeaseObserved, binding: LeaseBinding, instance: Cluste
 
 /** Another lease may have won the member since the intent was recorded, whatever the member's status says now. */
 const isStillFree = (observed: LeaseObserved, instance: ClusterInstance): boolean =>
-  isFree(instance) && observed.taken?.has(instance.metadata.uid) !== true
+  isFree(instance) &&
+  !whyWithdrawn(observed.pool?.status, instance.status?.specHash) &&
+  observed.taken?.has(instance.metadata.uid) !== true
 
 const isReserved = ({ status }: ClusterInstance, { bindingId }: LeaseBinding): boolean =>
   status?.binding?.bindingId === bindingId && status.phase === InstancePhase.Leased

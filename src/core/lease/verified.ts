@@ -24,7 +24,7 @@ export function refuseIneligible(observed: LeaseObserved, now: number): LeaseSte
   const { lease, pool, supportsVerifiedDestroy } = observed
   if (pool === undefined || !wantsProof(lease)) return undefined
   const why = whyIneligible({
-    backend: pool.spec.backend,
+    backend: observed.servingBackend ?? pool.spec.backend,
     supportsVerifiedDestroy,
     diagnostics: lease.spec.diagnostics,
   })

@@ -9,7 +9,9 @@ import { plural } from '../../base/plural.ts'
 import { sizeFields } from '../pool/limiting-setting.ts'
 import { type Bucket, type Member, placesOf } from '../pool/member.ts'
 import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
+import { whyWithdrawn } from '../pool/revisions/history.ts'
 import { acceptsStale } from './candidates.ts'
+import { pausedHash, whyNoneIsFresh } from './current-template.ts'
 import type { LeaseCause } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 
@@ -24,6 +26,7 @@ interface WaitContext {
 const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   notAllowed,
   quotaReached,
+  awaitingResume,
   fallingBack,
   provisioning,
   stalled,
@@ -69,17 +72,26 @@ function quotaReached({ observed }: WaitContext): LeaseCause | undefined {
   }
 }
 
+function awaitingResume({ pool, observed }: WaitContext): LeaseCause | undefined {
+  const why = observed.lease.spec.allowStale ? undefined : whyNoneIsFresh(pool)
+  return why === undefined ? undefined : { reason: Reason.Paused, message: `no fresh member is made: ${why}` }
+}
+
 /** What keeps the new template from working does not delay a lease that accepts the last one that worked. */
 function fallingBack(context: WaitContext): LeaseCause | undefined {
   const { pool, observed } = context
   const fallback = pool.status?.fallback
-  if (fallback === undefined || fallback.consecutiveFailures > 0 || !acceptsStale(observed.lease)) return undefined
+  if (fallback === undefined || fallback.consecutiveFailures > 0) return undefined
+  if (!acceptsStale(observed.lease) && !pausedHash(pool)) return undefined
   const isComing = inBucket(context, 'creating').some((one) => one.specHash === fallback.specHash && !one.unschedulable)
   if (!isComing && placesOf(context.members, context.options.ceiling) >= context.options.ceiling)
     return atCeiling(context)
   return {
     reason: Reason.Warming,
-    message: withPoolNotice('members of the last template that worked are being created', pool),
+    message: withPoolNotice(
+      `members of ${pausedHash(pool) ? 'the paused revision' : 'the last template that worked'} are being created`,
+      pool,
+    ),
   }
 }
 
@@ -110,8 +122,10 @@ function sizeHint(context: WaitContext): string {
 
 /** Something is free, but the lease refuses members of an earlier template. */
 function onlyStale(context: WaitContext): LeaseCause | undefined {
-  const { options, observed } = context
-  const stale = inBucket(context, 'ready').some((member) => member.drifted)
+  const { options, observed, pool } = context
+  const stale = inBucket(context, 'ready').some(
+    ({ drifted, specHash }) => drifted && !whyWithdrawn(pool.status, specHash),
+  )
   if (!stale || acceptsStale(observed.lease)) return undefined
   if (options.maxRecycling === 0) {
     return {
@@ -121,7 +135,7 @@ function onlyStale(context: WaitContext): LeaseCause | undefined {
   }
   return {
     reason: Reason.UpgradeFloor,
-    message: `only outdated members are free; ${options.floor} must stay Ready while they are replaced`,
+    message: `only outdated members are free; ${options.floor} must stay Ready while they are replaced (spec.upgradePolicy.minReadyDuringUpgrade), and ${ceilingField(pool.spec)} limits the pool to ${options.ceiling}`,
   }
 }
 
@@ -187,6 +201,7 @@ function failingProbe(context: WaitContext): LeaseCause | undefined {
 const NO_CAUSE_OF_WAITING: ReadonlySet<string> = new Set([
   Reason.SpecIgnored,
   Reason.UpgradePaused,
+  Reason.Pinned,
   Reason.FloorNeverSatisfied,
   Reason.AllLeased,
   Reason.SnapshotSaving,

@@ -30,13 +30,13 @@ export type PoolAction =
       readonly index: number
       /** Part of its stamp. */
       readonly origin?: Origin
-      /** That of the current template, or of `observed.lastWorking`. */
+      /** That of the current template, or of `status.fallback`. */
       readonly specHash: string
       readonly specHashVersion: number
     }
-  /** Stores the current template as the last one that worked, if it still has this hash. */
-  | { readonly kind: 'StoreWorkingTemplate'; readonly specHash: string }
-  | { readonly kind: 'DeleteWorkingTemplate' }
+  /** Stores the template in the spec, if it still has this digest. */
+  | { readonly kind: 'StoreTemplate'; readonly digest: string }
+  | { readonly kind: 'DeleteTemplate'; readonly digest: string }
   /** Writes phase Recycling, fenced: a member that changed since it was observed (was just leased) is left alone. */
   | {
       readonly kind: 'RecycleInstance'

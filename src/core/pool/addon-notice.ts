@@ -7,6 +7,7 @@ import { awaitedWorkloads, describeWorkload, holdsForAddons } from './addon-work
 import type { PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
 import { isFailing } from './proof.ts'
+import { withUndo } from './revisions/notices.ts'
 
 interface FailingWorkload {
   readonly member: Member
@@ -28,14 +29,13 @@ export function failingWorkload(facts: PoolFacts): FailingWorkload | undefined {
   return failing.find(({ workload }) => !proof.excused.includes(workload.workload)) ?? failing[0]
 }
 
-const isHeld = ({ proof, by, fallback }: PoolFacts): boolean =>
-  proof.isPending && (fallback !== undefined || by.ready.some(({ drifted }) => drifted))
+const isHeld = ({ proof, trial }: PoolFacts): boolean => proof.isPending && trial?.isUpgrade === true
 
 export function addonNotStarted(facts: PoolFacts): Note | undefined {
   const cause = causeOf(facts)
   if (cause === undefined) return undefined
   const held = isHeld(facts) ? '; the upgrade is held' : ''
-  const message = `${cause.text}${held}; if that is expected, set holdUpgrade: false on ${cause.addon}`
+  const message = `${withUndo(cause.text + held, facts)}; if the workload need not start, set holdUpgrade: false on ${cause.addon}`
   return { reason: Reason.AddonNotStarted, message, level: 'Warning' }
 }
 

@@ -13,6 +13,7 @@ import type { Note } from '../plan.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import { cannotCreate, stalledCause } from './notice.ts'
 import { healthyAt } from './phase.ts'
+import { failedUpgrade, pausedPool } from './revisions/notices.ts'
 import type { Target } from './target.ts'
 
 interface ConditionContext {
@@ -93,6 +94,11 @@ function upgradingFinding({ facts, upgrade }: ConditionContext): Finding {
   const { options, by } = facts
   const leased = by.leased.filter((member) => member.drifted).length
   if (upgrade === undefined) {
+    if (facts.trial?.isUpgrade && facts.trial.isUntried)
+      return no(
+        Reason.UpgradeUntried,
+        'the new template is untried, because the pool needs no member or has no place for one',
+      )
     const rest =
       leased === 0
         ? ''
@@ -101,6 +107,7 @@ function upgradingFinding({ facts, upgrade }: ConditionContext): Finding {
   }
   const progress = `${plural(upgrade.remaining, 'outdated member')} left, ${leased} of them leased; maxRecycling ${options.maxRecycling}, maxSurge ${options.maxSurge}, floor ${options.floor}`
   if (options.maxRecycling === 0) return yes(Reason.UpgradePaused, progress)
+  if (failedUpgrade(facts) !== undefined) return yes(Reason.UpgradeFailed, progress)
   return yes(facts.proof.isPending ? Reason.UpgradeHeld : Reason.Upgrading, progress)
 }
 
@@ -135,9 +142,14 @@ function reconcilingFinding({ facts, draft, phase, upgrade }: ConditionContext):
       `trying again after ${plural(failures.consecutive, 'failure')}: ${failures.lastReason ?? ''}`,
     )
   }
-  if (upgrade !== undefined) return yes(Reason.Upgrading, `${plural(upgrade.remaining, 'outdated member')} left`)
+  if (upgrade !== undefined) return yes(Reason.Upgrading, whatIsLeft(facts, upgrade))
   if (phase === PoolPhase.ScalingDown) return yes(Reason.ScalingDown, 'removing surplus members')
   const usable = by.ready.length + by.leased.length
   const wanted = healthyAt(facts, false)
   return usable < wanted ? yes(Reason.ScalingUp, `${usable} of ${plural(wanted, 'member')} Ready or leased`) : undefined
+}
+
+function whatIsLeft(facts: PoolFacts, { remaining }: UpgradeStatus): string {
+  const unproven = facts.proof.hasWorked ? '' : ', and the new template has not worked yet'
+  return pausedPool(facts)?.message ?? `${plural(remaining, 'outdated member')} left${unproven}`
 }

@@ -1,5 +1,6 @@
 /** Whether a pool member was created from a template other than the current one. */
-import type { SpecHashState } from './observed.ts'
+
+import type { KnownHash } from './observed.ts'
 import { LOCAL_CHART_HASH_VERSION } from './spec-hash.ts'
 
 export interface Stamp {
@@ -14,7 +15,7 @@ export interface Stamp {
  */
 export type Drift = 'current' | 'drifted' | 'incomparable' | 'unstamped'
 
-type Present = Pick<Extract<SpecHashState, { state: 'known' }>, 'hash' | 'version' | 'formerHash'>
+type Present = Pick<KnownHash, 'hash' | 'version' | 'formerHash'>
 
 export function driftOf({ hash, version: stamped }: Stamp, present: Present): Drift {
   if (hash === undefined) return 'unstamped'

@@ -11,11 +11,18 @@ import { phaseOf } from '../lease/lease-state.ts'
 import type { Note } from '../plan.ts'
 import type { PoolAction, PoolRecycleReason } from './action.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
-import { type Fallback, fallbackTemplate, gatherFallback, markFallback } from './fallback.ts'
+import { type Fallback, gatherFallback, markFallback } from './fallback.ts'
 import { type Bucket, isGolden, type Member, toMember } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 import { type Proof, proofOf } from './proof.ts'
 import { type PoolOptions, resolvePoolOptions } from './resolve-options.ts'
+import type { History } from './revisions/history.ts'
+import { whyWithdrawn } from './revisions/history.ts'
+import { advanceHistory, withFindingsOfPass } from './revisions/record.ts'
+import type { Substitute } from './revisions/serving.ts'
+import { substituteOf } from './revisions/serving.ts'
+import type { Trial } from './revisions/trial.ts'
+import { trialOf } from './revisions/trial.ts'
 import { gatherSnapshots, type SnapshotFacts } from './snapshots/gather.ts'
 import { type Unsupported, unsupportedParts } from './unsupported.ts'
 
@@ -26,7 +33,10 @@ export interface PoolFacts {
   /** Without the golden members, which are in `snapshots`. */
   readonly members: readonly Member[]
   readonly snapshots: SnapshotFacts
+  /** Without the members in `withdrawn`. */
   readonly by: Readonly<Record<Bucket, readonly Member[]>>
+  /** Ready members that an undo or a pause keeps from leases. They take places, but count for neither the target nor the floor. */
+  readonly withdrawn: readonly Member[]
   /** UIDs of members that a lease has already chosen: neither recycled for drift nor counted as free. */
   readonly claimed: ReadonlySet<string>
   /**
@@ -39,43 +49,76 @@ export interface PoolFacts {
   /** Those of the current template. */
   readonly failures: FailureAccount
   readonly proof: Proof
-  /** Set while the pool is refilled from the last template that worked. */
+  readonly history: History
+  /** Set until the current template has worked. */
+  readonly trial: Trial | undefined
+  readonly substitute: Substitute | undefined
+  /** Set while the pool is refilled from `substitute`. */
   readonly fallback: Fallback | undefined
   /** The features that the pool requests and its backend does not support. */
   readonly unsupported: readonly Unsupported[]
 }
 
 export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
-  const { pool, instances, leases, specHash, capabilities } = observed
-  const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
+  const { pool, instances, leases, specHash } = observed
   const held = new Set(leases.flatMap((lease) => heldBy(lease) ?? []))
   const stored = instances
     .filter((instance) => !isGolden(instance))
     .map((instance) => asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held))
   const proof = proofOf(observed, stored, now)
-  const template = fallbackTemplate(observed, proof)
+  const advanced = advanceHistory(observed, now)
+  const substitute = substituteOf(observed, advanced, proof)
+  const history = withFindingsOfPass(advanced, proof, substitute)
+  const options = optionsOf(observed, history, substitute)
+  const template = substitute?.template.state === 'usable' ? substitute.template : undefined
   const members = template ? markFallback(stored, observed, template) : stored
   const current = template ? members.filter(({ fallback }) => !fallback) : members
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
   const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
-  const by = byBucket(members)
-  return {
+  const { offered = [], withdrawn = [] } = Object.groupBy(members, (member) =>
+    member.bucket === 'ready' && whyWithdrawn(history, member.specHash) ? 'withdrawn' : 'offered',
+  )
+  const by = byBucket(offered)
+  const facts = {
     observed,
     now,
     options,
     members,
     snapshots: gatherSnapshots(observed, { members, options, now }),
     by,
+    withdrawn,
     claimed: new Set(by.ready.map((member) => member.uid).filter((uid) => chosen.has(uid))),
     named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
     queueDepth: waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid)).length,
     failures: accountFailures({ status: pool.status, members: current, options, specHash, now }),
     proof,
-    fallback: template && gatherFallback(observed, template, { members, options, now }),
+    history,
+    substitute,
+    fallback:
+      substitute &&
+      template &&
+      gatherFallback(observed, { revision: substitute.revision.number, template }, { members, options, now }),
     unsupported: unsupportedParts(observed),
   }
+  return { ...facts, trial: trialOf(facts) }
 }
+
+/** A pause stops the replacement of members, except for the return to a pinned revision. */
+function optionsOf(
+  { pool, capabilities }: PoolObserved,
+  { pause, pin }: History,
+  substitute: Substitute | undefined,
+): PoolOptions {
+  const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
+  return pause === undefined || (pin !== undefined && substitute === undefined)
+    ? options
+    : { ...options, maxRecycling: 0 }
+}
+
+/** Whether the current template waits for a resume, while an earlier revision serves. */
+export const awaitsResume = ({ history, fallback }: PoolFacts): boolean =>
+  history.pause !== undefined && fallback !== undefined
 
 /** It counts as unhealthy, but is never recycled. A lost `createdWith` is restored if the member has the current template. */
 function asUnmanaged(member: Member, instance: ClusterInstance, { backends, specHash }: PoolObserved): Member {

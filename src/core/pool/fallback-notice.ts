@@ -16,20 +16,23 @@ export function failingFallback(facts: PoolFacts): Note | undefined {
   return fails && facts.fallback ? { reason: Reason.FallbackFailed, message: text, level: 'Warning' } : undefined
 }
 
-/** What the fallback does about a current template that is not proven, or undefined if there is nothing to say. */
-function fallbackState({ fallback, observed, proof }: PoolFacts): { text: string; fails: boolean } | undefined {
-  if (!hasFallback(observed.pool.spec) || !proof.isPending) return undefined
-  const cannot = (why: string) => ({ text: `the last template that worked cannot be built: ${why}`, fails: true })
-  if (fallback !== undefined) {
-    const { consecutive, lastReason } = fallback.failures
-    if (consecutive > 0) return cannot(`${lastReason} (${plural(consecutive, 'failure')} in a row)`)
-    return { text: 'meanwhile the pool is refilled from the last template that worked', fails: false }
+/** What a fallback or a pause does about the current template, or undefined if there is nothing to say. */
+function fallbackState({
+  fallback,
+  substitute,
+  observed,
+  proof,
+  history,
+}: PoolFacts): { text: string; fails: boolean } | undefined {
+  if (substitute === undefined) {
+    const isWanted = hasFallback(observed.pool.spec) && proof.isPending && (history.pin ?? history.pause) === undefined
+    return isWanted ? { text: 'there is no fallback, because no other template has worked', fails: false } : undefined
   }
-  const { lastWorking } = observed
-  if (lastWorking?.state === 'unusable') return cannot(lastWorking.message)
-  const text =
-    lastWorking === undefined
-      ? 'there is no fallback, because no working template is stored'
-      : 'there is no fallback, because the stored template is the current one'
-  return { text, fails: false }
+  const { why, revision, template } = substitute
+  const name = why === 'pause' ? `the paused revision ${revision.number}` : 'the last template that worked'
+  const cannot = (cause: string) => ({ text: `${name} cannot be built: ${cause}`, fails: true })
+  if (template.state === 'unusable') return cannot(template.message)
+  const { consecutive = 0, lastReason } = fallback?.failures ?? {}
+  if (consecutive > 0) return cannot(`${lastReason} (${plural(consecutive, 'failure')} in a row)`)
+  return { text: `meanwhile the pool is refilled from ${name}`, fails: false }
 }

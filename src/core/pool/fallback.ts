@@ -1,27 +1,17 @@
 /**
  * `upgradePolicy.fallback: LastWorking`. While the current template is not proven, the pool is refilled from the last one that was, and
  * one extra member tries the current one. Members of the old template are exempt from rules 2 to 4, and have a failure count and a
- * backoff of their own. The executor stores a template when it is proven, so the fallback survives a restart.
+ * backoff of their own. A pause refills the pool in the same way, but does not try the current template.
  */
-import { hasFallback } from './addon-workloads.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
 import type { Member } from './member.ts'
 import type { PoolObserved, UsableTemplate } from './observed.ts'
-import type { Proof } from './proof.ts'
 import type { PoolOptions } from './resolve-options.ts'
 
 export interface Fallback {
+  readonly revision: number
   readonly template: UsableTemplate
   readonly failures: FailureAccount
-}
-
-/** Returns the template to refill from, or undefined if the pool does not fall back now. */
-export function fallbackTemplate(
-  { pool, lastWorking, specHash }: PoolObserved,
-  proof: Proof,
-): UsableTemplate | undefined {
-  if (!hasFallback(pool.spec) || !proof.isPending || lastWorking?.state !== 'usable') return undefined
-  return specHash.state === 'known' && specHash.hash === lastWorking.hash ? undefined : lastWorking
 }
 
 /** A member whose first stamp was lost has no template yet. It gets the old one, so that there is never a second trial. */
@@ -40,7 +30,7 @@ export function markFallback(
 
 export function gatherFallback(
   { pool }: PoolObserved,
-  template: UsableTemplate,
+  { revision, template }: Omit<Fallback, 'failures'>,
   {
     members,
     options,
@@ -55,5 +45,5 @@ export function gatherFallback(
     options,
     now,
   })
-  return { template, failures }
+  return { revision, template, failures }
 }

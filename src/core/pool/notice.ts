@@ -17,6 +17,7 @@ import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import { limitingSetting, sizeFields } from './limiting-setting.ts'
 import type { Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
+import { failedUpgrade, pausedPool, pinnedPool, withUndo } from './revisions/notices.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 import { isStaying } from './snapshots/gather.ts'
 import { snapshotNotice, snapshotsIgnored } from './snapshots/report.ts'
@@ -33,15 +34,18 @@ const CAUSES: readonly CauseFinder[] = [
   backendProblem,
   creationFailures,
   addonNotStarted,
+  failedUpgrade,
   failingFallback,
   blockedMember,
   impossibleUpgrade,
   createsLimited,
   addonsStarting,
   pendingSetup,
+  pausedPool,
   pausedUpgrade,
   overCeiling,
   atCeiling,
+  pinnedPool,
   snapshotNotice,
   ignoredSettings,
 ]
@@ -56,11 +60,11 @@ export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
 
 const OF_THE_TEMPLATE = new Set<CauseFinder>([cannotCreate, backendProblem, creationFailures, addonNotStarted])
 
-/** The causes that only a change to the pool, its BootstrapConfigs or its CRDs removes. */
+/** The causes that call for a change to the pool, its BootstrapConfigs or its CRDs. */
 export function stalledCause(facts: PoolFacts): Note | undefined {
   const isOverdue = facts.now >= (bootstrapDeadline(facts) ?? Number.POSITIVE_INFINITY)
   const bootstrap = isOverdue ? missingBootstrap(facts) : undefined
-  return outdatedCrd(facts) ?? unsupported(facts) ?? bootstrap ?? impossibleUpgrade(facts)
+  return outdatedCrd(facts) ?? unsupported(facts) ?? bootstrap ?? failedUpgrade(facts) ?? impossibleUpgrade(facts)
 }
 
 /** Long enough for a pool and its BootstrapConfigs that are applied in any order. */
@@ -76,9 +80,11 @@ export function bootstrapDeadline(facts: PoolFacts): number | undefined {
   return (parseTimestamp(reported(ConditionType.Reconciling)?.lastTransitionTime) ?? facts.now) + BOOTSTRAP_GRACE_MS
 }
 
-function missingBootstrap({ observed: { specHash } }: PoolFacts): Note | undefined {
+function missingBootstrap(facts: PoolFacts): Note | undefined {
+  const { specHash, pinned } = facts.observed
   const isMissing = specHash.state === 'unreadable' && specHash.reason === Reason.BootstrapUnreadable
-  return isMissing ? warning(Reason.BootstrapUnreadable, specHash.message) : undefined
+  if (!isMissing) return undefined
+  return warning(Reason.BootstrapUnreadable, pinned ? specHash.message : withUndo(specHash.message, facts))
 }
 
 const warning = (reason: string, message: string): Note => ({ reason, message, level: 'Warning' })
@@ -104,7 +110,10 @@ function deleting(facts: PoolFacts): Note | undefined {
 
 function unsupported(facts: PoolFacts): Note | undefined {
   if (facts.unsupported.length === 0) return undefined
-  return warning(Reason.Unsupported, unsupportedMessage(facts.observed.pool.spec.backend.type, facts.unsupported))
+  return warning(
+    Reason.Unsupported,
+    withUndo(unsupportedMessage(facts.observed.pool.spec.backend.type, facts.unsupported), facts),
+  )
 }
 
 /** Returns why the pool cannot even try to create a member. */
@@ -132,7 +141,7 @@ function creationFailures(facts: PoolFacts, draft: Draft): Note | undefined {
   if (!inBackoff(facts) && facts.by.creating.length === 0 && !needsMembers(facts, draft)) return undefined
   return warning(
     Reason.CreateFailed,
-    `${lastReason} (${plural(consecutive, 'failure')} in a row; retrying with backoff)`,
+    withUndo(`${lastReason} (${plural(consecutive, 'failure')} in a row; retrying with backoff)`, facts),
   )
 }
 
@@ -194,7 +203,7 @@ function createsLimited(facts: PoolFacts): Note | undefined {
 
 function pausedUpgrade(facts: PoolFacts): Note | undefined {
   if (facts.options.maxRecycling > 0 || outdatedReady(facts) === 0) return undefined
-  const message = `the upgrade is paused with ${plural(outdatedReady(facts), 'outdated member')}; set spec.upgradePolicy.maxRecycling above 0 to resume`
+  const message = `the upgrade is paused with ${plural(outdatedReady(facts), 'outdated member')}, but new members still use the new template; set spec.upgradePolicy.maxRecycling above 0 to resume, or use \`kobe pool pause\` to keep jobs on the old one`
   return info(Reason.UpgradePaused, message)
 }
 

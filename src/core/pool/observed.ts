@@ -4,23 +4,32 @@ import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
-import type { InputChange } from './spec-hash.ts'
+import type { Build } from './revisions/history.ts'
+import type { SpecHashInputs } from './spec-hash.ts'
+
+export interface KnownHash {
+  readonly state: 'known'
+  readonly hash: string
+  readonly version: number
+  /** The hash of this template under the previous version, if that differs. It is computed only when needed. */
+  readonly formerHash?: () => string | undefined
+  /** A digest of each source. Without them, the source that changed is not reported. */
+  readonly sources?: SpecHashSources
+  /** See `templateDigest`. Without it, the template is not stored. */
+  readonly digest?: string
+  readonly inputs?: SpecHashInputs
+  /** The inputs of `status.currentSpecHash`, if that is another hash and this process has seen them. */
+  readonly previousInputs?: SpecHashInputs
+}
 
 /** The hash of the current template, or why it cannot be computed. Drift decisions wait until it can. */
 export type SpecHashState =
-  | {
-      readonly state: 'known'
-      readonly hash: string
-      readonly version: number
-      /** The hash of this template under the previous version, if that differs. It is computed only when needed. */
-      readonly formerHash?: () => string | undefined
-      /** A digest of each source. Without them, the source that changed is not reported. */
-      readonly sources?: SpecHashSources
-      /** The differences from the template of `status.currentSpecHash`, if this process has seen that template. */
-      readonly changes?: readonly InputChange[]
-    }
+  | KnownHash
   | { readonly state: 'unreadable'; readonly reason: string; readonly message: string }
+
+export const digestOf = (hash: SpecHashState): string | undefined => (hash.state === 'known' ? hash.digest : undefined)
 
 /** Everything that a member is made from. */
 export interface Template {
@@ -29,11 +38,35 @@ export interface Template {
 }
 
 /** A stored template, with the hash that this operator gives it. */
-export interface UsableTemplate extends Template, Omit<Extract<SpecHashState, { state: 'known' }>, 'state'> {
+export interface UsableTemplate extends Template, Omit<KnownHash, 'state'> {
   readonly state: 'usable'
 }
 
 export type StoredTemplate = UsableTemplate | { readonly state: 'unusable'; readonly message: string }
+
+/** The templates of a pool's revisions. Each is decoded and hashed only when a planner asks for it. */
+export interface StoredTemplates {
+  readonly digests: readonly string[]
+  /** The digest of the one that a release without revisions has stored. */
+  readonly earlierRelease?: string | undefined
+  /** Whether it is stored and can be decoded. */
+  isIntact(digest: string): boolean
+  read(build: Build): StoredTemplate
+}
+
+export interface CurrentTemplate {
+  /** Under a pin, its spec has the pinned template in place of the applied one. */
+  readonly pool: ClusterPool
+  readonly specHash: SpecHashState
+  /** Set while a pin holds. */
+  readonly pinned?: StoredTemplate
+}
+
+/** What has happened to leases since the pool's status last counted it. No decision depends on these counts. */
+export interface LeaseReports {
+  readonly jobs: readonly { readonly specHash: string; readonly result: JobResult }[]
+  readonly queueTimeouts: number
+}
 
 /** What the backend of the pool can do; a part of the capabilities every backend declares. */
 export interface PoolCapabilities {
@@ -52,19 +85,17 @@ export interface PoolCapabilities {
   readonly availableBackends?: readonly string[]
 }
 
-export interface PoolObserved {
+export interface PoolObserved extends CurrentTemplate {
   /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
   readonly crdProblem?: string | undefined
   /** Default: every backend is available. */
   readonly backends?: BackendSet
-  readonly pool: ClusterPool
   /** Every instance of the pool, deleting ones included. */
   readonly instances: readonly ClusterInstance[]
   /** The pool's leases in every phase. The Pending ones are the queue, and the others show which members are taken. */
   readonly leases: readonly ClusterLease[]
-  readonly specHash: SpecHashState
-  /** The last template that worked, if one is stored. */
-  readonly lastWorking?: StoredTemplate | undefined
+  readonly templates: StoredTemplates
+  readonly reports?: LeaseReports | undefined
   /** Names of the pool's BootstrapConfigs that have a job. If absent, each is assumed to have one. */
   readonly bootstrapJobs?: ReadonlySet<string>
   /** What the backend itself finds wrong with the template. */

@@ -35,7 +35,7 @@ function isFailing(facts: PoolFacts, draft: Draft, upgrading: boolean): boolean 
 function isWhole(facts: PoolFacts, upgrading: boolean): boolean {
   const usable = facts.by.ready.length + facts.by.leased.length
   // A pool that is scaled to zero and has a waiting lease meets its target, but is scaling up.
-  const serves = upgrading || facts.queueDepth === 0 || usable > 0
+  const serves = (upgrading && facts.options.warm > 0) || facts.queueDepth === 0 || usable > 0
   return serves && usable >= healthyAt(facts, upgrading)
 }
 

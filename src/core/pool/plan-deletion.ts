@@ -8,13 +8,17 @@ import type { PoolFacts, RuleOutcome } from './facts.ts'
 import { recycle } from './recycle.ts'
 import { isStaying } from './snapshots/gather.ts'
 
-export function deletionOutcome({ by, members, claimed, observed, snapshots }: PoolFacts): RuleOutcome {
+export function deletionOutcome({ by, withdrawn, members, claimed, observed, snapshots }: PoolFacts): RuleOutcome {
   const ours = observed.pool.metadata.finalizers?.includes(Finalizer.poolCleanup) ?? false
   if (members.length + snapshots.goldens.length === 0)
     return { actions: ours && observed.expectationsMet ? [{ kind: 'RemoveFinalizer' }] : [] }
-  const idle = [...by.ready, ...by.creating, ...by.unhealthy, ...snapshots.goldens.filter(isStaying)].filter(
-    (member) => !claimed.has(member.uid) && member.unmanaged === undefined,
-  )
+  const idle = [
+    ...by.ready,
+    ...withdrawn,
+    ...by.creating,
+    ...by.unhealthy,
+    ...snapshots.goldens.filter(isStaying),
+  ].filter((member) => !claimed.has(member.uid) && member.unmanaged === undefined)
   return recycle(idle, () => ({
     reason: 'pool_deleted',
     cause: Reason.PoolDeleting,

@@ -1,8 +1,8 @@
 /**
  * `planPool`: what one pass over a ClusterPool does, decided from what is observed. Rules in this order, each seeing what those
  * before it decided:
- * 0 own writes unseen · 1 unhealthy · 2 backoff · 3 drifted Creating · golden members · 4 drifted Ready · 5 stuck Creating ·
- * 6 scale up · fallback · 7 scale down · store the template. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
+ * 0 own writes unseen · 1 unhealthy · 2 backoff · 3 drifted Creating · withdrawn and golden members · 4 drifted Ready · 5 stuck Creating ·
+ * 6 scale up · fallback · 7 scale down · store templates. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
  * that is being deleted has a plan of its own.
  */
 
@@ -28,7 +28,9 @@ import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { startingUntil } from './proof.ts'
-import { fallbackRule, storeTemplateRule } from './rules/fallback-rule.ts'
+import { failedUpgrade } from './revisions/notices.ts'
+import { riskyDefaultNotes } from './risky-defaults.ts'
+import { fallbackRule } from './rules/fallback-rule.ts'
 import { expectationsNote, ownWritesUnseen } from './rules/rule-0-expectations.ts'
 import { unhealthyRule } from './rules/rule-1-unhealthy.ts'
 import { backoffNote, inBackoff } from './rules/rule-2-backoff.ts'
@@ -37,6 +39,8 @@ import { driftedReadyRule } from './rules/rule-4-drifted-ready.ts'
 import { stuckCreatingRule } from './rules/rule-5-stuck-creating.ts'
 import { scaleUpRule } from './rules/rule-6-scale-up.ts'
 import { scaleDownRule } from './rules/rule-7-scale-down.ts'
+import { storeTemplatesRule } from './rules/store-templates-rule.ts'
+import { withdrawnRule } from './rules/withdrawn-rule.ts'
 import { goldenRule } from './snapshots/golden-rule.ts'
 import { specChangedNotes } from './spec-change.ts'
 import { stamps } from './stamps.ts'
@@ -47,13 +51,14 @@ import { whyFloorUnreachable } from './unreachable-floor.ts'
 const RULES: readonly PoolRule[] = [
   unhealthyRule,
   driftedCreatingRule,
+  withdrawnRule,
   goldenRule,
   driftedReadyRule,
   stuckCreatingRule,
   scaleUpRule,
   fallbackRule,
   scaleDownRule,
-  storeTemplateRule,
+  storeTemplatesRule,
 ]
 
 /** `now` is epoch milliseconds. */
@@ -61,7 +66,12 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
   const facts = gatherFacts(observed, now)
   const draft = draftOf(facts)
   const notice = poolNotice(facts, draft)
-  const requeueAfterMs = requeueAt(now, [...draft.wakeAt, bootstrapDeadline(facts), ...startDeadlines(facts)])
+  const requeueAfterMs = requeueAt(now, [
+    ...draft.wakeAt,
+    bootstrapDeadline(facts),
+    facts.trial?.deadline,
+    ...startDeadlines(facts),
+  ])
   return omitUndefined({
     actions: draft.actions,
     notes: notesOf(facts, draft, notice),
@@ -75,7 +85,7 @@ const startDeadlines = ({ members }: PoolFacts): number[] =>
 
 /** Ignored settings are reported even while a more urgent cause takes their place in the notice. */
 function notesOf(facts: PoolFacts, { notes }: Draft, notice: Note | undefined): readonly Note[] {
-  if (notice === undefined) return notes
+  if (notice === undefined || notice.reason === Reason.UpgradeFailed) return notes
   const ignored = notice.reason === Reason.SpecIgnored ? undefined : ignoredSettings(facts)
   return ignored === undefined ? [...notes, notice] : [...notes, notice, ignored]
 }
@@ -86,7 +96,7 @@ function draftOf(facts: PoolFacts): Draft {
   if (pool.metadata.deletionTimestamp !== undefined)
     return addOutcome(EMPTY_DRAFT, { ...deletionOutcome(facts), wakeAt: demandEnds(facts) })
   if (!pool.metadata.finalizers?.includes(Finalizer.poolCleanup)) {
-    return addOutcome(EMPTY_DRAFT, { actions: [{ kind: 'AddFinalizer' }] })
+    return addOutcome(EMPTY_DRAFT, { actions: [{ kind: 'AddFinalizer' }], notes: riskyDefaultNotes(pool) })
   }
   const start = addOutcome(EMPTY_DRAFT, gates(facts))
   const unseen = ownWritesUnseen(facts)
@@ -100,7 +110,8 @@ function gates(facts: PoolFacts): RuleOutcome {
   const notes = [
     ...failureNotes(facts.failures),
     ...(facts.fallback ? failureNotes(facts.fallback.failures) : []),
-    ...specChangedNotes(facts.observed),
+    ...specChangedNotes(facts.observed, facts.history),
+    ...[failedUpgrade(facts) ?? []].flat(),
     ...ineffectiveSettingNotes(facts),
     ...stuckRecycling(facts),
   ]

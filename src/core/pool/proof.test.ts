@@ -1,4 +1,5 @@
 /** The held upgrade and the fallback, one pass at a time. `npm run explore -- pools` follows them through every order of events. */
+
 import { describe, expect, test } from 'vitest'
 import {
   aLeased,
@@ -9,6 +10,7 @@ import {
   HASH_B,
   observedPool,
   SECOND,
+  storedTemplates,
   T0,
 } from '../../../test/support/fixtures/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -16,7 +18,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { PoolSpec, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { candidatesOf } from '../lease/candidates.ts'
-import type { PoolObserved, UsableTemplate } from './observed.ts'
+import type { PoolObserved, StoredTemplate, UsableTemplate } from './observed.ts'
 import { planPool } from './plan-pool.ts'
 
 const WEB = { workload: 'Deployment shop/web', addon: 'shop' }
@@ -24,16 +26,27 @@ const STARTED = { workloads: { notStarted: [] } }
 const STARTING = { workloads: { notStarted: [WEB] }, since: T0 - SECOND }
 const STUCK = { workloads: { notStarted: [{ ...WEB, pod: 'web-1', reason: 'ErrImagePull', message: 'not found' }] } }
 const old = (n: number, over: object = STARTED) => aReady({ n, specHash: HASH_B, ...over })
+const FIRST = { number: 1, source: 'Initial', specHash: HASH_B, template: HASH_B, outcome: 'Complete', worked: true }
 
 interface Given extends Partial<PoolObserved> {
+  readonly lastWorking?: StoredTemplate | undefined
   readonly spec?: Partial<PoolSpec>
   readonly status?: Partial<PoolStatus>
 }
 
-function plan(instances: ClusterInstance[], { spec, status: before, ...rest }: Given = {}) {
-  const stored = { currentSpecHash: HASH_A, workingSpecHash: HASH_B, ...before } as PoolStatus
+function plan(instances: ClusterInstance[], { spec, status: before, lastWorking, ...rest }: Given = {}) {
+  const stored = {
+    currentSpecHash: HASH_A,
+    workingSpecHash: HASH_B,
+    revision: 1,
+    revisions: [FIRST],
+    ...before,
+  } as PoolStatus
   const pool = aPool({ addons: [{ name: 'shop', manifest: '' }], ...spec }, { status: stored })
-  const { actions, status, requeueAfterMs } = planPool(observedPool({ pool, instances, ...rest }), T0)
+  const { actions, status, requeueAfterMs } = planPool(
+    observedPool({ pool, instances, templates: storedTemplates(lastWorking && { [HASH_B]: lastWorking }), ...rest }),
+    T0,
+  )
   const deeds = actions.map((action) => {
     if (action.kind === 'CreateInstance') return action.specHash === HASH_A ? 'create new' : 'create old'
     return action.kind === 'RecycleInstance' ? `recycle ${action.name.split('-').at(-1)}` : action.kind
@@ -48,7 +61,7 @@ describe('an upgrade of a pool with addons', () => {
     expect({ deeds, offered }).toEqual({ deeds: [], offered: [1, 2, 3] })
     expect(findCondition(status.conditions, 'Upgrading')?.reason).toBe('UpgradeHeld')
     expect(notice?.message).toBe(
-      'pool-ci-small-3: addon shop: Deployment shop/web has not started: pod web-1: not found; the upgrade is held; if that is expected, set holdUpgrade: false on that addon',
+      'pool-ci-small-3: addon shop: Deployment shop/web has not started: pod web-1: not found; the upgrade is held; if the workload need not start, set holdUpgrade: false on that addon',
     )
   })
 
@@ -131,8 +144,8 @@ describe('a fallback', () => {
     expect(plan([aLeased({ n: 1, specHash: HASH_B })], given).deeds).toEqual(['create new', 'create old', 'create old'])
   })
 
-  test('is off by default, and its stored template is deleted then', () => {
-    expect(plan([], { lastWorking, status: failing }).deeds).toEqual(['DeleteWorkingTemplate'])
+  test('is off by default', () => {
+    expect(plan([], { lastWorking, status: failing }).deeds).toEqual([])
   })
 
   test('works in backoff, keeps its Creating members, and resets no failure', () => {
@@ -160,15 +173,15 @@ describe('a fallback', () => {
     expect(notice?.message).toContain('the last template that worked cannot be built: pool-ci-small-1: no such chart')
   })
 
-  test.each<[PoolObserved['lastWorking'], string]>([
-    [undefined, 'there is no fallback, because no working template is stored'],
+  test.each<[Given['lastWorking'], string]>([
+    [undefined, 'cannot be built: its template is not stored'],
     [{ state: 'unusable', message: 'its files changed' }, 'cannot be built: its files changed'],
   ])('says why it has no template', (stored, text) => {
     expect(plan([], { spec, lastWorking: stored, status: failing }).notice?.message).toContain(text)
   })
 
-  test('ends when the new template works, which is stored in place of the old one', () => {
+  test('ends when the new template works', () => {
     const { deeds, status } = plan([old(1), old(2), aReady({ n: 3, ...STARTED })], given)
-    expect([deeds, status.fallback]).toEqual([['recycle 1', 'create new', 'StoreWorkingTemplate'], undefined])
+    expect([deeds, status.fallback]).toEqual([['recycle 1', 'create new'], undefined])
   })
 })

@@ -4,12 +4,14 @@
  * status, because the member that gave it may be leased and gone a moment later.
  */
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { awaitedWorkloads, hasFallback, haveStarted, holdsForAddons } from './addon-workloads.ts'
 import type { Member } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 
 export interface Proof {
-  /** The current template is not proven. Always false in a pool that has neither addons to wait for nor a fallback. */
+  readonly hasWorked: boolean
+  /** Old members stay because the current template has not worked. Always false in a pool that has neither addons to wait for nor a fallback. */
   readonly isPending: boolean
   readonly workingSpecHash: string | undefined
   /** The workloads that did not start in the old members either. */
@@ -27,29 +29,40 @@ export const isFailing = (member: Member, { reason }: UnstartedWorkload, now: nu
 export function proofOf(observed: PoolObserved, members: readonly Member[], now: number): Proof {
   const { specHash, pool } = observed
   const { spec, status } = pool
-  if (!holdsForAddons(spec) && !hasFallback(spec)) return { isPending: false, workingSpecHash: undefined, excused: [] }
   const stored = { workingSpecHash: status?.workingSpecHash, excused: status?.excusedWorkloads ?? [] }
-  if (specHash.state !== 'known') return { isPending: true, ...stored }
-  if (specHash.hash === stored.workingSpecHash) return { isPending: false, ...stored }
-  // Under a fallback, the old members may be seconds old. What their template was proven with is more reliable.
-  const excused = hasFallback(spec) && observed.lastWorking ? stored.excused : failingInAllOld(members, now)
-  const witness = members.find(
-    (member) =>
-      member.specHash === specHash.hash &&
-      member.readySince !== undefined &&
-      (!holdsForAddons(spec) || haveStarted(spec, member.workloads, excused)),
+  const unproven = { ...stored, hasWorked: false, isPending: holdsForAddons(spec) || hasFallback(spec) }
+  if (specHash.state !== 'known') return unproven
+  if (specHash.hash === stored.workingSpecHash) return { ...stored, hasWorked: true, isPending: false }
+  const excused = failingInAllOld(pool, members, now) ?? stored.excused
+  const own = members.filter((member) => member.specHash === specHash.hash && member.readySince !== undefined)
+  // A holder may have repaired or removed a workload, so a used member proves nothing while a free one shows a fault.
+  const isRefuted = own.some(
+    ({ bucket, workloads }) =>
+      bucket === 'ready' && awaitedWorkloads(spec, workloads, excused).some(({ reason }) => reason),
   )
-  if (witness === undefined) return { isPending: true, workingSpecHash: stored.workingSpecHash, excused }
+  const witness = own.find(
+    ({ bucket, workloads }) =>
+      (bucket === 'ready' || !isRefuted) && (!holdsForAddons(spec) || haveStarted(spec, workloads, excused)),
+  )
+  if (witness === undefined) return { ...unproven, excused }
   const notStarted = awaitedWorkloads(spec, witness.workloads).map(({ workload }) => workload)
-  return { isPending: false, workingSpecHash: specHash.hash, excused: notStarted }
+  return { hasWorked: true, isPending: false, workingSpecHash: specHash.hash, excused: notStarted }
 }
 
 export const failingIn = (member: Member, now: number): string[] =>
   (member.workloads?.notStarted ?? []).filter((one) => isFailing(member, one, now)).map(({ workload }) => workload)
 
-/** Leased members are left out: their last check may be from before their pods had time to start. */
-function failingInAllOld(members: readonly Member[], now: number): string[] {
-  const old = members.filter(({ bucket, drifted }) => bucket === 'ready' && drifted)
+/**
+ * Returns undefined if the old members cannot tell. Leased ones are left out, because their last check may be from before their pods had
+ * time to start. So are those of a failed upgrade, which must not excuse the same fault in the next one.
+ */
+function failingInAllOld({ spec, status }: ClusterPool, members: readonly Member[], now: number): string[] | undefined {
+  const working = status?.workingSpecHash
+  const old = members.filter(
+    ({ bucket, drifted, specHash }) => bucket === 'ready' && drifted && specHash === (working ?? specHash),
+  )
+  // Under a fallback, the old members may be seconds old. What their template was proven with is more reliable.
+  if (old.length === 0 || (hasFallback(spec) && working !== undefined)) return undefined
   const [first = [], ...others] = old.map((member) => failingIn(member, now))
   return first.filter((workload) => others.every((failing) => failing.includes(workload)))
 }

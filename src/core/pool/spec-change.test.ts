@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { aPool, HASH_A, HASH_B, observedPool } from '../../../test/support/fixtures/builders.ts'
-import { changedSources, describeChange, specChangedNotes } from './spec-change.ts'
-import { explainDrift, type SpecHashInputs, specHashInputs, specHashSources } from './spec-hash.ts'
+import { aPool } from '../../../test/support/fixtures/builders.ts'
+import { changedPaths, changedSources } from './spec-change.ts'
+import { type SpecHashInputs, specHashInputs, specHashSources } from './spec-hash.ts'
 
 const sha = (text: string) => createHash('sha256').update(text).digest('hex')
 const inputsOf = (over: Partial<SpecHashInputs> = {}): SpecHashInputs => ({
@@ -19,51 +19,34 @@ describe('which source changed', () => {
   it('is not reported when nothing changed, nothing is known, or another algorithm made the digests', () => {
     expect(changedSources(sourcesOf(), sourcesOf())).toEqual([])
     expect(changedSources(undefined, sourcesOf())).toEqual([])
-    expect(changedSources({ ...sourcesOf(), version: 99 }, sourcesOf({ spec: 'another' }))).toEqual([])
+    expect(changedSources({ ...sourcesOf(), version: 99 }, sourcesOf({ workload: 'another' }))).toEqual([])
   })
 })
 
-describe('the note about a changed template', () => {
-  const before = inputsOf()
-  const after = inputsOf({
-    ...specHashInputs({
-      pool: aPool({ cluster: { version: 'v1.37.0', servers: 1, serverArgs: ['--token=hunter2'] } }),
+describe('the changed paths', () => {
+  const shop = { name: 'shop', manifest: 'password: a' }
+  const team = (text: string) => ({ metadata: { name: 'team', uid: '' }, spec: { files: { 'a.yaml': text } } })
+  const of = (spec: object, bootstraps = [team('a')]) =>
+    specHashInputs({
+      pool: aPool({ addons: [shop, { name: 'db' }], ...spec }),
       operator: {},
-      bootstraps: [],
-      fingerprint: { image: 'two' },
-    }),
-  })
-  const pool = aPool(
-    {},
-    { status: { currentSpecHash: HASH_A, specHashSources: specHashSources(before, sha) } as never },
-  )
-  const known = { state: 'known', hash: HASH_B, version: 1, sources: specHashSources(after, sha) } as const
+      bootstraps,
+      fingerprint: null,
+    })
 
-  it('names the sources, the hashes and the changes', () => {
-    const [note] = specChangedNotes(
-      observedPool({ pool, specHash: { ...known, changes: explainDrift(before, after) } }),
-    )
-    expect(note?.message).toBe(
-      `Spec changed: spec (the spec of the pool) and workload (what the backend makes of it): cluster.serverArgs[0], cluster.version "v1.36.0" -> "v1.37.0", workload image; spec hash ${HASH_A} -> ${HASH_B}`,
-    )
+  it.each([
+    [{ addons: [{ ...shop, manifest: 'password: b' }, { name: 'db' }] }, ['spec.addons[shop].manifest']],
+    [{ addons: [{ name: 'db' }, { name: 'dns' }] }, ['spec.addons[shop] removed', 'spec.addons[dns] added']],
+    [{ addons: [{ name: 'db' }, shop] }, ['spec.addons reordered']],
+    [
+      { cluster: { version: 'v1.37.0', servers: 1, serverArgs: ['--token=hunter2'] } },
+      ['spec.cluster.serverArgs[0]', 'spec.cluster.version'],
+    ],
+  ])('have names and no values: %j', (spec, paths) => {
+    expect(changedPaths(of({}), of(spec))).toEqual(paths)
   })
 
-  it('names the sources when the old inputs are not known, as after a restart', () => {
-    const [note] = specChangedNotes(observedPool({ pool, specHash: known }))
-    expect(note?.message).toContain(
-      'spec (the spec of the pool) and workload (what the backend makes of it); spec hash',
-    )
-  })
-
-  it('is not written for a pool that is seen for the first time', () => {
-    expect(specChangedNotes(observedPool({ specHash: known }))).toEqual([])
-  })
-
-  it('shows no value that may be a secret', () => {
-    const change = { path: 'addons[0].manifest', before: 'password: a', after: 'password: b' }
-    expect(describeChange({ source: 'spec', ...change })).toBe('addons[0].manifest')
-    expect(describeChange({ source: 'bootstraps', ...change, path: '[0].spec.files' })).toBe(
-      'bootstraps [0].spec.files',
-    )
+  it('name the BootstrapConfig', () => {
+    expect(changedPaths(of({}), of({}, [team('b')]))).toEqual(['BootstrapConfig[team].spec.files.a.yaml'])
   })
 })

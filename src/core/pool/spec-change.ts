@@ -1,13 +1,17 @@
 /** Reports once which source of the spec hash changed, which explains every rolling upgrade. */
 
-import type { SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { Note } from '../plan.ts'
 import { driftOf, type Stamp } from './drift.ts'
 import type { PoolObserved } from './observed.ts'
-import { type InputChange, LOCAL_CHART_HASH_VERSION, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
+import type { History } from './revisions/history.ts'
+import { currentRevision } from './revisions/history.ts'
+import type { Named, SpecHashInputs } from './spec-hash.ts'
+import { differences, type InputChange, LOCAL_CHART_HASH_VERSION, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
 
 /** A readable description of each source. */
 const MEANING: Readonly<Record<SpecSource, string>> = {
@@ -17,8 +21,8 @@ const MEANING: Readonly<Record<SpecSource, string>> = {
   workload: 'what the backend makes of it',
 }
 
-/** Longer values are cut, in characters. */
-const VALUE_LENGTH = 60
+const MAX_PATHS = 10
+const MAX_PATH_LENGTH = 200
 
 /** Returns nothing if no source changed, or if the digests are unknown or come from an algorithm of a later release. */
 export function changedSources(before: SpecHashSources | undefined, after: SpecHashSources | undefined): SpecSource[] {
@@ -27,7 +31,7 @@ export function changedSources(before: SpecHashSources | undefined, after: SpecH
 }
 
 /** The status holds the digests of the previous template, so each change is reported once, even across restarts. */
-export function specChangedNotes({ pool, specHash }: PoolObserved): Note[] {
+export function specChangedNotes({ pool, specHash }: PoolObserved, history: History): Note[] {
   if (specHash.state !== 'known') return []
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
   if (sources.length === 0) return []
@@ -37,19 +41,50 @@ export function specChangedNotes({ pool, specHash }: PoolObserved): Note[] {
   })
   if (driftOf(stamp, specHash) === 'incomparable') return []
   const what = sources.map((source) => `${source} (${MEANING[source]})`).join(' and ')
-  const message = `Spec changed: ${what}${detail(specHash.changes ?? [])}; spec hash ${pool.status?.currentSpecHash ?? 'unknown'} -> ${specHash.hash}`
+  const message = `Spec changed: ${what}${detail(pool, history)}; revision ${history.revision}, spec hash ${pool.status?.currentSpecHash ?? 'unknown'} -> ${specHash.hash}`
   return [{ reason: Reason.SpecChanged, message, level: 'Info' }]
 }
 
-const detail = (changes: readonly InputChange[]): string =>
-  changes.length === 0 ? '' : `: ${someOf(changes.map(describeChange))}`
+function detail({ status }: ClusterPool, history: History): string {
+  if (history.pin && history.revision === status?.revision) return ': by kobe pool undo'
+  const { source, changes = [] } = currentRevision(history) ?? {}
+  if (source === 'Restart') return ': by kobe pool restart'
+  return changes.length === 0 ? '' : `: ${someOf(changes)}`
+}
 
-/** Such as `cluster.version "v1.36.0" -> "v1.36.1"`. */
-export function describeChange(change: InputChange): string {
-  const { source, path, before, after } = withoutSecrets(change)
-  const where = source === 'spec' ? path : `${source}${path === '' ? '' : ` ${path}`}`
-  if (before === undefined && after === undefined) return where
-  return `${where} ${valueText(before)} -> ${valueText(after)}`
+/** The fields that differ, such as `spec.addons[shop].manifest`. Values may be secret, so none is included. */
+export function changedPaths(before: SpecHashInputs, after: SpecHashInputs): string[] {
+  const settings = ({
+    spec: {
+      cluster,
+      resources,
+      backend: { block, ...backend },
+    },
+  }: SpecHashInputs): object => ({ cluster, resources, backend: { ...backend, [backend.type]: block } })
+  const shared = (inputs: SpecHashInputs, other: SpecHashInputs): Named[] =>
+    inputs.bootstraps
+      .filter((config) => other.bootstraps.some(({ name }) => name === config.name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+  const paths = [
+    ...differences(settings(before), settings(after), 'spec').map(({ path }) => path),
+    ...changedItems('spec.addons', before.spec.addons, after.spec.addons),
+    ...changedItems('spec.bootstraps', before.spec.bootstraps, after.spec.bootstraps),
+    ...changedItems('BootstrapConfig', shared(before, after), shared(after, before)),
+  ].map((path) => path.slice(0, MAX_PATH_LENGTH))
+  // Some fields of the backend are only part of its fingerprint.
+  if (paths.length === 0) return ['spec.backend']
+  return paths.length > MAX_PATHS ? [...paths.slice(0, MAX_PATHS), `${paths.length - MAX_PATHS} more`] : paths
+}
+
+function changedItems(list: string, before: readonly Named[], after: readonly Named[]): string[] {
+  const byName = (items: readonly Named[]) => new Map(items.map((item) => [item.name, item]))
+  const old = byName(before)
+  const now = byName(after)
+  const paths = [...new Set([...old.keys(), ...now.keys()])].flatMap((name) => {
+    if (old.has(name) !== now.has(name)) return `${list}[${name}] ${now.has(name) ? 'added' : 'removed'}`
+    return differences(old.get(name), now.get(name), `${list}[${name}]`).map(({ path }) => path)
+  })
+  return paths.length === 0 && differences(before, after, list).length > 0 ? [`${list} reordered`] : paths
 }
 
 /** Manifests, parameters, arguments and free-form blocks may contain secrets, so only their path is shown. */
@@ -62,8 +97,12 @@ export function withoutSecrets(change: InputChange): InputChange {
 const PLAIN =
   /^(cluster\.(?!serverArgs|registryMirrors)|resources\.|backend\.type$|backend\.block\.(isolation|storage)$)/
 
-function valueText(value: unknown): string {
-  if (value === undefined) return 'nothing'
-  const text = JSON.stringify(value)
-  return text.length > VALUE_LENGTH ? `${text.slice(0, VALUE_LENGTH)}...` : text
+const WITHOUT_PATHS: Readonly<Record<Revision['source'], string>> = {
+  Initial: 'the first template',
+  Spec: 'the spec',
+  BootstrapConfig: 'a BootstrapConfig',
+  Restart: 'kobe pool restart',
+  Kobe: 'another version or setting of Kobe',
 }
+
+export const describeChanges = ({ changes, source }: Revision): string[] => changes ?? [WITHOUT_PATHS[source]]

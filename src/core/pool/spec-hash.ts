@@ -26,11 +26,26 @@ interface OperatorHashConfig {
   readonly kobeSyncImage?: string
 }
 
+interface BackendInput {
+  readonly type: string
+  readonly datastore: unknown
+  readonly block: unknown
+}
+
+export interface Named {
+  readonly name: string
+}
+
 /** The four sources, as plain values. */
 export interface SpecHashInputs {
-  readonly spec: unknown
+  readonly spec: {
+    readonly backend: BackendInput
+    readonly addons: readonly Named[]
+    readonly bootstraps: readonly Named[]
+    readonly [field: string]: unknown
+  }
   readonly operator: unknown
-  readonly bootstraps: unknown
+  readonly bootstraps: readonly Named[]
   readonly workload: unknown
 }
 
@@ -43,9 +58,18 @@ export interface SpecHashFacts {
   readonly charts?: ReadonlyMap<string, string>
   /** `Backend.fingerprint` of the pool's backend and template. */
   readonly fingerprint: unknown
+  /** `status.restart`. A pool that was never restarted has none, and so keeps its hash. */
+  readonly restart?: number | undefined
 }
 
-export function specHashInputs({ pool, operator, bootstraps, charts, fingerprint }: SpecHashFacts): SpecHashInputs {
+export function specHashInputs({
+  pool,
+  operator,
+  bootstraps,
+  charts,
+  fingerprint,
+  restart,
+}: SpecHashFacts): SpecHashInputs {
   const { spec } = pool
   return {
     spec: {
@@ -56,6 +80,7 @@ export function specHashInputs({ pool, operator, bootstraps, charts, fingerprint
       ),
       bootstraps: spec.bootstraps.map((ref) => ({ ...ref, everyMember: ref.everyMember || undefined })),
       resources: resourcesInput(spec.resources),
+      restart,
     },
     operator: spec.backend.type === 'vkobe' ? { kobeSyncImage: operator.kobeSyncImage ?? null } : {},
     bootstraps: bootstraps.map((config) => ({ name: config.metadata.name, spec: config.spec })),
@@ -82,8 +107,20 @@ export function specHashSources(inputs: SpecHashInputs, sha256Hex: (text: string
   }
 }
 
+/**
+ * Identifies what the user wrote, whichever Kobe builds it. It takes the backend as written, because some of its fields reach the spec
+ * hash only through the fingerprint. IMPORTANT: a release that gives the same manifest another digest ends every pin.
+ */
+export function templateDigest(
+  { spec, bootstraps }: SpecHashInputs,
+  backend: PoolSpec['backend'],
+  sha256Hex: (text: string) => string,
+): string {
+  return sha256Hex(canonicalJson([{ ...spec, backend, restart: undefined }, bootstraps])).slice(0, 16)
+}
+
 /** Only the block of the chosen backend shapes a member. Its block may be left out: then its defaults hold. */
-function backendInput(backend: PoolSpec['backend']): unknown {
+function backendInput(backend: PoolSpec['backend']): BackendInput {
   const { type, datastore, k3s, capi, vkobe, vcluster, embedded } = backend
   const blocks: Record<string, unknown> = {
     k3s: { ...K3S_DEFAULTS, ...k3s },
@@ -130,7 +167,7 @@ export function explainDrift(before: SpecHashInputs, after: SpecHashInputs): Inp
 
 type Difference = Omit<InputChange, 'source'>
 
-function differences(before: unknown, after: unknown, path: string): Difference[] {
+export function differences(before: unknown, after: unknown, path: string): Difference[] {
   if (canonicalJson(before) === canonicalJson(after)) return []
   if (!isBranch(before) || !isBranch(after) || Array.isArray(before) !== Array.isArray(after)) {
     return [omitUndefined({ path, before, after })]

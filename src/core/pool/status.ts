@@ -8,9 +8,12 @@ import { type Draft, highestIndex, type PoolFacts } from './facts.ts'
 import { failureStatus } from './failures.ts'
 import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
+import { countQueueTimeouts } from './queue-timeouts.ts'
+import { recordHistory } from './revisions/record.ts'
+import { trialStatus } from './revisions/trial.ts'
 import { snapshotStatus } from './snapshots/report.ts'
 import { type Target, targetOf } from './target.ts'
-import { driftedCount, upgradeOf } from './upgrade.ts'
+import { driftedCount, outcomeOf, upgradeOf } from './upgrade.ts'
 
 export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefined): PoolStatus {
   const { observed, by, queueDepth } = facts
@@ -22,7 +25,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
   return omitUndefined({
     observedGeneration: pool.metadata.generation,
     phase,
-    ready: by.ready.length,
+    ready: by.ready.length + facts.withdrawn.length,
     leased: by.leased.length,
     creating: by.creating.length,
     recycling: by.recycling.length,
@@ -39,6 +42,9 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
     ...indexes(facts, draft),
     ...failureStatus(facts.failures),
     ...proofStatus(facts),
+    ...recordHistory(facts, outcomeOf(facts, upgrade)),
+    trial: trialStatus(facts.trial),
+    queueTimeouts: countQueueTimeouts(observed, facts.now),
     snapshot: snapshotStatus(facts, draft),
     goldenBackup: facts.snapshots.usable?.name,
     goldenTemplateDb: before?.goldenTemplateDb,
@@ -53,7 +59,11 @@ function proofStatus({ proof: { workingSpecHash, excused }, fallback }: PoolFact
   return omitUndefined({
     workingSpecHash,
     excusedWorkloads: excused.length === 0 ? undefined : [...excused],
-    fallback: fallback && { specHash: fallback.template.hash, ...failureStatus(fallback.failures) },
+    fallback: fallback && {
+      revision: fallback.revision,
+      specHash: fallback.template.hash,
+      ...failureStatus(fallback.failures),
+    },
   })
 }
 

@@ -1,5 +1,5 @@
 /** How many members should be Ready or Creating: `warm + surge + queue`, plus extra ones when demand outruns creation. */
-import { type Draft, type PoolFacts, remaining } from './facts.ts'
+import { awaitsResume, type Draft, type PoolFacts, remaining } from './facts.ts'
 
 export interface Target {
   readonly warm: number
@@ -26,7 +26,7 @@ export function targetOf(facts: PoolFacts, draft: Draft): Target {
     surge,
     queue: queueDepth,
     demand,
-    total: warm + surge + queueDepth + demand,
+    total: Math.max(warm + surge + queueDepth + demand, facts.trial?.isRetried && !fallback ? 1 : 0),
     have: ready.length + creating.length,
   }
 }
@@ -35,11 +35,12 @@ export function targetOf(facts: PoolFacts, draft: Draft): Target {
 export const hasTrial = ({ by }: PoolFacts, draft: Draft): boolean =>
   remaining([...by.ready, ...by.creating], draft).some(({ drifted, fallback }) => !drifted && !fallback)
 
-/** How many members of the current template the pool lacks. Under a fallback it has one, unless it needs no member at all. */
+/** How many members of the current template the pool lacks. Under a fallback it has one, unless it is paused or needs no member. */
 export function missingCurrent(facts: PoolFacts, draft: Draft): number {
   const { total, have } = targetOf(facts, draft)
   if (facts.fallback === undefined) return Math.max(0, total - have)
-  return total > 0 && !hasTrial(facts, draft) ? 1 : 0
+  const isWanted = (total > 0 || facts.trial?.isRetried) && !awaitsResume(facts)
+  return isWanted && !hasTrial(facts, draft) ? 1 : 0
 }
 
 function outrunDemand({ options, by, now }: PoolFacts, ready: number): number {

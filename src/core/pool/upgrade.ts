@@ -1,23 +1,28 @@
 /**
- * Follows an upgrade from the first drifted member that is seen Ready or Creating until Ready + Leased is back at the warm
- * target, nothing outdated is left but leased members, and the surge is gone. Leased members never hold it open: they are
- * replaced when their leases end.
+ * Follows an upgrade from the change of the template until that has worked, Ready + Leased is back at the warm target, nothing outdated
+ * is left but leased members, and the surge is gone. Leased members never hold it open: they are replaced when their leases end.
  */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Draft, PoolFacts } from './facts.ts'
+import { awaitsResume } from './facts.ts'
 import type { Member } from './member.ts'
+import { healthyAt } from './phase.ts'
+import { currentRevision } from './revisions/history.ts'
 import { ownWritesUnseen } from './rules/rule-0-expectations.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 import { isDriftRecycle } from './rules/rule-4-drifted-ready.ts'
 
 export function upgradeOf(facts: PoolFacts, draft: Draft): UpgradeStatus | undefined {
-  const { observed, by, now } = facts
+  const { observed, by, withdrawn, trial, now } = facts
   const before = observed.pool.status?.upgrade
   if (observed.specHash.state !== 'known') return before
-  const pending = [...by.ready, ...by.creating].filter((member) => member.drifted)
-  if (pending.length === 0 && (before === undefined || isOver(facts, draft))) return undefined
+  const pending = [...by.ready, ...withdrawn, ...by.creating].filter((member) => member.drifted)
+  const isUnproven = trial?.isUpgrade === true && !trial.isUntried
+  const isOpen = pending.length > 0 || isUnproven || awaitsResume(facts)
+  if (!isOpen && (before === undefined || isOver(facts, draft))) return undefined
   const oldHash = before === undefined ? commonHash(pending) : before.oldHash
   return omitUndefined({
     startedAt: before?.startedAt ?? formatTimestamp(now),
@@ -28,16 +33,30 @@ export function upgradeOf(facts: PoolFacts, draft: Draft): UpgradeStatus | undef
 }
 
 /** Outdated members in use or usable, leased ones included. */
-export const driftedCount = ({ by }: PoolFacts): number =>
-  [...by.ready, ...by.creating, ...by.leased].filter((member) => member.drifted).length
+export const driftedCount = ({ by, withdrawn }: PoolFacts): number =>
+  [...by.ready, ...withdrawn, ...by.creating, ...by.leased].filter((member) => member.drifted).length
+
+/** The outcome of the current revision, or undefined while the template cannot be read. */
+export function outcomeOf(facts: PoolFacts, upgrade: UpgradeStatus | undefined): Revision['outcome'] | undefined {
+  const { observed, trial, history, unsupported } = facts
+  if (observed.specHash.state !== 'known') return undefined
+  if (trial !== undefined && (trial.failure !== undefined || unsupported.length > 0)) return 'Failed'
+  if (upgrade !== undefined) return 'Progressing'
+  if (trial !== undefined) return trial.isUntried ? 'Untried' : 'Progressing'
+  return isFilled(facts) || currentRevision(history)?.outcome === 'Complete' ? 'Complete' : 'Progressing'
+}
+
+const isFilled = (facts: PoolFacts): boolean =>
+  facts.by.ready.length + facts.by.leased.length >= healthyAt(facts, false)
 
 function isOver(facts: PoolFacts, draft: Draft): boolean {
-  const { by, options } = facts
+  const { by } = facts
   // The scale-down rule did not run, so there may still be a surplus.
-  if (ownWritesUnseen(facts) || inBackoff(facts) || facts.fallback) return false
-  const back = by.ready.length + by.leased.length >= Math.min(options.warm, options.ceiling)
+  if (ownWritesUnseen(facts) || inBackoff(facts)) return false
   return (
-    back && !by.recycling.some(isDriftRecycle) && draft.actions.every((action) => action.kind !== 'RecycleInstance')
+    isFilled(facts) &&
+    !by.recycling.some(isDriftRecycle) &&
+    draft.actions.every((action) => action.kind !== 'RecycleInstance')
   )
 }
 

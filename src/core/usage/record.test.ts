@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { changedFields, MOST_ENTRIES, mergeUsage, trimUsage } from './record.ts'
+import { MOST_ENTRIES, mergeUsage, trimUsage } from './record.ts'
 
 test('the record of a very busy pool covers a shorter period, and all of that', () => {
   const leases = Array.from({ length: 2 * MOST_ENTRIES }, (_, at) => ({ id: `${at}`, createdAt: at, endedAt: at }))
@@ -22,18 +22,4 @@ test('after a crash, a lease keeps its cause, and one that has vanished ends at 
     since: 0,
     leases: [{ endedAt: 20 }, { boundAt: 30, cause: 'ceiling' }],
   })
-})
-
-test('a change shows no text that may be secret', () => {
-  const spec = (size: number, text: string) => ({
-    size,
-    cluster: { version: `v${size}`, token: text },
-    addons: [{ manifest: text }],
-  })
-  expect(changedFields(spec(1, 'old'), spec(2, 'new'))).toEqual([
-    'spec.size: 1 -> 2',
-    'spec.cluster.version: v1 -> v2',
-    'spec.cluster.token',
-    'spec.addons',
-  ])
 })

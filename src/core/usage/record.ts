@@ -5,7 +5,6 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { DAY_MS } from '../../base/day.ts'
-import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isActive, isPending } from '../lease/lease-state.ts'
 import type { SizeSetting } from '../pool/limiting-setting.ts'
@@ -37,7 +36,6 @@ export interface UsageRecord {
   readonly since: number
   readonly leases: readonly LeaseEntry[]
   readonly members: readonly MemberEntry[]
-  readonly lastChange?: { readonly at: number; readonly fields: string[] } | undefined
 }
 
 /** Of leases, and of members. The record of a busier pool covers less than a day. */
@@ -121,7 +119,6 @@ export function mergeUsage(stored: UsageRecord | undefined, seen: UsageRecord): 
     since: stored.since,
     leases: merge(stored.leases, seen.leases),
     members: merge(stored.members, seen.members),
-    lastChange: seen.lastChange ?? stored.lastChange,
   }
 }
 
@@ -132,19 +129,4 @@ export function trimUsage(record: UsageRecord, now: number): UsageRecord {
   const since = Math.max(record.since, now - toSeconds(DAY_MS), fitsFrom(record.leases), fitsFrom(record.members))
   const isKept = ({ endedAt = since }: UsageEntry): boolean => endedAt >= since
   return { ...record, since, leases: record.leases.filter(isKept), members: record.members.filter(isKept) }
-}
-
-/** Other text may be secret. */
-const SHOWN_TEXT = /^spec\.(cluster\.version|ttl|\w+Timeout|scaling\.\w+)$/
-
-/** The fields in which two specs differ, such as `spec.size: 2 -> 4`. */
-export function changedFields(before: unknown, after: unknown, path = 'spec'): string[] {
-  if (JSON.stringify(before) === JSON.stringify(after)) return []
-  if (isRecord(before) && isRecord(after))
-    return Object.keys({ ...before, ...after }).flatMap((key) =>
-      changedFields(before[key], after[key], `${path}.${key}`),
-    )
-  const value = after ?? before
-  const isShown = typeof value === 'string' ? SHOWN_TEXT.test(path) : typeof value === 'number'
-  return [isShown ? `${path}: ${before ?? 'not set'} -> ${after ?? 'not set'}` : path]
 }

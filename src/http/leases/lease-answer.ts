@@ -3,7 +3,7 @@ import type { FastifyRequest } from 'fastify'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { whyOutdated } from '../../core/lease/current-template.ts'
+import { unstartedAddon, whyOutdated } from '../../core/lease/current-template.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import { renderLeaseKubeconfig } from './lease-kubeconfig.ts'
 import type { LeaseDetail } from './lease-schema.ts'
@@ -36,14 +36,16 @@ function templateView(
   { deps: { caches, namespace }, store }: LeaseServices,
   lease: ClusterLease,
   member: ClusterInstance,
-): Pick<LeaseDetail, 'spec_hash' | 'pool_spec_hash' | 'outdated'> {
+): Pick<LeaseDetail, 'spec_hash' | 'pool_spec_hash' | 'outdated' | 'warning'> {
   const pool = caches.pools.get(namespace, lease.spec.poolRef)
   // A fork has the content of its source, whichever member it was loaded into.
   const source = lease.spec.from && store.peek(lease.spec.from.name)?.status?.clusterName
-  const { status } = (source ? caches.instances.get(namespace, source) : undefined) ?? member
+  const origin = (source ? caches.instances.get(namespace, source) : undefined) ?? member
+  const { status } = origin
   return omitUndefined({
     spec_hash: status?.specHash,
     pool_spec_hash: pool?.status?.currentSpecHash,
+    warning: pool && unstartedAddon(pool, origin),
     outdated: pool && whyOutdated(pool, status?.specHash),
   })
 }

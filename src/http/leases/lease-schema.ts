@@ -137,6 +137,9 @@ export const LeaseDetail = object('One lease.', {
   spec_hash: optional(text('While Bound: the spec hash of the template that the cluster was built from.')),
   pool_spec_hash: optional(text("While Bound: the spec hash of the pool's current template.")),
   outdated: optional(text("While Bound: why the cluster is not known to be of the pool's current template.")),
+  warning: optional(
+    text('While Bound: an addon that had not started in this cluster, whose template has never worked.'),
+  ),
   conditions: optional(array('Absent when there are none.', ConditionView)),
   created_at: optional(text('When it was requested (RFC 3339).')),
   bound_at: optional(text('When it was bound (RFC 3339).')),
@@ -148,7 +151,10 @@ export const LeaseDetail = object('One lease.', {
 })
 export type LeaseDetail = Static<typeof LeaseDetail>
 
-export const LeaseExtended = object('The extended lease.', { expires_at: text('The new expiry (RFC 3339).') })
+export const LeaseExtended = object('The extended lease.', {
+  expires_at: text('The new expiry (RFC 3339).'),
+  warning: optional(text('Set if the pool is being deleted, which waits for this lease.')),
+})
 export const HeartbeatTaken = object('The heartbeat was recorded.', {
   id: text('Id of the lease.'),
   phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),

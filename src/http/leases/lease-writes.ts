@@ -6,13 +6,14 @@
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition, setCondition } from '../../api/v1alpha1/conditions.ts'
+import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PolicyFinder } from '../../core/access/lease-grant.ts'
 import type { GivesRoot } from '../../core/access/rule.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
-import { isOver } from '../../core/lease/lease-state.ts'
+import { isOver, phaseOf } from '../../core/lease/lease-state.ts'
 import { endedStatus, type LeaseCause, releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -25,12 +26,15 @@ import type { LeaseStore } from './lease-store.ts'
 export interface LeaseWrites {
   /**
    * A no-op for an ended lease. Throws `lease_not_found` if it does not exist.
-   * @param revocation set if somebody other than its holder ends it: what the holder is told
+   * `revocation` is set if somebody other than its holder ends it: what the holder is told
    */
-  release(lease: ClusterLease, revocation?: string): Promise<void>
+  release(
+    lease: ClusterLease,
+    end?: { readonly revocation?: string; readonly job?: JobResult | undefined },
+  ): Promise<void>
   /** Returns the lease with its new expiry. */
   extend(lease: ClusterLease, extensionMs: number): Promise<ClusterLease>
-  keep(lease: ClusterLease, keepMs: number): Promise<ClusterLease>
+  keep(lease: ClusterLease, keepMs: number, job?: JobResult): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
   /**
    * Records use at `at` (epoch milliseconds, default now). Returns false without writing if other activity was stored since
@@ -57,11 +61,11 @@ type Change = (lease: ClusterLease) => Partial<LeaseStatus> | undefined
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
   const { clock, findPolicy, givesRoot } = deps
   return {
-    async release(lease, revocation) {
+    async release(lease, { revocation, job } = {}) {
       await change(deps, lease, (now) => {
         if (isOver(now)) return undefined
         return revocation === undefined
-          ? releasedStatus(now, clock.now())
+          ? withJob(now, releasedStatus(now, clock.now()), job)
           : endedStatus(now, 'Released', { reason: Reason.Revoked, message: revocation }, clock.now())
       })
     },
@@ -71,9 +75,9 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
         if (decision instanceof ApiError) throw decision
         return decision
       }),
-    keep: async (lease, extensionMs) =>
+    keep: async (lease, extensionMs, job) =>
       change(deps, await deps.store.recheck(lease), (now) =>
-        decideKeep({ lease: now, extensionMs, findPolicy, givesRoot, now: clock.now() }),
+        withJob(now, decideKeep({ lease: now, extensionMs, findPolicy, givesRoot, now: clock.now() }), job),
       ),
     heartbeat: (lease) =>
       change(deps, lease, (now) => {
@@ -110,6 +114,15 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
       })
     },
   }
+}
+
+/** A lease counts as one job, and only if it had a cluster. */
+function withJob(
+  lease: ClusterLease,
+  status: LeaseStatus | undefined,
+  job: JobResult | undefined,
+): LeaseStatus | undefined {
+  return status && job && phaseOf(lease) === 'Bound' ? { job, ...status } : status
 }
 
 function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change): Promise<ClusterLease> {

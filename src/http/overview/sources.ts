@@ -105,9 +105,10 @@ export function cachedSources(deps: HttpDeps): Record<Exclude<Collection, 'nodes
   }
 }
 
-function poolEntry({ observePool, clock }: HttpDeps, pool: ClusterPool): Entry {
-  const { name } = pool.metadata
+function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entry {
+  const { name } = applied.metadata
   const observed = observePool(name)
+  const pool = observed?.pool ?? applied
   const notes = observed === undefined ? [] : poolNotes(observed, clock.now())
   const { floor, ceiling } = resolvePoolOptions(pool.spec, 1)
   const backend = pool.spec.backend.type

@@ -23,6 +23,27 @@ export const POOL_ERRORS = {
     'The pool is at its limit and backing off, and no member is Ready. Sets `Retry-After`.',
   ),
   pool_deleting: define(503, 'Pool is being deleted', 'The pool takes no new leases. Lease from another pool.'),
+  pool_paused: define(
+    409,
+    'Pool is paused',
+    'The request accepts only the current template, which waits until the pool is resumed.',
+  ),
+  upgrades_forbidden: define(
+    403,
+    'Not allowed to change the upgrade',
+    'The rule of the AccessPolicy lacks the verb under `upgrades`.',
+  ),
+  pool_command_refused: define(
+    409,
+    'The pool was not changed',
+    'The pool has no such revision, or the revision cannot be built.',
+  ),
+  diff_forbidden: define(
+    403,
+    'Only administrators may preview an edit',
+    'A template can name files of the machine that Kobe runs on.',
+  ),
+  invalid_manifest: define(422, 'The manifest is not valid', 'The API server would refuse one of its objects.'),
   quarantine_forbidden: define(
     403,
     'Not allowed on quarantined members',

@@ -44,8 +44,8 @@ function actionView(action: PoolAction): ActionView | undefined {
       return { kind, member: action.name, reason: action.reason, message: action.message }
     case 'StampInstance':
       return { kind, member: action.name, message: `record spec hash ${action.specHash} on the member` }
-    case 'StoreWorkingTemplate':
-    case 'DeleteWorkingTemplate':
+    case 'StoreTemplate':
+    case 'DeleteTemplate':
       return undefined
     default:
       return assertNever(action)

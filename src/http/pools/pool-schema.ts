@@ -1,7 +1,7 @@
 /** Response schemas of the pool and status routes (camelCase). Counters are always present and never null. */
 
 import { type Static, Type } from '@sinclair/typebox'
-import { choice, object, optional, text } from '../../api/field.ts'
+import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { POOL_PHASES } from '../../api/v1alpha1/phases.ts'
 import { AttentionView } from '../server/attention.ts'
 import { array, count } from '../server/schema.ts'
@@ -43,6 +43,17 @@ export const PoolView = object('One pool.', {
   failing: optional(
     text('The last error, if three or more members of the current template have failed in a row with an error.'),
   ),
+  revision: optional(count('Number of the current revision.')),
+  failedUpgrade: optional(
+    text('Why the upgrade has failed. The pool still serves leases, so this is not part of `stalled`.'),
+  ),
+  undoTo: optional(count('While the current template has not worked: the revision that an undo returns to.')),
+  unproven: optional(flag('An edit has not been read yet, or an upgrade waits for its template to work.')),
+  untried: optional(
+    flag('No member has tried the edited template, because the pool needs none or has no place for one.'),
+  ),
+  pinned: optional(text('Set after an undo: which revision the pool uses in place of its spec.')),
+  paused: optional(text('Set during a pause: which revision the pool serves.')),
   policy: PolicyView,
 })
 export type PoolView = Static<typeof PoolView>

@@ -62,9 +62,9 @@ export const PoolUsage = object('How well a pool has served its leases, for at m
   suggestions: array('The cheapest first. Empty if the pool is sized well, or if too little is known.', SuggestionView),
   intervals: array('The period in at most 96 parts.', IntervalView),
   lastChange: optional(
-    object('The last change of the spec that a running operator saw.', {
+    object('The latest revision, unless it is the first.', {
       at: text('When it was made (RFC 3339).'),
-      fields: array('The first ten fields.', text('Its path, with the values unless they may be secret.')),
+      fields: array('The first ten fields.', text('Its path.')),
     }),
   ),
 })

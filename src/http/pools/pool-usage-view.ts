@@ -5,6 +5,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { sizeFields } from '../../core/pool/limiting-setting.ts'
 import { type PoolOptions, resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { describeChanges } from '../../core/pool/spec-change.ts'
 import {
   AT_ONCE_SECONDS,
   idleSecondsIn,
@@ -61,7 +62,7 @@ export function poolUsage(pool: ClusterPool, defaultCreates: number, record: Usa
             predicted: { leases: demand.jobs.length, ...predicted },
           })),
     intervals: intervals.map((interval) => ({ ...interval, from: timestamp(interval.from) })),
-    lastChange: record.lastChange && { ...record.lastChange, at: timestamp(record.lastChange.at) },
+    lastChange: lastChangeOf(pool),
   })
 }
 
@@ -98,4 +99,11 @@ function changeOf(
     settings: changes.map(({ field, from, to }) => ({ field, from: `${from}`, to: `${to}` })),
     command: `kubectl -n ${metadata.namespace} patch clusterpool ${metadata.name} --type=merge -p '${JSON.stringify(patch)}'`,
   }
+}
+
+function lastChangeOf({ status }: ClusterPool): PoolUsage['lastChange'] {
+  const last = status?.revisions?.at(-1)
+  return last === undefined || last.source === 'Initial'
+    ? undefined
+    : { at: last.createdAt, fields: describeChanges(last) }
 }

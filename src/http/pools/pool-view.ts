@@ -1,11 +1,15 @@
 /** Converts a ClusterPool to its API response. A counter that was never observed is 0, never null or absent. */
 
+import { isDeleting } from '../../api/resource.ts'
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import { FAILING_AFTER } from '../../core/pool/phase.ts'
 import { poolCeiling } from '../../core/pool/resolve-options.ts'
+import { hasUnobservedChange, isUpgradeUnproven } from '../../core/pool/revisions/history.ts'
+import { describePause, describePin } from '../../core/pool/revisions/notices.ts'
 import type { PoolView } from './pool-schema.ts'
 
 export function poolView(pool: ClusterPool): PoolView {
@@ -20,11 +24,32 @@ export function poolView(pool: ClusterPool): PoolView {
     unhealthy: status?.unhealthy ?? 0,
     quarantined: status?.quarantined ?? 0,
     queueDepth: status?.queueDepth ?? 0,
-    stalled: stalledView(pool),
-    failing: lastingFailure(pool),
+    ...upgradeFields(pool),
+    failing: hasUnobservedChange(pool) || isDeleting(pool) ? undefined : lastingFailure(pool),
     outdated: status?.drifted || undefined,
     notice: conditionView(pool, ConditionType.Notice),
     policy: { ...policyView(pool.spec), ceiling: poolCeiling(pool.spec) },
+  })
+}
+
+/** Older clients give up a queued lease when they see `stalled`, so a failed upgrade has a field of its own. */
+function upgradeFields(pool: ClusterPool): Partial<PoolView> {
+  const { metadata, status } = pool
+  const stalled = stalledView(pool)
+  const hasFailed = stalled?.reason === Reason.UpgradeFailed
+  const upgrading = findCondition(status?.conditions, ConditionType.Upgrading)?.reason
+  return omitUndefined({
+    revision: status?.revision,
+    stalled: hasFailed ? undefined : stalled,
+    failedUpgrade: hasFailed && !hasUnobservedChange(pool) ? stalled.message : undefined,
+    undoTo: status?.trial?.undoTo,
+    unproven:
+      whyTemplateUnknown(pool) !== undefined ||
+      (isUpgradeUnproven(pool) && upgrading !== Reason.UpgradePaused) ||
+      undefined,
+    untried: upgrading === Reason.UpgradeUntried || undefined,
+    pinned: status && describePin(metadata.name, status),
+    paused: status && describePause(metadata.name, status),
   })
 }
 

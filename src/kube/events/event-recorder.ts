@@ -27,6 +27,8 @@ interface EventContent {
   readonly message: string
   /** What was done or tried, CamelCase. */
   readonly action?: string
+  /** It records a change that a person has made, so the object's rate limit does not apply. */
+  readonly isUnlimited?: boolean
 }
 
 /** An Event would be deleted with its namespace anyway, so nothing is lost. */
@@ -121,7 +123,7 @@ class Recorder implements EventRecorder {
     const { uid, namespace, name } = about.metadata
     const subject = uid ?? `${about.kind}/${namespace}/${name}`
     // A budget for each type, so that routine events cannot crowd out a warning.
-    if (!this.#allows(`${subject}/${content.type}`)) this.#dropped('burst')
+    if (!content.isUnlimited && !this.#allows(`${subject}/${content.type}`)) this.#dropped('burst')
     else this.#enqueue(JSON.stringify([subject, content.type, content.reason, content.message]), about, content)
   }
 

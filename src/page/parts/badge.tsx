@@ -4,12 +4,12 @@ export type Tone = 'good' | 'busy' | 'held' | 'warn' | 'bad' | 'idle'
 export type Look = readonly [tone: Tone, icon: IconName]
 
 const LOOKS: readonly (readonly [Look, RegExp])[] = [
-  [['good', 'check'], /^(Healthy|Ready|Running|Succeeded)$/],
+  [['good', 'check'], /^(Healthy|Ready|Running|Succeeded|Complete)$/],
   [['held', 'person'], /^(Leased|Bound)$/],
-  [['warn', 'outdated'], /^Outdated$/],
-  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept)$/],
-  [['warn', 'clock'], /^(Pending|Queued)$/],
-  [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|Down|Not ready)$/],
+  [['warn', 'outdated'], /^(Outdated|Pinned)$/],
+  [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept|Paused)$/],
+  [['warn', 'clock'], /^(Pending|Queued|Untried)$/],
+  [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|UpgradeFailed|Down|Not ready)$/],
   [['idle', 'cross'], /^(Released|Expired|Cancelled|Superseded|Recycling)$/],
   [['idle', 'pause'], /^(Idle|Stopped|Created|Unknown)$/],
 ]

@@ -30,7 +30,7 @@ export function Usage({ pool: { name, policy } }: { pool: Item<'pools'> }) {
 }
 
 function Figures({ usage }: { usage: PoolUsage }) {
-  const { causes, suggestions, lastChange } = usage
+  const { causes, suggestions } = usage
   return (
     <>
       <ul class="figures usage">
@@ -54,11 +54,6 @@ function Figures({ usage }: { usage: PoolUsage }) {
           </div>
         )
       })}
-      {lastChange && (
-        <p class="muted">
-          Last change, at {momentOf(lastChange.at)}: {lastChange.fields.join(', ')}
-        </p>
-      )}
     </>
   )
 }

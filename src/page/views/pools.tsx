@@ -1,4 +1,5 @@
 import { plural } from '../../base/plural.ts'
+import { stalledCause } from '../../client/describe-revision.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { AttentionList } from '../parts/attention.tsx'
 import { Badge } from '../parts/badge.tsx'
@@ -9,6 +10,7 @@ import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
 import { sentence } from '../sentence.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
+import { History } from './pool-history.tsx'
 import { Usage } from './pool-usage.tsx'
 
 type PoolItem = Item<'pools'>
@@ -24,9 +26,13 @@ function withLeases({ members, leases = [], ...rest }: Overview) {
 const PODS = { real: false, simulated: 'pods are simulated', none: 'no pods run' }
 
 /** An outdated member that is leased stays until its lease ends, which is no upgrade in progress. */
-function stateOfPool({ stalled, phase }: PoolItem, members: Members): string {
+function stateOfPool({ stalled, failedUpgrade, paused, unproven, phase }: PoolItem, members: Members): string {
   if (stalled) return 'Stalled'
-  return isUpgrading(members) && /^(Healthy|Scaling)/.test(phase ?? '') ? 'Upgrading' : (phase ?? 'Pending')
+  if (failedUpgrade) return 'UpgradeFailed'
+  if (paused) return 'Paused'
+  return (unproven || isUpgrading(members)) && /^(Healthy|Scaling)/.test(phase ?? '')
+    ? 'Upgrading'
+    : (phase ?? 'Pending')
 }
 
 export function Pools() {
@@ -78,7 +84,13 @@ function headingOf(pool: PoolItem, members: Members) {
     queueDepth > 0 && `${plural(queueDepth, 'lease')} in the queue`,
   ]
   return {
-    badges: <Badge state={stateOfPool(pool, members)} />,
+    badges: (
+      <>
+        <Badge state={stateOfPool(pool, members)} />
+        {pool.pinned && <Badge state="Pinned" />}
+        {pool.untried && <Badge state="Untried" />}
+      </>
+    ),
     about: facts.filter(Boolean).join(' · '),
     tools: may.includes('lease') && <Action label="Lease" primary dialog={<LeaseDialog pools={[pool]} />} />,
   }
@@ -100,14 +112,14 @@ function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
 }
 
 function PoolState({ pool, members, listed = [] }: { pool: PoolItem; members: Members; listed?: Listed }) {
-  const cause = pool.stalled ?? pool.notice
+  const cause = stalledCause(pool) ?? pool.notice
   if (listed.some((entry) => entry.pool === pool.name && entry.reason === cause?.reason))
     return <MemberPicture pool={pool} members={members} />
   return (
     <>
       <MemberPicture pool={pool} members={members} />
       {cause ? (
-        <Notice tone={pool.stalled ? 'bad' : 'warn'}>{sentence(cause.message)}</Notice>
+        <Notice tone={stalledCause(pool) ? 'bad' : 'warn'}>{sentence(cause.message)}</Notice>
       ) : (
         <Remarks lines={whyWaiting(pool, members)} />
       )}
@@ -132,8 +144,14 @@ export function Pool({ name }: { name: string }) {
     <View title={name} {...headingOf(pool, own)}>
       <div class="card">
         <PoolState pool={pool} members={own} />
+        <Remarks
+          lines={[pool.pinned, pool.paused].flatMap((line) =>
+            line && line !== (stalledCause(pool) ?? pool.notice)?.message ? line : [],
+          )}
+        />
         {pool.addons.length > 0 && <p class="muted">Addons: {pool.addons.join(', ')}</p>}
       </div>
+      <History pool={pool} />
       <Usage pool={pool} />
       {own.length > 0 && <MemberList members={own} />}
       <RecentEvents events={events} />

@@ -10,6 +10,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { DEPLOYMENTS, type Deployment, REPLICA_SETS, type ReplicaSet } from '../../api/builtin/apps.ts'
+import { LAST_APPLIED } from '../../api/last-applied.ts'
 import { type Draft, isDeleting } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
@@ -113,8 +114,6 @@ function ownAnnotations({ metadata }: Deployment): Record<string, string> {
   const { [REVISION]: _, [LAST_APPLIED]: __, ...others } = metadata.annotations ?? {}
   return others
 }
-
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** The revision history of a ReplicaSet that becomes the present one again. */
 const HISTORY = 'deployment.kubernetes.io/revision-history'

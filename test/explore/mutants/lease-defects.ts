@@ -35,8 +35,8 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     name: 'an old intent is completed on a member that another lease holds',
     breaks: 'I1',
     file: `${CORE}/pending.ts`,
-    find: ' && observed.taken?.has(instance.metadata.uid) !== true',
-    replace: '',
+    find: 'observed.taken?.has(instance.metadata.uid) !== true',
+    replace: 'true',
     worlds: ['lease-intent'],
   },
   {

@@ -3,11 +3,7 @@
 import type { Secret } from '../../../src/api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
-import {
-  connectTokenSecretName,
-  kubeconfigSecretName,
-  workingTemplateSecretName,
-} from '../../../src/api/v1alpha1/labels.ts'
+import { connectTokenSecretName, kubeconfigSecretName, templateSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { ObjectRef, Patch } from '../../../src/kube/client/client.ts'
 import type { Fence } from '../../support/fakes/write-rules.ts'
@@ -21,7 +17,7 @@ import { createInstance, update } from './writes.ts'
 
 const ENCODERS = { pool: encodePoolStatus, instances: encodeInstanceStatus, leases: encodeLeaseStatus }
 
-export const TEMPLATE = workingTemplateSecretName(POOL_NAME)
+export const isTemplate = (name: string): boolean => name.startsWith(templateSecretName(POOL_NAME, ''))
 
 function kindOf({ kind }: ResourceType): KindName {
   if (kind === 'ClusterPool') return 'pool'
@@ -45,7 +41,7 @@ export class ApiClient {
   }
 
   create(type: ResourceType, object: KubeObject): Promise<unknown> {
-    if (object.metadata.name === TEMPLATE) return this.#storeTemplate(object)
+    if (isTemplate(object.metadata.name)) return this.#writeTemplate(object.metadata.name, object)
     if (type.kind === 'Secret') return this.#createSecret(object)
     const session = this.#session
     const { name } = object.metadata
@@ -58,7 +54,7 @@ export class ApiClient {
   }
 
   patch(type: ResourceType, { name }: ObjectRef, { body }: Patch): Promise<unknown> {
-    if (name === TEMPLATE) return this.#storeTemplate(body as Secret)
+    if (isTemplate(name)) return this.#writeTemplate(name, body as Secret)
     const { metadata, status } = body as Thing
     const kind = kindOf(type)
     const { now, pruning } = this.#session.world
@@ -75,6 +71,7 @@ export class ApiClient {
 
   delete(type: ResourceType, { name }: ObjectRef, fence: Fence = {}): Promise<unknown> {
     const session = this.#session
+    if (isTemplate(name)) return this.#writeTemplate(name)
     const write = { label: `delete ${name}`, key: () => `D${type.kind}`, name }
     if (type.kind !== 'Secret')
       return this.#update({ ...write, kind: kindOf(type) }, fence, (object) => inDeletion(object, session.world.now))
@@ -86,10 +83,11 @@ export class ApiClient {
     })
   }
 
-  #storeTemplate(template: Secret): Promise<unknown> {
+  #writeTemplate(name: string, template?: Secret): Promise<unknown> {
     const session = this.#session
-    return session.send({ label: 'store the template', key: () => 'W', name: TEMPLATE }, () => {
-      session.world = { ...session.world, template }
+    return session.send({ label: `write ${name}`, key: () => `W${name}`, name }, () => {
+      const others = session.world.templates.filter(({ metadata }) => metadata.name !== name)
+      session.world = { ...session.world, templates: others.concat(template ?? []) }
       return template
     })
   }

@@ -45,9 +45,9 @@ export function keepsWorkingMembers(after: World, before: World, name: string, p
 }
 
 /** Under a fallback, a template that does not work is no excuse for an empty pool or a waiting lease. */
-export function fallbackWrong({ instances, leases, template }: World, { spec }: ClusterPool): string | undefined {
+export function fallbackWrong({ instances, leases }: World, { spec, status }: ClusterPool): string | undefined {
   // A pool that scales to zero may never have had a member.
-  if (!fallsBack(spec) || (template === undefined && spec.scaling?.minReady === 0)) return undefined
+  if (!fallsBack(spec) || (status?.workingSpecHash === undefined && spec.scaling?.minReady === 0)) return undefined
   const ceiling = spec.scaling?.maxClusters ?? Number.POSITIVE_INFINITY
   const room = ceiling - 1 - instances.filter(isIn('Leased')).length
   if (room > 0 && leases.some(({ status }) => (status?.phase ?? 'Pending') === 'Pending'))
@@ -56,13 +56,9 @@ export function fallbackWrong({ instances, leases, template }: World, { spec }: 
   return instances.filter(isIn('Ready')).length < wanted ? 'Fallback: the pool is not refilled' : undefined
 }
 
-export function encodeProof(
-  { now, template }: World,
-  { status }: ClusterPool,
-  instances: readonly ClusterInstance[],
-): string {
+export function encodeProof({ now }: World, { status }: ClusterPool, instances: readonly ClusterInstance[]): string {
   const { workingSpecHash, excusedWorkloads, fallback } = status ?? {}
-  if (workingSpecHash === undefined && excusedWorkloads === undefined && template === undefined) return ''
+  if (workingSpecHash === undefined && excusedWorkloads === undefined) return ''
   const last = fallback?.failures.at(-1)?.at
   const members = instances.map(({ metadata, status: member }) => [
     fallback?.failures.some(({ uid }) => uid === metadata.uid),
@@ -75,7 +71,7 @@ export function encodeProof(
     ageOf(last, now),
     members,
   ]
-  return [workingSpecHash, excusedWorkloads, failures, Object.values(template?.data ?? {})].join('/')
+  return [workingSpecHash, excusedWorkloads, failures].join('/')
 }
 
 export function encodeWorkloads(

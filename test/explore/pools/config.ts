@@ -7,6 +7,8 @@ import type { Budget, CleanupFault, KindName } from './world.ts'
 /** Changes of the spec by a person. */
 export type Edit = 'v1' | 'v2' | 'bad' | 'hang' | 'full' | 'stuck' | 'pause' | 'resume' | 'grow' | 'shrink'
 
+export type Command = 'pause' | 'resume' | 'restart' | 'undo' | 'clear'
+
 export interface WorldConfig {
   readonly name: string
   readonly spec: Partial<PoolSpec>
@@ -15,6 +17,7 @@ export interface WorldConfig {
   readonly pruned?: readonly PrunedField[]
   /** What a person may change, in any order. */
   readonly edits?: readonly Edit[]
+  readonly commands?: readonly Command[]
   /** Kinds whose watch may lag. */
   readonly lagging?: readonly KindName[]
   /** The reconciles that may pause between their writes. Defaults to all. */

@@ -11,7 +11,7 @@ import { SPEC_HASH_VERSION } from '../../../src/core/pool/spec-hash.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { INDEXES } from '../leases/cache.ts'
 import { UNORDERED } from '../unordered.ts'
-import { ApiClient, TEMPLATE } from './api-client.ts'
+import { ApiClient, isTemplate } from './api-client.ts'
 import { WorldBackend } from './clusters.ts'
 import { crdProblemOf } from './pruning.ts'
 import type { Session } from './session.ts'
@@ -79,9 +79,10 @@ class Cache {
   }
 }
 
-const hashState = (template: Pick<Template, 'spec'>) => ({
+const hashState = (template: Parameters<typeof hashOf>[0]) => ({
   state: 'known',
   hash: hashOf(template),
+  digest: template.spec.cluster.version,
   version: SPEC_HASH_VERSION,
   sources: { spec: hashOf(template) },
 })
@@ -89,8 +90,13 @@ const hashState = (template: Pick<Template, 'spec'>) => ({
 const FIXED = {
   activity: { heardAt: nothing, interrupted: nothing, resumed: nothing },
   createRefusals: new Map(),
+  storeRefusals: new Map(),
   departures: UNORDERED,
-  specInputs: { hashOf: hashState, hashOfTemplate: (_pool: ClusterPool, template: Template) => hashState(template) },
+  specInputs: {
+    hashOf: hashState,
+    hashOfTemplate: (_pool: ClusterPool, { spec }: Template, _deps: unknown, restart?: number) =>
+      hashState({ spec, status: { restart } }),
+  },
   log: silentLog,
   metrics: {
     instanceRecycles: { inc: nothing },
@@ -109,6 +115,7 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
   const id = (): string => `${name}-${session.world.serial}`
   const secrets = {
     get: (_: string, secret: string) => secretOf(session, secret),
+    byIndex: () => session.world.templates,
     record: nothing,
     recordDeletion: nothing,
   }
@@ -132,7 +139,7 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
 
 /** The stored template, the kubeconfig of a member or the token of a lease. */
 function secretOf({ world }: Session, name: string) {
-  if (name === TEMPLATE) return world.template
+  if (isTemplate(name)) return world.templates.find(({ metadata }) => metadata.name === name)
   const member = world.instances.find(({ metadata }) => kubeconfigSecretName(metadata.name) === name)
   const owner = member ?? world.leases.find(({ metadata }) => connectTokenSecretName(metadata.name) === name)
   const uid = owner?.metadata.uid ?? ''

@@ -21,6 +21,7 @@ import { NAMESPACE as namespace } from '../leases/world.ts'
 import { momentOf } from './encode-status.ts'
 import { judgePoolWrite } from './invariants.ts'
 import { planViolations } from './pool-rules.ts'
+import { brokenPromise } from './revisions.ts'
 import type { Session } from './session.ts'
 import { worldSetup } from './snapshots.ts'
 import { blame, type ControllerName, remember, withEvidence } from './world.ts'
@@ -108,6 +109,9 @@ const lease: Planner = async (session, deps, name) => {
   const observed = await observeLease(deps, { binder }, cached)
   const { now } = session.world
   const plan = planLease(observed, now)
+  const reserved = plan.actions.find((action) => action.kind === 'ReserveInstance')
+  const broken = reserved && brokenPromise(session.world, reserved.name)
+  if (broken) session.world = blame(session.world, false, broken)
   const execute = async (): Promise<void> => {
     const result = await executeLease({ deps, binder, observed, now, lease: observed.lease }, plan)
     const { uid, finalizers = [] } = observed.lease.metadata

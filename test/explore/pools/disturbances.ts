@@ -8,6 +8,7 @@ import { aLease, type LeaseOptions } from '../../support/fixtures/builders.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from './by-hand.ts'
 import { cleanupDisturbances } from './cleanup.ts'
+import { commands } from './commands.ts'
 import type { Edit } from './config.ts'
 import { isReady } from './invariants.ts'
 import { pruned } from './pruning.ts'
@@ -27,6 +28,8 @@ export function* disturbances(world: World): Generator<Step<World>> {
   if (budget.claims > 0) yield disturbance('a lease is asked for', spent(claim(world), 'claims'))
   if (budget.releases > 0) yield* releases(world)
   if (budget.edits > 0) yield* edits(world)
+  if (budget.commands > 0)
+    for (const [name, next] of commands(world)) yield disturbance(`kobe pool ${name}`, spent(next, 'commands'))
   if (budget.failures > 0) yield* failures(world)
   if (budget.sickness > 0) yield* sickness(world)
   if (budget.lags > 0 && world.memory.lag === undefined) yield* lags(world)
@@ -73,7 +76,9 @@ export function release(world: World, name: string): World {
 }
 
 export function editPool(world: World, spec: PoolSpec): World {
-  return updatePool(world, {}, (pool) => ({
+  // An edit may bring back the template that was undone.
+  const promised = world.promised && { only: world.promised.only }
+  return updatePool({ ...world, promised }, {}, (pool) => ({
     ...pool,
     spec,
     metadata: { ...pool.metadata, generation: (pool.metadata.generation ?? 0) + 1 },

@@ -8,8 +8,9 @@ import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { PoolAction } from '../../../src/core/pool/action.ts'
 import { keepsWorkingMembers, templateViolations } from './broken-templates.ts'
 import { momentOf } from './encode-status.ts'
+import { isWithdrawn } from './revisions.ts'
 import { isShelved, snapshotViolations } from './snapshots.ts'
-import { blame, named, TICK_MS, type World } from './world.ts'
+import { blame, hashOf, named, TICK_MS, type World } from './world.ts'
 
 type Recycle = Extract<PoolAction, { kind: 'RecycleInstance' }>
 
@@ -103,7 +104,8 @@ function failureOnRecord(world: World, before: World, { name, uid }: Recycle, { 
 function driftKeepsFloor(world: World, before: World, action: Recycle, { spec }: ClusterPool): World {
   const target = named(before.instances, action.name)
   if (action.reason !== 'spec_drift' || target === undefined || !isReady(target)) return world
-  const ready = world.instances.filter(isReady).length
+  if (isWithdrawn(before.pool?.status, target)) return world
+  const ready = world.instances.filter((one) => isReady(one) && !isWithdrawn(world.pool?.status, one)).length
   const floor = floorOf(spec)
   let next = blame(world, ready >= floor, `I5: a drift recycle took Ready to ${ready}, the floor is ${floor}`)
   const { maxSurge = 1, maxRecycling = 1 } = spec.upgradePolicy ?? {}
@@ -122,7 +124,7 @@ function isGoingForDrift({ status }: ClusterInstance, now: number): boolean {
 /** Reports whether a replacement is already being created, or there is room for one. */
 function replacementCanBeHad({ instances, pool }: World, spec: ClusterPool['spec']): boolean {
   if (pool?.spec.cluster.version !== spec.cluster.version) return false
-  const clean = spec.cluster.version.padEnd(16, '0').slice(0, 16)
+  const clean = hashOf(pool)
   const creating = instances.filter(
     ({ metadata, status }) => status?.phase === 'Creating' && metadata.deletionTimestamp === undefined,
   )

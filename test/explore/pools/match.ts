@@ -7,12 +7,13 @@ import { fallbackWrong, NEVER_WORKS } from './broken-templates.ts'
 import { momentOf } from './encode-status.ts'
 import { isReady } from './invariants.ts'
 import { describe, passesOf } from './pass.ts'
+import { asServed, isWithdrawn } from './revisions.ts'
 import { snapshotsWrong, withoutGoldens } from './snapshots.ts'
 import { hashOf, TICK_MS, type World } from './world.ts'
 
 export function match(whole: World): 'yes' | 'excused' | { readonly missing: string } {
   const world = withoutGoldens(whole)
-  const { pool } = world
+  const pool = world.pool && asServed(world.pool)
   const isGoing = pool === undefined || pool.metadata.deletionTimestamp !== undefined
   const missing = snapshotsWrong(whole, pool) ?? (isGoing ? afterDeletion(world) : alive(world, pool))
   if (missing === undefined) return 'yes'
@@ -51,7 +52,8 @@ function membersWrong(world: World, pool: ClusterPool): string | undefined {
 
 const isDrifted = (pool: ClusterPool, { status }: ClusterInstance): boolean => status?.specHash !== hashOf(pool)
 
-const isPaused = (pool: ClusterPool): boolean => pool.spec.upgradePolicy?.maxRecycling === 0
+const isPaused = (pool: ClusterPool): boolean =>
+  pool.spec.upgradePolicy?.maxRecycling === 0 || pool.status?.pause !== undefined
 
 /**
  * Drift may remain in three cases: the upgrade is paused; the policy never allows a step and the pool reports that; or leased members take
@@ -108,7 +110,8 @@ function countWrong({ instances }: World, pool: ClusterPool): string | undefined
   const leased = instances.length - ready.length
   const wanted = Math.max(0, Math.min(scaling?.minReady ?? size, ceilingOf(pool) - leased))
   const surge = ready.some((instance) => isDrifted(pool, instance)) ? (upgradePolicy?.maxSurge ?? 1) : 0
-  if (ready.length < wanted) return `${ready.length} of ${wanted} members are Ready`
+  const offered = ready.filter((instance) => !isWithdrawn(pool.status, instance)).length
+  if (offered < wanted) return `${offered} of ${wanted} members are Ready`
   // While the upgrade is paused or held, no member is removed.
   const paused = ready.some((instance) => isDrifted(pool, instance))
   return ready.length > wanted + surge && !paused
@@ -143,7 +146,8 @@ export async function atRest(world: World): Promise<string[]> {
 
 /** Returns the settled state of the world, together with its desired state. */
 export function ending(world: World): { desired: string; end: string } {
-  const { pool, leases, instances } = world
+  const { leases, instances } = world
+  const pool = world.pool && asServed(world.pool)
   const spec =
     pool === undefined
       ? 'no pool'

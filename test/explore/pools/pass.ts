@@ -6,6 +6,7 @@ import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
 import { controllerDeps } from './controller-deps.ts'
 import { CONTROLLERS } from './controllers.ts'
 import { reported } from './pruning.ts'
+import { revisionInputs } from './revisions.ts'
 import { type Interruption, type SentWrite, Session } from './session.ts'
 import { blame, type ControllerName, type Objects, type Thing, viewed, type World } from './world.ts'
 
@@ -87,10 +88,17 @@ const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | und
 export function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
   const { pool, instances, leases, memory } = world
   const common = [leases, memory.lag, world.pruning]
-  if (controller === 'pool') return [...common, instances, memory.expected, world.template]
+  if (controller === 'pool') return [...common, instances, memory.expected, world.templates]
   if (controller === 'lease') return [...common, instances, pool, memory.probes, world.tokens]
   const { currentSpecHash, workingSpecHash, excusedWorkloads, observedGeneration } = pool?.status ?? {}
-  const proof = [currentSpecHash, workingSpecHash, excusedWorkloads?.join(), observedGeneration, world.template]
+  const proof = [
+    currentSpecHash,
+    workingSpecHash,
+    excusedWorkloads?.join(),
+    observedGeneration,
+    world.templates,
+    ...revisionInputs(pool),
+  ]
   return [...common, pool?.spec, ...proof, memory.evidence.get(uid), world.kubeconfigs.includes(uid)]
 }
 

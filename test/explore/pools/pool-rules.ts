@@ -6,6 +6,7 @@ import type { Plan } from '../../../src/core/plan.ts'
 import type { PoolAction } from '../../../src/core/pool/action.ts'
 import type { PoolObserved } from '../../../src/core/pool/observed.ts'
 import { isChanged, momentOf } from './encode-status.ts'
+import { isWithdrawn, resultViolations } from './revisions.ts'
 import { isGolden, isShelved } from './snapshots.ts'
 
 const CREATING_TIMEOUT_MS = 600_000
@@ -39,7 +40,7 @@ export function planViolations(seen: PoolObserved, plan: Plan<PoolAction, PoolSt
   const hasGolden =
     actions.length < plan.actions.length || seen.instances.some((one) => isGolden(one) && !isShelved(one))
   const given = { ...caseOf(observed, { ...plan, actions }, now), hasGolden }
-  const always = [...bucketsAddUp(given), ...phaseFits(given)]
+  const always = [...bucketsAddUp(given), ...phaseFits(given), ...resultViolations(seen, plan.status)]
   const { metadata } = observed.pool
   const rules = metadata.deletionTimestamp === undefined && (metadata.finalizers ?? []).length > 0 ? RULES : []
   return [...always, ...rules.flatMap((rule) => rule(given))].filter((message) => message !== false)
@@ -60,8 +61,10 @@ function caseOf(observed: PoolObserved, plan: Plan<PoolAction, PoolStatus>, now:
     warm,
     ceiling: scaling?.maxClusters ?? size + 10,
     surge: warm === 0 ? 0 : (upgradePolicy?.maxSurge ?? 1),
-    maxRecycling: upgradePolicy?.maxRecycling ?? 1,
-    readyMembers: observed.instances.filter((instance) => phaseOf(instance) === 'Ready'),
+    maxRecycling: plan.status.pause && !plan.status.pin ? 0 : (upgradePolicy?.maxRecycling ?? 1),
+    readyMembers: observed.instances.filter(
+      (instance) => phaseOf(instance) === 'Ready' && !isWithdrawn(plan.status, instance),
+    ),
     queue: observed.leases.filter(
       ({ metadata, status }) =>
         (status?.phase ?? 'Pending') === 'Pending' &&
@@ -111,8 +114,8 @@ function bucketsAddUp({ status, observed }: Case): string[] {
   return sum === observed.instances.length ? [] : [`I3: the buckets add up to ${sum} of ${observed.instances.length}`]
 }
 
-function phaseFits({ status, inBackoff, observed, warm, queue }: Case): Array<string | false> {
-  const usable = status.ready + status.leased
+function phaseFits({ status, inBackoff, observed, warm, queue, readyMembers }: Case): Array<string | false> {
+  const usable = readyMembers.length + status.leased
   const floor = observed.pool.spec.upgradePolicy?.minReadyDuringUpgrade ?? warm
   const enough = usable >= Math.min(floor, warm, observedCeiling(observed)) && queue === 0 && status.quarantined === 0
   if (observed.instances.some((instance) => instance.status?.phase === 'Quarantined'))
@@ -158,7 +161,9 @@ const unhealthyGo: Rule = (given) =>
 const backoffHolds: Rule = ({ inBackoff, creates, recycles, status }) => [
   inBackoff && creates.some(({ specHash }) => specHash !== status.fallback?.specHash) && 'R2: a create in backoff',
   inBackoff &&
-    recycles.some(({ reason }) => reason === 'spec_drift' || reason === 'scale_down') &&
+    recycles.some(
+      ({ reason, cause }) => cause !== 'Withdrawn' && (reason === 'spec_drift' || reason === 'scale_down'),
+    ) &&
     'R2: a recycle in backoff',
 ]
 
@@ -208,7 +213,10 @@ const createsFit: Rule = (given) => {
   const drifted = ready.filter((instance) => isDrifted(given, instance)).length
   const extra = maxRecycling === 0 ? 0 : Math.min(surge, drifted)
   const recent = observed.instances.filter((instance) => phaseOf(instance) === 'Leased').length
-  const most = warm + extra + queue + (observed.pool.spec.scaling === undefined ? 0 : recent)
+  // An upgrade that has had a setback is tried again, also in a pool that needs no member.
+  const retry =
+    given.status.upgrade && (given.status.consecutiveFailures > 0 || given.status.trial?.unstartedSince) ? 1 : 0
+  const most = Math.max(retry, warm + extra + queue + (observed.pool.spec.scaling === undefined ? 0 : recent))
   // A member that a waiting lease has chosen no longer counts.
   const chosen =
     readyMembers.length > 0
@@ -241,7 +249,9 @@ const createsFit: Rule = (given) => {
 /** One member tries the new template, and the others are made from the old one, which has a backoff of its own. */
 const fallbackFits: Rule = (given) => {
   const { creates, observed, ceiling, hash, status, now, warm, queue } = given
-  const staying = observed.instances.filter((one) => ['Creating', 'Ready'].includes(phaseOf(one)) && !goes(given, one))
+  const staying = observed.instances.filter(
+    (one) => ['Creating', 'Ready'].includes(phaseOf(one)) && !goes(given, one) && !isWithdrawn(status, one),
+  )
   const trials = creates.filter(({ specHash }) => specHash === hash).length
   const refills = creates.length - trials
   const old = staying.filter((one) => one.status?.specHash !== hash).length
@@ -249,6 +259,7 @@ const fallbackFits: Rule = (given) => {
   return [
     creates.length > 0 && observed.instances.length + creates.length > ceiling && 'R6: a create above the ceiling',
     trials > 0 && trials + staying.length - old > 1 && 'Fallback: more than one member tries the new template',
+    trials > 0 && status.pause !== undefined && 'Pause: a member of the waiting template is created',
     refills > 0 && old + refills > warm + queue + demand && 'Fallback: more members than wanted',
     refills > 0 && now < (momentOf(status.fallback?.nextAttemptAt) ?? 0) && 'Fallback: a create in its backoff',
     observed.instances.some(

@@ -80,6 +80,8 @@ export interface Budget {
   readonly claims: number
   readonly releases: number
   readonly edits: number
+  /** Commands of `kobe pool`. */
+  readonly commands: number
   readonly crashes: number
   readonly lostAnswers: number
   readonly pauses: number
@@ -105,8 +107,10 @@ export interface World extends Objects {
   readonly clusters: ReadonlyMap<string, Cluster>
   /** What each snapshot holds, by the UID of its golden member. */
   readonly snapshots?: Readonly<Record<string, string>>
-  /** The Secret with the last template that worked. */
-  readonly template?: Secret
+  /** The Secrets with the templates of the revisions. */
+  readonly templates: readonly Secret[]
+  /** What people have been promised about the hash of the next leased member. */
+  readonly promised?: { readonly only?: string | undefined; readonly never?: string | undefined } | undefined
   /** UIDs of members whose kubeconfig Secret exists. */
   readonly kubeconfigs: readonly string[]
   /** UIDs of leases whose connect token exists. */
@@ -183,6 +187,11 @@ export function objectsOf(objects: Objects, kind: KindName): readonly Thing[] {
   return objects.pool === undefined ? [] : [objects.pool]
 }
 
-/** The template hash: the version of the cluster is all that varies. */
-export const hashOf = ({ spec }: { spec: Pick<ClusterPool['spec'], 'cluster'> }): string =>
-  spec.cluster.version.padEnd(16, '0').slice(0, 16)
+/** The template hash: the version of the cluster and the restart are all that varies. */
+export const hashOf = ({
+  spec,
+  status,
+}: {
+  spec: Pick<ClusterPool['spec'], 'cluster'>
+  status?: { restart?: number | undefined }
+}): string => `${spec.cluster.version}${status?.restart ?? ''}`.padEnd(16, '0').slice(0, 16)

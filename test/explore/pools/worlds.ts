@@ -4,6 +4,7 @@ import { scaling } from '../../support/fixtures/builders.ts'
 import { SMALL_TEMPLATE_WORLDS, TEMPLATE_WORLDS } from './broken-templates.ts'
 import { CLEANUP_WORLDS, SMALL_CLEANUP_WORLD } from './cleanup-worlds.ts'
 import type { WorldConfig } from './config.ts'
+import { REVISION_WORLDS, SMALL_REVISION_WORLDS } from './revisions.ts'
 import { SMALL_SNAPSHOT_WORLDS, SNAPSHOT_WORLDS } from './snapshot-worlds.ts'
 
 const policy = (maxSurge: number, minReadyDuringUpgrade: number, maxRecycling = 1) => ({
@@ -55,6 +56,7 @@ export const SMALL_WORLDS: readonly WorldConfig[] = [
   SMALL_CLEANUP_WORLD,
   ...SMALL_SNAPSHOT_WORLDS,
   ...SMALL_TEMPLATE_WORLDS,
+  ...SMALL_REVISION_WORLDS,
   { name: 'small-lease', spec: { size: 1 }, budget: { claims: 1, releases: 1 } },
   { name: 'small-lease-crash', spec: { size: 1 }, budget: { claims: 1, crashes: 1 } },
   { name: 'small-expire', spec: { size: 1 }, leasesExpire: true, budget: { claims: 1 } },
@@ -237,6 +239,7 @@ export const WORLDS: readonly WorldConfig[] = [
   ...CLEANUP_WORLDS,
   ...SNAPSHOT_WORLDS,
   ...TEMPLATE_WORLDS,
+  ...REVISION_WORLDS,
 ]
 
 export function worldNamed(name: string): WorldConfig {

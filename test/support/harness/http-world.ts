@@ -31,6 +31,7 @@ import { systemClock } from '../../../src/kube/clock.ts'
 import { type Log, silentLog } from '../../../src/kube/log.ts'
 import { checkAnswer } from '../checks/answer-check.ts'
 import { createMemoryKube, type MemoryKube } from '../fakes/memory-kube.ts'
+import { storedTemplates } from '../fixtures/builders.ts'
 import { reuseSerializers } from './reuse-serializers.ts'
 
 export const NAMESPACE = 'kobe-system'
@@ -117,6 +118,7 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       client,
       caches,
       observePool: (name) => observed(caches, name),
+      observeEdit: ({ metadata }) => observed(caches, metadata.name)!,
       observeLease: async (name) => observedLease(caches, name),
       clock: systemClock,
       log,
@@ -258,6 +260,7 @@ function observed({ pools, instances, leases }: Caches, name: string): PoolObser
         ? { state: 'unreadable', reason: 'NotObserved', message: 'not observed' }
         : { state: 'known', hash, version: 1 },
     capabilities: { gates: new Set(), runsBootstrapJobs: true, maxConcurrentCreates: 4 },
+    templates: storedTemplates(),
     expectationsMet: true,
   }
 }

@@ -348,6 +348,12 @@ spec:
                   description: Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.
                   format: date-time
                   type: string
+                job:
+                  type: string
+                  enum:
+                    - passed
+                    - failed
+                  description: The result of the command that used the cluster, as its holder reported it.
                 keptAt:
                   description: When its holder left the cluster for inspection. From then on, `idleTimeout` does not apply.
                   format: date-time

@@ -1,12 +1,10 @@
 /** The first part of the demo: a pool is upgraded while one of its members is leased and in use. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import { DEFAULT_NAMESPACE } from '../../../api/v1alpha1/labels.ts'
 import { InstancePhase } from '../../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { plural } from '../../../base/plural.ts'
 import { accessOf } from '../../../client/keep-alive.ts'
 import { targetOf } from '../../../client/probe-cluster.ts'
 import { type ApiTarget, exchange } from '../../../client/transport.ts'
@@ -25,8 +23,6 @@ export interface PoolFigures {
 const POOL = { name: FIRST_POOL, namespace: DEFAULT_NAMESPACE }
 const NEW_VERSION = EMBEDDED_VERSION.replace(/\d+$/, (patch) => String(Number(patch) + 1))
 
-const versionOf = ({ status }: ClusterInstance): string | undefined => status?.createdWith?.cluster?.version
-
 export async function rollPool({ kobe, say, patch, until, host, folder, signal }: Session): Promise<PoolFigures> {
   await kobe(`lease ${POOL.name} --kubeconfig mine.yaml --quiet`)
   const lease = targetOf(accessOf({ kubeconfig: readFileSync(join(folder, 'mine.yaml'), 'utf8') }))
@@ -43,25 +39,17 @@ export async function rollPool({ kobe, say, patch, until, host, folder, signal }
   await patch(CLUSTER_POOLS, POOL, { spec: { cluster: { version: NEW_VERSION } } })
   let answeredRequests = 0
   let fewestReadyMembers = idle.length
-  const shown = new Set<string>()
-  const stopShowing = members.on(({ object }) => {
+  const stopCounting = members.on(() => {
     fewestReadyMembers = Math.min(fewestReadyMembers, ready().length)
-    const line = `  ${object.metadata.name}   ${versionOf(object)}   ${object.status?.phase?.padEnd(9)}`
-    if (versionOf(object) === undefined || shown.has(line)) return
-    shown.add(line)
-    say(
-      answeredRequests === 0
-        ? line.trimEnd()
-        : `${line}   your cluster has answered ${plural(answeredRequests, 'request')}`,
-    )
   })
-  await until('the idle members to be replaced', async () => {
+  const requests = until('the idle members to be replaced', async () => {
     const isDone =
       idle.every((name) => members.get(POOL.namespace, name) === undefined) && ready().length >= idle.length
     await requireAnswer(lease, signal)
     answeredRequests += 1
     return isDone
-  }).finally(stopShowing)
+  })
+  await Promise.all([kobe(`pool status ${POOL.name} --wait`), requests]).finally(stopCounting)
   return { replacedMembers: idle.length, fewestReadyMembers, answeredRequests }
 }
 

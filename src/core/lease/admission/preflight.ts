@@ -5,6 +5,8 @@ import { closest } from '../../../base/closest.ts'
 import { requesterOf } from '../../access/principal.ts'
 import { whyIneligible } from '../../cleanup/eligibility.ts'
 import { poolCeiling } from '../../pool/resolve-options.ts'
+import { undoAdvice } from '../../pool/revisions/history.ts'
+import { whyNoneIsFresh } from '../current-template.ts'
 import { whyBackendCannotFork, whyNoFork } from '../fork-rules.ts'
 import { grantedTtlMs } from './new-lease.ts'
 import type { LeaseRefusal, LeaseRequest } from './request.ts'
@@ -43,7 +45,13 @@ export function checkPool(preflight: Preflight): ClusterPool | LeaseRefusal {
     const detail = `VerifiedDestroy is refused in pool ${request.pool}: ${ineligible}`
     return { reason: 'cleanup_mode_unsupported', detail, field: 'cleanup_mode' }
   }
-  return cannotFork(preflight, pool) ?? cannotServe(pool, now) ?? ttlTooShort(request, pool) ?? pool
+  return (
+    cannotFork(preflight, pool) ??
+    noneIsFresh(request, pool) ??
+    cannotServe(pool, now) ??
+    ttlTooShort(request, pool) ??
+    pool
+  )
 }
 
 function cannotFork({ request, supportsFork }: Preflight, pool: ClusterPool): LeaseRefusal | undefined {
@@ -54,6 +62,11 @@ function cannotFork({ request, supportsFork }: Preflight, pool: ClusterPool): Le
     (supportsFork?.(pool) ? undefined : whyBackendCannotFork(pool.spec.backend))
   if (why === undefined) return undefined
   return { reason: 'fork_refused', detail: `Lease ${source.metadata.name} cannot be forked: ${why}`, field: 'from' }
+}
+
+function noneIsFresh({ allowStale }: LeaseRequest, pool: ClusterPool): LeaseRefusal | undefined {
+  const detail = allowStale ? undefined : whyNoneIsFresh(pool)
+  return detail === undefined ? undefined : { reason: 'pool_paused', detail, field: 'allow_stale' }
 }
 
 function ttlTooShort(request: LeaseRequest, pool: ClusterPool): LeaseRefusal | undefined {
@@ -97,11 +110,12 @@ function refusal(reason: 'pool_exhausted' | 'capacity_blocked', pool: ClusterPoo
     ...(status?.lastFailureReason ? [`lastFailureReason=${status.lastFailureReason}`] : []),
     ...(status?.nextAttemptAt ? [`nextAttemptAt=${status.nextAttemptAt}`] : []),
   ]
+  const undo = status?.trial?.undoTo ? `; ${undoAdvice(pool.metadata.name, status.trial.undoTo)}` : ''
   const next = parseTimestamp(status?.nextAttemptAt)
   const retryAfterSeconds = next === undefined || next <= now ? DEFAULT_RETRY_SECONDS : Math.ceil((next - now) / 1000)
   return {
     reason,
-    detail: `no Ready cluster; pool ${pool.metadata.name} ${facts.join(', ')}`,
+    detail: `no Ready cluster; pool ${pool.metadata.name} ${facts.join(', ')}${undo}`,
     retryAfterSeconds,
     field: 'profile',
   }

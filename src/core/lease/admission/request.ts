@@ -26,6 +26,7 @@ export interface LeaseRefusal {
     | 'alias_in_use'
     | 'pool_not_found'
     | 'pool_deleting'
+    | 'pool_paused'
     | 'cleanup_mode_unsupported'
     | 'fork_refused'
     | 'pool_exhausted'

@@ -1,4 +1,6 @@
 /** API versions that a Kubernetes release stops serving, and how to tell that an object is still written in one. */
+
+import { LAST_APPLIED } from '../../../api/last-applied.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { isRecord } from '../../../base/is-record.ts'
 
@@ -50,7 +52,7 @@ const CONTROL_PLANE = /^(kube-apiserver|kube-controller-manager|kube-scheduler|k
  * is asked for, so only its records of writes can tell. Entries of plain updates outlive a migration, so only the latest counts.
  */
 export function writerUsing({ metadata }: KubeObject, apiVersion: string): string | undefined {
-  const lastApplied = lastAppliedVersion(metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'])
+  const lastApplied = lastAppliedVersion(metadata.annotations?.[LAST_APPLIED])
   if (lastApplied === apiVersion) return 'kubectl apply'
   // Times are whole seconds. Within one second, a write in another version counts as the later one.
   const order = (entry: Record<string, unknown>): string =>

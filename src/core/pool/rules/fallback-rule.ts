@@ -1,11 +1,9 @@
-/** Creates members from the last template that worked. It runs after rule 6, so the member that tries the new template gets its place first. */
+/** Creates members from the revision of a fallback or a pause. It runs after rule 6, so the member that tries the new template gets its place first. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
-import type { PoolAction } from '../action.ts'
-import { hasFallback } from '../addon-workloads.ts'
 import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import { missingMembers, placesTaken } from '../snapshots/room.ts'
-import { hasTrial } from '../target.ts'
+import { missingCurrent } from '../target.ts'
 import { createMembers } from './rule-6-scale-up.ts'
 
 export const fallbackRule: PoolRule = {
@@ -19,7 +17,7 @@ export const fallbackRule: PoolRule = {
     if (now < nextAttemptAt) return { wakeAt: [nextAttemptAt] }
     const count = Math.min(missingMembers(facts, draft), roomFor(facts, draft))
     if (count <= 0) return {}
-    const message = `Creating ${plural(count, 'member')} from the last template that worked (${fallback.template.hash})`
+    const message = `Creating ${plural(count, 'member')} from revision ${fallback.revision} (${fallback.template.hash})`
     return {
       actions: createMembers(facts, draft, count, fallback.template),
       notes: [{ reason: Reason.FallingBack, message, level: 'Info' }],
@@ -35,22 +33,7 @@ function roomFor(facts: PoolFacts, draft: Draft): number {
   if (creating.some(({ unschedulable }) => unschedulable)) return 0
   const created = draft.actions.filter((action) => action.kind === 'CreateInstance' && !action.origin?.golden).length
   // During its backoff the trial keeps its place, unless a lease needs it. Otherwise each attempt would cost an old member.
-  const reserved = created === 0 && !hasTrial(facts, draft) && queueDepth === 0 ? 1 : 0
+  const reserved = created === 0 && missingCurrent(facts, draft) > 0 && queueDepth === 0 ? 1 : 0
   const free = options.ceiling - placesTaken(facts, draft) - created - reserved
   return Math.min(free, options.maxConcurrentCreates - creating.length)
-}
-
-/** Keeps the stored template in step with the proof. */
-export const storeTemplateRule: PoolRule = {
-  name: 'store-template',
-  inBackoff: true,
-  unseenWrites: true,
-  apply: (facts) => ({ actions: storeActions(facts) }),
-}
-
-function storeActions({ observed: { pool, specHash, lastWorking }, proof }: PoolFacts): PoolAction[] {
-  if (!hasFallback(pool.spec)) return lastWorking === undefined ? [] : [{ kind: 'DeleteWorkingTemplate' }]
-  if (proof.isPending || specHash.state !== 'known') return []
-  const isStored = lastWorking?.state === 'usable' && lastWorking.hash === specHash.hash
-  return isStored ? [] : [{ kind: 'StoreWorkingTemplate', specHash: specHash.hash }]
 }

@@ -91,7 +91,7 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
       allowed: 0,
       hold: {
         reason: Reason.UpgradePaused,
-        message: `Upgrade paused: maxRecycling is 0, ${plural(wanted, 'outdated Ready member stays', 'outdated Ready members stay')}`,
+        message: `Upgrade paused: ${facts.history.pause ? '' : 'maxRecycling is 0, '}${plural(wanted, 'outdated Ready member stays', 'outdated Ready members stay')}`,
       },
     }
   }

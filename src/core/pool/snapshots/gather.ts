@@ -16,6 +16,7 @@ import { failureOf } from '../failures.ts'
 import { type Member, toMember } from '../member.ts'
 import type { PoolObserved } from '../observed.ts'
 import type { PoolOptions } from '../resolve-options.ts'
+import { currentRevision } from '../revisions/history.ts'
 
 const TTL_MS = { least: 60_000, most: 365 * 86_400_000 }
 /** The rest of `ttl` is the time for the successor to be saved. */
@@ -135,7 +136,9 @@ function hasRecovered(
 function requestOf({ pool }: PoolObserved, usable: Golden | undefined): SnapshotFacts['request'] {
   const request = pool.metadata.annotations?.[Annotation.refreshSnapshot]
   const { snapshot, highestIndex = 0 } = pool.status ?? {}
-  const after = request !== undefined && request !== snapshot?.request ? highestIndex : snapshot?.requestedAfter
+  const isRestarted = pool.status?.restart !== currentRevision(pool.status)?.restart
+  const isRequested = isRestarted || (request !== undefined && request !== snapshot?.request)
+  const after = isRequested ? highestIndex : snapshot?.requestedAfter
   const isFulfilled = after !== undefined && usable !== undefined && usable.index > after
   return omitUndefined({ request, requestedAfter: isFulfilled ? undefined : after })
 }

@@ -4,7 +4,7 @@
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Origin } from '../../instance/instance-status.ts'
-import { type Draft, memberNote, type PoolFacts, type PoolRule, type RuleOutcome } from '../facts.ts'
+import { awaitsResume, type Draft, memberNote, type PoolFacts, type PoolRule, type RuleOutcome } from '../facts.ts'
 import { recycle } from '../recycle.ts'
 import { createMembers } from '../rules/rule-6-scale-up.ts'
 import { type Golden, isCurrent, isStaying } from './gather.ts'
@@ -64,9 +64,10 @@ function whyObsolete(golden: Golden, { snapshots, observed, now }: PoolFacts): s
 }
 
 /** Whether the current template needs a new snapshot, and none is on its way. */
-export function needsGolden({ snapshots, now }: PoolFacts): boolean {
+export function needsGolden(facts: PoolFacts): boolean {
+  const { snapshots, now } = facts
   const { settings, usable, coming, request } = snapshots
-  if (settings === undefined || coming !== undefined) return false
+  if (settings === undefined || coming !== undefined || awaitsResume(facts)) return false
   if (request.requestedAfter !== undefined) return true
   return settings.refreshOn !== 'Manual' && now >= (usable?.renewAt ?? 0)
 }

@@ -2,8 +2,11 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { optional, text } from '../../../api/field.ts'
+import { choice, optional, text } from '../../../api/field.ts'
+import { isDeleting } from '../../../api/resource.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
+import type { JobResult } from '../../../api/v1alpha1/pool-revisions.ts'
+import { JOB_RESULTS } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
@@ -26,7 +29,10 @@ type Params = Static<typeof LeaseParams>
 const WaitQuery = Type.Object({
   wait: optional(text('Wait up to this long (at most `60s`) for the lease to leave Pending.')),
 })
+const Job = optional(choice(JOB_RESULTS, "The result of the holder's command, which the pool's history counts."))
+
 const ReleaseQuery = Type.Object({
+  job: Job,
   reason: optional(
     text("Why somebody else's lease is ended, as one line. Its holder is shown this text.", {
       maxLength: 200,
@@ -67,12 +73,12 @@ const EXTEND_SCHEMA = leaseRoute('extendLease', {
   ],
 })
 const KeepBody = Type.Object({ ttl: text('How long to keep the cluster from now, such as `30m`.') })
-type KeepRoute = { Params: Params; Body: Static<typeof KeepBody> }
+type KeepRoute = { Params: Params; Body: Static<typeof KeepBody>; Querystring: { job?: JobResult } }
 const KEEP_SCHEMA = leaseRoute('keepLease', {
   summary: 'Keep a cluster for inspection',
   description:
     'The lease ends after `ttl`, or as late as the policy allows, and no longer when it is idle. Callers with `inspect` under `leases` can use it. A second request changes nothing.',
-  querystring: FieldValidation,
+  querystring: Type.Object({ ...FieldValidation.properties, job: Job }),
   body: KeepBody,
   response: { 200: LeaseExtended },
   errors: ['invalid_ttl', 'lease_not_bound', 'conflict_retryable'],
@@ -113,7 +119,7 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
       services.metrics.claims.inc({ profile: extended.spec.poolRef, event: 'extended' })
       const expiresAt = extended.status?.expiresAt
       auditCall(services, request, 'lease.extend', { ...leaseAuditFields(extended), expiresAt })
-      return { expires_at: expiresAt }
+      return { expires_at: expiresAt, warning: deletionWarning(services, extended) }
     },
   )
   app.post<KeepRoute>('/v1/leases/:id/keep', { ...options, schema: KEEP_SCHEMA }, (request) => keep(services, request))
@@ -141,9 +147,16 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
   )
 }
 
+function deletionWarning({ deps }: LeaseServices, { spec }: ClusterLease): string | undefined {
+  const pool = deps.caches.pools.get(deps.namespace, spec.poolRef)
+  return pool && isDeleting(pool)
+    ? `pool ${spec.poolRef} is being deleted, and its deletion waits for this lease`
+    : undefined
+}
+
 async function keep(services: LeaseServices, request: FastifyRequest<KeepRoute>) {
   const lease = await ownLease(services.store, services.sessions.principalOf(request), request.params.id)
-  const kept = await services.writes.keep(lease, durationField(request.body.ttl, 'ttl') ?? 0)
+  const kept = await services.writes.keep(lease, durationField(request.body.ttl, 'ttl') ?? 0, request.query.job)
   const expiresAt = kept.status?.expiresAt
   auditCall(services, request, 'lease.keep', { ...leaseAuditFields(kept), expiresAt })
   return { expires_at: expiresAt }
@@ -189,13 +202,13 @@ async function releaseLease(services: LeaseServices, request: FastifyRequest<Rel
   const lease = await releasableLease(store, principal, request.params.id)
   if (isOwn(lease, principal)) {
     if (isActive(lease)) await refuseWhileForking(services, lease)
-    await writes.release(lease)
+    await writes.release(lease, { job: request.query.job })
     if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
     return
   }
   const { reason } = request.query
   const by = `ended by administrator ${principal.identity} (policy ${principal.policyName})`
-  await writes.release(lease, reason ? `${by}: ${reason}` : by)
+  await writes.release(lease, { revocation: reason ? `${by}: ${reason}` : by })
   if (isActive(lease))
     auditCall(services, request, 'lease.revoke', { ...leaseAuditFields(lease), requester: ownerOf(lease), reason })
 }

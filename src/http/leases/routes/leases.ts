@@ -69,6 +69,7 @@ const CREATE_SCHEMA = collectionRoute('createLease', {
     'pool_exhausted',
     'capacity_blocked',
     'pool_deleting',
+    'pool_paused',
     'kubernetes_unavailable',
   ],
 })

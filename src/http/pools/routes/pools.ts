@@ -36,7 +36,7 @@ const PoolParams = Type.Object({ name: text('Name of the pool.') })
 type Params = Static<typeof PoolParams>
 
 const collectionRoute = routeSchemas({ tags: ['pools'] })
-const poolRoute = routeSchemas({
+export const poolRoute = routeSchemas({
   tags: ['pools'],
   params: PoolParams,
   errors: ['pool_forbidden', 'pool_not_found', 'kubernetes_unavailable'],
@@ -122,7 +122,7 @@ const membersOf = ({ deps }: RouteDeps, { metadata }: ClusterPool): readonly Clu
     )
 
 /** A new pool may not be cached yet, in which case the caller retries. */
-function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool): PoolObserved {
+export function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool): PoolObserved {
   const observed = deps.observePool(name)
   if (observed !== undefined) return observed
   const detail = `Pool ${name} was just created and is not processed yet`
@@ -130,7 +130,7 @@ function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool): Pool
 }
 
 /** Checks permission first, so that callers cannot probe which pools exist. */
-async function usablePool(
+export async function usablePool(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest<{ Params: Params }>,
 ): Promise<ClusterPool> {

@@ -1,9 +1,10 @@
 /** One row per pool, as `kobe status` and `kobe pools` show it. */
 
-import { plural } from '../base/plural.ts'
-import type { PoolView } from '../client/api.ts'
-import type { Attention } from '../client/describe-attention.ts'
-import type { Output, OutputFormat } from './output.ts'
+import { plural } from '../../base/plural.ts'
+import type { PoolView } from '../../client/api.ts'
+import type { Attention } from '../../client/describe-attention.ts'
+import { stalledCause } from '../../client/describe-revision.ts'
+import type { Output, OutputFormat } from '../output.ts'
 
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
 const WIDE_HEADER = [...HEADER, 'MODE', 'WARM', 'LIMIT', 'TTL', 'QUEUE TIMEOUT']
@@ -21,14 +22,13 @@ export function printPools(
   for (const pool of pools) printNotice(output, pool, printed)
 }
 
-function printNotice(
-  output: Output,
-  { name, stalled, notice, outdated }: PoolView,
-  printed: readonly Attention[],
-): void {
+function printNotice(output: Output, view: PoolView, printed: readonly Attention[]): void {
+  const { name, notice, outdated, untried } = view
+  const stalled = stalledCause(view)
   const isNew = !printed.some(({ pool, reason }) => pool === name && reason === (stalled ?? notice)?.reason)
   if (isNew && stalled !== undefined) output.note(`pool ${name} is stalled (${stalled.reason}): ${stalled.message}`)
   else if (isNew && notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
+  if (untried) output.note(`pool ${name}: revision ${view.revision} is untried`)
   if (outdated)
     output.note(
       `pool ${name} has ${plural(outdated, 'outdated member')}: \`kobe explain pool ${name}\` shows what changed`,

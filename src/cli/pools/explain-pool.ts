@@ -1,14 +1,20 @@
 /** `kobe explain pool`: the cause and the progress first, then the usage, then the members. */
-import { plural } from '../base/plural.ts'
-import { shortDuration } from '../base/short-duration.ts'
-import { someOf } from '../base/some-of.ts'
-import type { Answer } from '../client/api.ts'
-import { describeCause, describeSuggestion, type PoolUsage, periodMs, usageFigures } from '../client/describe-usage.ts'
-import { isNotFound, KobeError } from '../client/errors.ts'
-import type { CommandContext } from './define-command.ts'
-import { clockTime } from './live/elapsed.ts'
-import type { Output } from './output.ts'
-import { printCauses, shownNotes } from './planner-notes.ts'
+import { plural } from '../../base/plural.ts'
+import { shortDuration } from '../../base/short-duration.ts'
+import { someOf } from '../../base/some-of.ts'
+import type { Answer } from '../../client/api.ts'
+import {
+  describeCause,
+  describeSuggestion,
+  type PoolUsage,
+  periodMs,
+  usageFigures,
+} from '../../client/describe-usage.ts'
+import { isNotFound, KobeError } from '../../client/errors.ts'
+import type { CommandContext } from '../define-command.ts'
+import { clockTime } from '../live/elapsed.ts'
+import type { Output } from '../output.ts'
+import { printCauses, shownNotes } from '../planner-notes.ts'
 
 type PoolExplanation = Answer<'explainPool'>
 type MemberExplanation = PoolExplanation['members'][number]

@@ -1,0 +1,53 @@
+/** The history of a pool's template, and what people have asked for with `kobe pool`. Both are part of the pool's status. */
+import type { Static } from '@sinclair/typebox'
+import { choice, count, flag, list, longCount, object, optional, text, timestamp } from '../field.ts'
+
+export const SPEC_HASH = { pattern: '^[0-9a-f]{16}$' }
+
+/** A pool keeps this many revisions, and the older ones that it still needs. */
+export const MAX_REVISIONS = 10
+
+export const JOB_RESULTS = ['passed', 'failed'] as const
+export type JobResult = (typeof JOB_RESULTS)[number]
+
+export const REVISION_OUTCOMES = ['Progressing', 'Untried', 'Complete', 'Failed', 'Superseded'] as const
+
+export const RevisionSchema = object('One change of the spec hash.', {
+  number: count('Its number, which is never used again.', { minimum: 1 }),
+  createdAt: timestamp('When Kobe first saw it.'),
+  source: choice(['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'], 'What made the change.'),
+  changes: optional(list('The first changed fields.', text('The path of a field, without its value.'))),
+  specHash: text('Spec hash of its members.', SPEC_HASH),
+  template: text('Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.', SPEC_HASH),
+  restart: optional(count('The value that `status.restart` has with this revision.')),
+  outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to it.'),
+  worked: optional(flag('Whether one of its members has been Ready with its addons started.')),
+  undone: optional(flag('Whether it was undone. Its idle members are not handed out.')),
+  jobs: optional(
+    object('The results that `kobe with-lease` has reported.', {
+      passed: longCount('Commands that exited with 0.'),
+      failed: longCount('Commands that failed.'),
+    }),
+  ),
+})
+
+export const PinSchema = object('Set by `kobe pool undo`: the pool uses `status.revision` in place of its spec.', {
+  since: timestamp('When it was set.'),
+  from: count('The revision that the pool returns to when the pin is cleared.'),
+  template: optional(text('Digest of the template in the spec. The pin ends when that changes.', SPEC_HASH)),
+})
+
+export const PauseSchema = object('Set by `kobe pool pause`.', {
+  since: timestamp('When it was set.'),
+  revision: count('The revision that leases get, and that the pool is refilled from.'),
+  problem: optional(text('Why that revision cannot be built. The pool then serves the current one.')),
+})
+
+export const TrialSchema = object('What is known about a current template that has not worked yet.', {
+  unstartedSince: optional(timestamp('When its addons were first seen not to have started.')),
+  failure: optional(text('Why the template counts as failed.')),
+  undoTo: optional(count('The revision that `kobe pool undo` would return to.')),
+})
+
+export type Revision = Static<typeof RevisionSchema>
+export type TrialStatus = Static<typeof TrialSchema>

@@ -1,0 +1,83 @@
+/** `kobe pool diff`. As with `kubectl diff`, exit code 1 means a difference, so no error may have it. */
+
+import { errorMessage } from '../../../base/error-message.ts'
+import { isRecord } from '../../../base/is-record.ts'
+import { plural } from '../../../base/plural.ts'
+import { shortDuration } from '../../../base/short-duration.ts'
+import { someOf } from '../../../base/some-of.ts'
+import type { Answer } from '../../../client/api.ts'
+import { readUserFile } from '../../../client/user-file.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { defineCommand, listOption } from '../../define-command.ts'
+import { asUserError } from '../../handle-error.ts'
+import type { Output } from '../../output.ts'
+import { EXIT, UserError, usageError } from '../../user-error.ts'
+
+type Manifest = Readonly<Record<string, unknown>>
+
+export const diffCommand = defineCommand({
+  details: [
+    'Reads the ClusterPools and BootstrapConfigs of the files, and ignores other kinds. It changes nothing, and is for administrators.',
+    '',
+    'Exits with 0 if no pool would roll, with 1 if one would, and with a higher code after any error.',
+  ].join('\n'),
+  examples: [['kobe pool diff -f pool.yaml', 'which pools would roll, why, and for how long']],
+  options: [
+    {
+      flags: '-f, --file <path>',
+      description: 'a manifest, or - for stdin; may be repeated',
+      repeatable: true,
+      complete: 'file',
+    },
+  ],
+  async run(context, input) {
+    try {
+      return await diff(context, listOption(input, 'file'))
+    } catch (cause) {
+      const known = asUserError(cause)
+      if (context.signal.aborted || (known && known.exitCode !== EXIT.failure)) throw cause
+      throw new UserError(known?.message ?? errorMessage(cause), { ...known, exitCode: EXIT.usage, cause })
+    }
+  },
+})
+
+async function diff(context: CommandContext, files: readonly string[]): Promise<number> {
+  const { output, call } = context
+  const result = await call('diffPools', { body: { objects: await readObjects(context, files) } })
+  await output.result(result, ({ pools }) => {
+    if (pools.length === 0) output.line('No pool uses these BootstrapConfigs.')
+    for (const pool of pools) if (pool.problem === undefined) printPool(output, pool)
+  })
+  const broken = result.pools.filter(({ problem }) => problem !== undefined)
+  if (broken.length === 0) return result.pools.some(({ rolls }) => rolls) ? EXIT.failure : EXIT.ok
+  throw new UserError(`pool ${someOf(broken.map(({ name }) => name))} could make no member after this edit`, {
+    why: broken.map(({ problem }) => problem).join('; '),
+    fix: 'correct the file',
+    exitCode: EXIT.refused,
+  })
+}
+
+async function readObjects({ cwd }: CommandContext, files: readonly string[]): Promise<Manifest[]> {
+  if (files.length === 0) throw usageError('no file is given', 'add -f <path>')
+  const { readManifests } = await import('../../up/manifest-file.ts')
+  const documents = await Promise.all(files.map((path) => readManifests(readUserFile(path, { cwd }))))
+  const objects = documents
+    .flat()
+    .flatMap(({ value }) => (Array.isArray(value['items']) ? value['items'].filter(isRecord) : [value]))
+    .filter(({ kind }) => kind === 'ClusterPool' || kind === 'BootstrapConfig')
+  if (objects.length > 0) return objects
+  throw usageError(
+    `there is no ClusterPool or BootstrapConfig in ${files.join(', ')}`,
+    'check the path, and the `kind` of each object',
+  )
+}
+
+function printPool(output: Output, pool: Answer<'diffPools'>['pools'][number]): void {
+  const { name, rolls, changes, idle, leased, estimateSeconds, notes } = pool
+  output.line(`Pool ${name} would ${rolls ? '' : 'not '}roll.`)
+  for (const change of changes) output.wrap('  Change    ', change)
+  const time = estimateSeconds === undefined ? '' : ` in about ${shortDuration(estimateSeconds * 1000)}`
+  const later = leased === 0 ? '' : `, and ${leased} leased after use`
+  if (rolls) output.wrap('  Replaces  ', `${plural(idle, 'idle member')}${time}${later}`)
+  for (const note of notes) output.wrap('  Note      ', note)
+}

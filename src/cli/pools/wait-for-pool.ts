@@ -1,0 +1,85 @@
+/** Polls a pool once a second until it reaches a goal or stalls. */
+
+import type { KobeApi, PoolView } from '../../client/api.ts'
+import { stalledCause } from '../../client/describe-revision.ts'
+import { ignoreError } from '../../client/errors.ts'
+import { poll } from '../../client/poll.ts'
+import { stalledPoolError } from '../../client/wait-for-lease.ts'
+import type { CommandContext } from '../define-command.ts'
+import { describeTimeLeft } from '../progress.ts'
+import { usageError } from '../user-error.ts'
+
+interface PoolGoal {
+  readonly name: string
+  holds(pool: PoolView): boolean
+}
+
+export function parsePoolGoal(text: string): PoolGoal {
+  const ready = /^ready(?:=(\d+))?$/.exec(text)
+  if (ready !== null) return { name: text, holds: (pool) => pool.ready >= Number(ready[1] ?? 1) }
+  if (text === 'healthy') return { name: text, holds: isHealthy }
+  if (text === 'empty') {
+    return {
+      name: text,
+      holds: (pool) =>
+        pool.ready + pool.leased + pool.creating + pool.recycling + pool.unhealthy + pool.quarantined === 0,
+    }
+  }
+  throw usageError(`unknown pool state: ${text}`, 'use healthy, ready, ready=<n> or empty')
+}
+
+const isHealthy = (pool: PoolView): boolean =>
+  (pool.phase === 'Healthy' || pool.phase === 'Idle') && !pool.unproven && stallOf(pool) === undefined
+
+function stallOf(pool: PoolView): PoolView['stalled'] {
+  return (
+    stalledCause(pool) ?? (pool.failing === undefined ? undefined : { reason: 'CreateFailed', message: pool.failing })
+  )
+}
+
+interface PoolWait {
+  readonly name: string
+  /** One of them is enough. */
+  readonly goals: readonly PoolGoal[]
+  readonly timeoutMs: number | undefined
+}
+
+/** Resolves to undefined if the pool became empty by being deleted. Throws `KobeError`: `stalled`, `timeout` or an API error. */
+export function waitForPool(
+  { output, signal }: CommandContext,
+  api: KobeApi,
+  { name, goals, timeoutMs }: PoolWait,
+): Promise<PoolView | undefined> {
+  const wanted = goals.map((goal) => goal.name).join(' or ')
+  let wasSeen = false
+  // A name that never existed is more likely a typo than a deleted pool.
+  const ifDeleted = ignoreError(
+    ({ reason }) => reason === 'pool_not_found' && wasSeen && goals.some((goal) => goal.name === 'empty'),
+  )
+  return poll<PoolView | undefined>(api, {
+    signal,
+    timeoutMs,
+    intervalMs: 1_000,
+    read: (retries) => api.call('getPool', { params: { name } }, retries).catch(ifDeleted),
+    isDone(pool, leftMs) {
+      wasSeen = true
+      if (pool === undefined || goals.some((goal) => goal.holds(pool))) return true
+      const stall = stallOf(pool)
+      if (stall !== undefined) throw stalledPoolError(pool, stall)
+      const text = `${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(leftMs)}`
+      if (leftMs > 0) output.progress(text, { pool })
+      return false
+    },
+    timedOut: (last) => ({
+      message: `pool ${name} did not become ${wanted} in time`,
+      why: last && describePool(last),
+      fix: `see \`kobe explain pool ${name}\` and \`kobe plan pool ${name}\``,
+    }),
+  })
+}
+
+function describePool({ phase, ready, leased, creating, recycling, queueDepth, unproven, notice }: PoolView): string {
+  const counts = `${ready} ready, ${leased} leased, ${creating} creating, ${recycling} recycling`
+  const upgrade = unproven ? `; ${notice?.message ?? 'the new template has not worked yet'}` : ''
+  return `${phase ?? 'Unknown'}: ${counts}, ${queueDepth} in the queue${upgrade}`
+}

@@ -1,0 +1,162 @@
+/** `kobe pool pause`, `resume`, `restart` and `undo`. Each changes only the pool's status, which GitOps tools leave alone. */
+
+import { isDeleting } from '../../../api/resource.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { UpgradeVerb } from '../../../api/v1alpha1/access-policy.ts'
+import type { Revision } from '../../../api/v1alpha1/pool-revisions.ts'
+import type { PoolStatus } from '../../../api/v1alpha1/pool-status.ts'
+import { assertNever } from '../../../base/assert-never.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { someOf } from '../../../base/some-of.ts'
+import type { PoolObserved, UsableTemplate } from '../observed.ts'
+import { digestOf } from '../observed.ts'
+import type { History } from './history.ts'
+import { currentRevision, findRevision, isSameBuild, nextNumber, undoTarget, workingRevisions } from './history.ts'
+import { advanceHistory } from './record.ts'
+
+export interface PoolCommand {
+  readonly verb: UpgradeVerb
+  /** For `undo`: the revision to pin. */
+  readonly to?: number
+  /** For `undo`: end the pin. */
+  readonly clear?: boolean
+}
+
+interface Accepted {
+  readonly history: History
+  readonly message: string
+  readonly warnings?: readonly string[]
+}
+
+type Decision = Accepted | { readonly refusal: string }
+
+/** An edit that the operator has not seen yet gets its revision first, so that the command acts on what its caller has applied. */
+export function planCommand(observed: PoolObserved, { verb, to, clear }: PoolCommand, now: number): Decision {
+  const history = advanceHistory(observed, now)
+  const current = currentRevision(history)
+  if (observed.crdProblem !== undefined) return { refusal: observed.crdProblem }
+  if (isDeleting(observed.pool)) return { refusal: 'it is being deleted' }
+  if (observed.pool.status === undefined || current === undefined) return { refusal: 'it has no revision yet' }
+  const subject = { observed, history, current, since: formatTimestamp(now) }
+  switch (verb) {
+    case 'pause':
+      return pause(subject)
+    case 'resume':
+      return {
+        history: omitUndefined<History>({ ...history, pause: undefined }),
+        message: history.pause ? 'is resumed' : 'was not paused',
+      }
+    case 'restart':
+      return restart(subject)
+    case 'undo':
+      return clear ? clearPin(subject) : undo(subject, to)
+    default:
+      return assertNever(verb)
+  }
+}
+
+export function withHistory(
+  status: PoolStatus | undefined,
+  { revision, revisions, pin, pause, restart }: History,
+): Partial<PoolStatus> {
+  return omitUndefined({ ...status, revision, revisions, pin, pause, restart })
+}
+
+interface Subject {
+  readonly observed: PoolObserved
+  readonly history: History
+  readonly current: Revision
+  readonly since: string
+}
+
+function pause({ observed, history, current, since }: Subject): Accepted {
+  const earlier = history.pin ? [] : workingRevisions(history)
+  const served =
+    findRevision(history, history.pause?.revision) ??
+    earlier.find(({ outcome }) => outcome === 'Complete') ??
+    earlier.at(-1) ??
+    current
+  const stored = isSameBuild(served, current) ? undefined : observed.templates.read(served)
+  const problem = stored?.state === 'unusable' ? stored.message : undefined
+  return {
+    history: { ...history, pause: history.pause ?? omitUndefined({ since, revision: served.number, problem }) },
+    message: `is paused, and serves revision ${(problem ? current : served).number}`,
+    warnings: problem ? [`revision ${served.number} cannot be built: ${problem}`] : [],
+  }
+}
+
+function restart({ observed: { specHash }, history }: Subject): Decision {
+  if (specHash.state !== 'known') return { refusal: specHash.message }
+  const number = nextNumber(history)
+  const when = history.pause ? ' when it is resumed' : ''
+  return {
+    history: { ...history, restart: number },
+    message: `replaces its idle members with revision ${number}${when}`,
+  }
+}
+
+function undo({ observed, history, current, since }: Subject, to: number | undefined): Decision {
+  const { specHash, templates } = observed
+  const inUse = history.pin ? current.template : digestOf(specHash)
+  const target = to === undefined ? undoTarget(history, inUse) : findRevision(history, to)
+  if (target === undefined)
+    return {
+      refusal: to === undefined ? 'no earlier revision with another template has worked' : `it has no revision ${to}`,
+    }
+  const stored = templates.read(target)
+  if (stored.state !== 'usable') return { refusal: `revision ${target.number} cannot be built: ${stored.message}` }
+  if (target === current && specHash.state === 'known')
+    return { history, message: `already uses revision ${target.number}` }
+  const pin =
+    history.pin ??
+    omitUndefined<NonNullable<History['pin']>>({ since, from: current.number, template: digestOf(specHash) })
+  return {
+    history: omitUndefined({
+      ...returnTo(markUndone(history, current, target), target),
+      pin,
+      pause: history.pause && { since: history.pause.since, revision: target.number },
+    }),
+    message: `is pinned to revision ${target.number}`,
+    warnings: notRestored(target, stored),
+  }
+}
+
+/** A restart of a bad template is as bad as the revision that brought it, so both are undone. */
+function markUndone(history: History, current: Revision, target: Revision): History {
+  const isUndone = ({ number, template }: Revision): boolean =>
+    number > target.number ||
+    (current.number > target.number && template === current.template && template !== target.template)
+  return {
+    ...history,
+    revisions: (history.revisions ?? []).map((one) => (isUndone(one) ? { ...one, undone: true } : one)),
+  }
+}
+
+function returnTo(history: History, target: Revision): History {
+  const revisions = history.revisions?.map((one) => {
+    const outcome = one.number === target.number && one.number !== history.revision ? 'Progressing' : one.outcome
+    return isSameBuild(one, target) ? omitUndefined<Revision>({ ...one, outcome, undone: undefined }) : one
+  })
+  return omitUndefined({ ...history, revisions, revision: target.number, restart: target.restart })
+}
+
+function clearPin({ history, current }: Subject): Accepted {
+  if (history.pin === undefined) return { history, message: 'was not pinned' }
+  const applied = findRevision(history, history.pin.from) ?? current
+  return {
+    history: omitUndefined({ ...returnTo(history, applied), pin: undefined }),
+    message: `follows its manifest again${history.pause ? ' when it is resumed' : ''}`,
+  }
+}
+
+function notRestored({ number, specHash, worked }: Revision, { spec, hash }: UsableTemplate): string[] {
+  const downloaded = spec.addons.filter(({ url, chart }) => url !== undefined || (chart && chart.path === undefined))
+  const hasImages = spec.addons.length + spec.bootstraps.length > 0 || spec.backend.type !== 'embedded'
+  return [
+    !worked && `revision ${number} has never worked`,
+    hash !== specHash && "Kobe has changed since then, and an undo does not bring back Kobe's own images or settings",
+    downloaded.length > 0 &&
+      `these addons are downloaded again, and may have changed: ${someOf(downloaded.map(({ name }) => name))}`,
+    hasImages && 'an image tag that has moved since then is not moved back',
+  ].filter((warning) => warning !== false)
+}

@@ -1,0 +1,80 @@
+/** What an edit would do to a running pool. */
+
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { PoolFacts } from '../facts.ts'
+import { gatherFacts } from '../facts.ts'
+import { ignoredSettings } from '../notice.ts'
+import type { PoolObserved } from '../observed.ts'
+import { riskyDefaults } from '../risky-defaults.ts'
+import { changedPaths } from '../spec-change.ts'
+import { whyFloorUnreachable } from '../unreachable-floor.ts'
+import { unsupportedMessage } from '../unsupported.ts'
+import { driftedCount } from '../upgrade.ts'
+import { currentRevision } from './history.ts'
+
+export interface EditPreview {
+  readonly rolls: boolean
+  readonly changes: string[]
+  /** Members that would be replaced right away. */
+  readonly idle: number
+  /** Members that would be replaced when their leases end. */
+  readonly leased: number
+  readonly estimateSeconds?: number
+  readonly notes: string[]
+  /** Why no member could be made from the edited template. */
+  readonly problem?: string
+}
+
+export const NO_ROLL: EditPreview = { rolls: false, changes: [], idle: 0, leased: 0, notes: [] }
+
+/** `before` is undefined for a pool that does not exist yet. */
+export function previewEdit(before: PoolObserved | undefined, after: PoolObserved, now: number): EditPreview {
+  const { specHash, pool } = after
+  const facts = gatherFacts(after, now)
+  if (specHash.state !== 'known') return { ...NO_ROLL, problem: specHash.message }
+  if (facts.unsupported.length > 0)
+    return { ...NO_ROLL, problem: unsupportedMessage(pool.spec.backend.type, facts.unsupported) }
+  if (before === undefined) return { ...NO_ROLL, notes: ['the pool is new', ...riskyDefaults(pool.spec)] }
+  const old = before.specHash.state === 'known' ? before.specHash : undefined
+  const pin = pinNotes(before, after)
+  if (specHash.hash === (old?.hash ?? pool.status?.currentSpecHash)) return { ...NO_ROLL, notes: pin }
+  const changes =
+    old?.inputs && specHash.inputs ? changedPaths(old.inputs, specHash.inputs) : currentRevision(facts.history)?.changes
+  return rollOf(facts, changes ?? [], pin)
+}
+
+const pinNotes = (before: PoolObserved, { pool, pinned }: PoolObserved): string[] =>
+  before.pinned ? [`the pin of revision ${pool.status?.revision} ${pinned ? 'stays' : 'ends'}`] : []
+
+function rollOf(facts: PoolFacts, changes: string[], notes: string[]): EditPreview {
+  const leased = facts.by.leased.filter(({ drifted }) => drifted).length
+  const idle = driftedCount(facts) - leased
+  const wait = whyItWaits(facts)
+  return omitUndefined({
+    rolls: true,
+    changes,
+    idle,
+    leased,
+    estimateSeconds: wait === undefined ? estimateSeconds(facts, idle) : undefined,
+    notes: notes.concat(wait ?? [], ignoredSettings(facts)?.message ?? []),
+  })
+}
+
+function whyItWaits(facts: PoolFacts): string | undefined {
+  if (facts.history.pause !== undefined) return 'the pool is paused, so the edit waits for `kobe pool resume`'
+  if (facts.options.maxRecycling === 0) return 'maxRecycling is 0, so idle members stay until jobs have used them'
+  const never = whyFloorUnreachable(facts)
+  return never && `the upgrade would stall: ${never}`
+}
+
+/** Assumes that new members start as fast as the present ones did. Those in a batch start side by side. */
+function estimateSeconds({ members, options }: PoolFacts, idle: number): number | undefined {
+  const starts = members.flatMap(({ createdAt, readySince }) =>
+    readySince === undefined ? [] : readySince - createdAt,
+  )
+  if (starts.length === 0 || idle === 0) return undefined
+  const seconds = Math.max(1, starts.reduce((sum, ms) => sum + ms) / starts.length / 1000)
+  const { warm, floor, maxSurge, ceiling, maxConcurrentCreates } = options
+  const batch = Math.max(1, Math.min(Math.min(warm + maxSurge, ceiling) - floor, maxConcurrentCreates))
+  return Math.ceil(Math.ceil(idle / batch) * seconds)
+}

@@ -1,0 +1,123 @@
+/** Keeps a pool's history: adds a revision for each change of the spec hash, records its outcome and jobs, and drops the oldest. */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import type { Revision } from '../../../api/v1alpha1/pool-revisions.ts'
+import { MAX_REVISIONS } from '../../../api/v1alpha1/pool-revisions.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { driftOf } from '../drift.ts'
+import type { PoolFacts } from '../facts.ts'
+import type { KnownHash, LeaseReports, PoolObserved } from '../observed.ts'
+import type { Proof } from '../proof.ts'
+import { changedPaths, changedSources } from '../spec-change.ts'
+import type { Build, History } from './history.ts'
+import { currentRevision, nextNumber, revisionOfHash, workingRevisions } from './history.ts'
+import type { Substitute } from './serving.ts'
+
+/** Returns the history in which the observed template is the current revision. */
+export function advanceHistory(observed: PoolObserved, now: number): History {
+  const { pool, specHash, pinned } = observed
+  const { revision, revisions = revisionOfEarlierRelease(observed, now), pin, pause, restart } = pool.status ?? {}
+  const before = omitUndefined<History>({
+    revision: revision ?? revisions[0]?.number,
+    revisions,
+    pin: pinned && pin,
+    pause,
+    restart,
+  })
+  if (specHash.state !== 'known') return before
+  const last = currentRevision(before)
+  const build = omitUndefined<Build & { specHash: string }>({
+    specHash: specHash.hash,
+    template: specHash.digest ?? specHash.hash,
+    restart,
+  })
+  if (last !== undefined && isUnchanged(last, pool, specHash))
+    return { ...before, revisions: revisions.map((one) => (one === last ? { ...one, ...build } : one)) }
+  const added = omitUndefined<Revision>({
+    ...build,
+    number: nextNumber(before),
+    createdAt: formatTimestamp(now),
+    ...changeSince(observed, last, build),
+    outcome: 'Progressing',
+  })
+  return { ...before, revision: added.number, revisions: [...revisions, added] }
+}
+
+/** A new hash algorithm gives the same template another hash. */
+function isUnchanged({ specHash: hash }: Revision, { status }: ClusterPool, present: KnownHash): boolean {
+  return driftOf(omitUndefined({ hash, version: status?.specHashSources?.version }), present) !== 'drifted'
+}
+
+/** The template that a release without revisions has stored for its fallback becomes revision 1. */
+function revisionOfEarlierRelease({ templates }: PoolObserved, now: number): Revision[] {
+  const template = templates.earlierRelease
+  const stored = template === undefined ? undefined : templates.read({ template })
+  if (template === undefined || stored?.state !== 'usable') return []
+  const createdAt = formatTimestamp(now)
+  return [
+    { number: 1, createdAt, source: 'Initial', specHash: stored.hash, template, outcome: 'Complete', worked: true },
+  ]
+}
+
+function changeSince(
+  { pool, specHash, templates }: PoolObserved,
+  last: Revision | undefined,
+  build: Build,
+): Pick<Revision, 'source' | 'changes'> {
+  if (last === undefined || specHash.state !== 'known') return { source: 'Initial' }
+  if (last.template === build.template) return { source: last.restart === build.restart ? 'Kobe' : 'Restart' }
+  const stored = templates.read(last)
+  const before = specHash.previousInputs ?? (stored.state === 'usable' ? stored.inputs : undefined)
+  const sources = changedSources(pool.status?.specHashSources, specHash.sources)
+  return omitUndefined({
+    source: sources.includes('bootstraps') && !sources.includes('spec') ? 'BootstrapConfig' : 'Spec',
+    changes: before && specHash.inputs && changedPaths(before, specHash.inputs),
+  })
+}
+
+/** Returns the history to store. `outcome` is that of the current revision, or undefined while the template cannot be read. */
+export function recordHistory(facts: PoolFacts, outcome: Revision['outcome'] | undefined): History {
+  const { history, observed } = facts
+  const jobs = Map.groupBy(
+    observed.reports?.jobs ?? [],
+    ({ specHash }) => revisionOfHash(observed.pool.status, specHash)?.number,
+  )
+  const revisions = keptRevisions(facts).map((revision): Revision => {
+    const isOpen = revision.outcome === 'Progressing' || revision.outcome === 'Untried'
+    const counted = withJobs(revision, jobs.get(revision.number))
+    if (revision.number === history.revision) return { ...counted, outcome: outcome ?? revision.outcome }
+    return isOpen ? { ...counted, outcome: 'Superseded' } : counted
+  })
+  return omitUndefined({ ...history, revisions: revisions.length === 0 ? undefined : revisions })
+}
+
+function withJobs(revision: Revision, reported: LeaseReports['jobs'] | undefined): Revision {
+  if (reported === undefined) return revision
+  const jobs = { passed: 0, failed: 0, ...revision.jobs }
+  for (const { result } of reported) jobs[result] += 1
+  return { ...revision, jobs }
+}
+
+/** A withdrawn member keeps its revision in the history. Without that entry, it would be handed out. */
+function keptRevisions({ history, withdrawn }: PoolFacts): Revision[] {
+  const { revisions = [], revision, pin, pause } = history
+  const ofMembers = withdrawn.map(({ specHash }) => revisionOfHash(history, specHash)?.number)
+  const needed = [revision, pin?.from, pause?.revision, workingRevisions(history)[0]?.number, ...ofMembers]
+  return revisions.filter(({ number }, place) => place >= revisions.length - MAX_REVISIONS || needed.includes(number))
+}
+
+/** Adds what this pass has found out: whether the current revision has worked, and why a pause cannot serve its revision. */
+export function withFindingsOfPass(
+  history: History,
+  { hasWorked }: Proof,
+  substitute: Substitute | undefined,
+): History {
+  const { pause, revision, revisions } = history
+  const problem = substitute?.template.state === 'unusable' ? substitute.template.message : undefined
+  return omitUndefined({
+    ...history,
+    revisions: revisions?.map((one) => (hasWorked && one.number === revision ? { ...one, worked: true } : one)),
+    pause: pause && omitUndefined<typeof pause>({ ...pause, problem }),
+  })
+}

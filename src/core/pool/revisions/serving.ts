@@ -1,0 +1,67 @@
+/**
+ * Which revision serves. The first answer that applies wins:
+ *
+ *   a pause      the revision that it names. The current template waits, and is not tried.
+ *   a pin        the revision that it names. It takes the place of the spec, so it is the current template.
+ *   a fallback   the last revision that worked, while one member tries the current template.
+ *   otherwise    the template in the spec.
+ */
+
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import type { Revision } from '../../../api/v1alpha1/pool-revisions.ts'
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { hasFallback } from '../addon-workloads.ts'
+import type {
+  CurrentTemplate,
+  PoolObserved,
+  SpecHashState,
+  StoredTemplate,
+  StoredTemplates,
+  Template,
+} from '../observed.ts'
+import type { Proof } from '../proof.ts'
+import type { History } from './history.ts'
+import { currentRevision, findRevision, isSameBuild, workingRevisions } from './history.ts'
+
+export function withTemplate(pool: ClusterPool, template: Template['spec']): ClusterPool {
+  const { resources: _resources, ...rest } = pool.spec
+  return { ...pool, spec: { ...rest, ...template } }
+}
+
+/** `applied` is the hash of the spec. A spec that cannot be read keeps the pin, because its BootstrapConfig may come back unchanged. */
+export function currentTemplate(
+  pool: ClusterPool,
+  applied: SpecHashState,
+  templates: StoredTemplates,
+): CurrentTemplate {
+  const { pin, restart } = pool.status ?? {}
+  const revision = pin && currentRevision(pool.status)
+  if (revision === undefined || (applied.state === 'known' && applied.digest !== pin?.template))
+    return { pool, specHash: applied }
+  const pinned = templates.read(omitUndefined({ template: revision.template, restart }))
+  if (pinned.state === 'usable')
+    return { pool: withTemplate(pool, pinned.spec), specHash: { ...pinned, state: 'known' }, pinned }
+  const message = `the pinned revision ${revision.number} cannot be built: ${pinned.message}; run \`kobe pool undo ${pool.metadata.name}\` with --to or --clear`
+  return { pool, specHash: { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }, pinned }
+}
+
+/** An earlier revision that should serve in place of the current template. */
+export interface Substitute {
+  readonly why: 'pause' | 'fallback'
+  readonly revision: Revision
+  readonly template: StoredTemplate
+}
+
+export function substituteOf(observed: PoolObserved, history: History, proof: Proof): Substitute | undefined {
+  const { pool, specHash, templates } = observed
+  const fallsBack = hasFallback(pool.spec) && proof.isPending && history.pin === undefined
+  const paused = findRevision(history, history.pause?.revision)
+  const revision = paused ?? (fallsBack ? workingRevisions(history)[0] : undefined)
+  if (revision === undefined) return undefined
+  const current = specHash.state === 'known' ? currentRevision(history) : undefined
+  if (current !== undefined && isSameBuild(current, revision)) return undefined
+  const template = templates.read(revision)
+  if (template.state === 'usable' && template.hash === current?.specHash) return undefined
+  return { why: paused ? 'pause' : 'fallback', revision, template }
+}

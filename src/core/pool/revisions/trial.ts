@@ -1,0 +1,98 @@
+/** Judges a current template that has not worked yet: it has failed, is untried, or is still being tried. */
+import { formatDuration } from '../../../api/duration.ts'
+import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
+import type { TrialStatus } from '../../../api/v1alpha1/pool-revisions.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { awaitedWorkloads, describeWorkload, holdsForAddons } from '../addon-workloads.ts'
+import type { PoolFacts } from '../facts.ts'
+import type { Member } from '../member.ts'
+import { digestOf } from '../observed.ts'
+import { FAILING_AFTER } from '../phase.ts'
+import { currentRevision, undoTarget, workingRevisions } from './history.ts'
+
+export interface Trial extends TrialStatus {
+  /** The template follows another one. A pool's first template is no upgrade, and never stalls the pool. */
+  readonly isUpgrade: boolean
+  readonly isUntried: boolean
+  /** A member has failed or has not started its addons, so Kobe keeps trying even if no lease needs a member. */
+  readonly isRetried: boolean
+  /** When unstarted addons fail the template, in epoch milliseconds. */
+  readonly deadline?: number
+}
+
+type Facts = Omit<PoolFacts, 'trial'>
+
+/** Returns undefined once the template has worked. */
+export function trialOf(facts: Facts): Trial | undefined {
+  const { observed, proof, history, members, failures, options } = facts
+  if (proof.hasWorked) return undefined
+  const { status } = observed.pool
+  const isUpgrade =
+    currentRevision(history)?.source !== 'Initial' ||
+    status?.upgrade !== undefined ||
+    members.some(({ drifted }) => drifted)
+  const found = findingsOf(facts)
+  const since = parseTimestamp(found.unstartedSince)
+  const hasSetback = failures.consecutive > 0 || (since ?? found.failure) !== undefined
+  return omitUndefined({
+    ...found,
+    undoTo: helpfulUndo(facts),
+    isUpgrade,
+    isUntried: !hasSetback && hasNothingToTry(facts),
+    isRetried: isUpgrade && hasSetback && history.pause === undefined,
+    deadline: since && since + options.creatingTimeoutMs,
+  })
+}
+
+function findingsOf(facts: Facts): TrialStatus {
+  const { pool, specHash } = facts.observed
+  if (specHash.state !== 'known') return pool.status?.trial ?? {}
+  const before = specHash.hash === pool.status?.currentSpecHash ? pool.status.trial : undefined
+  const unstarted = facts.members.filter((one) => one.specHash === specHash.hash && whyUnstarted(facts, one))
+  const unstartedSince = before?.unstartedSince ?? (unstarted.length > 0 ? formatTimestamp(facts.now) : undefined)
+  const failure = before?.failure ?? failedMembers(facts) ?? overdueAddon(facts, unstarted, unstartedSince)
+  return omitUndefined({ unstartedSince, failure })
+}
+
+function failedMembers({ failures: { consecutive, lastReason } }: Facts): string | undefined {
+  return consecutive < FAILING_AFTER
+    ? undefined
+    : `${consecutive} members in a row have failed, the last one ${lastReason}`
+}
+
+function whyUnstarted({ observed: { pool }, proof }: Facts, { workloads }: Member): string | undefined {
+  const [first] = awaitedWorkloads(pool.spec, workloads, proof.excused)
+  if (first !== undefined) return `addon ${first.addon}: ${describeWorkload(first)}`
+  return workloads?.error && holdsForAddons(pool.spec) ? `the workloads cannot be read: ${workloads.error}` : undefined
+}
+
+/** The record of a used member is from before its lease, so it says nothing about the time since. */
+function overdueAddon(facts: Facts, unstarted: readonly Member[], since: string | undefined): string | undefined {
+  const { now, options } = facts
+  const deadline = (parseTimestamp(since) ?? now) + options.creatingTimeoutMs
+  const seenAt = ({ bucket, readySince = 0 }: Member): number =>
+    bucket === 'ready' || bucket === 'creating' ? now : readySince
+  const member = unstarted.find((one) => seenAt(one) >= deadline)
+  return member && `after ${formatDuration(options.creatingTimeoutMs)}, ${whyUnstarted(facts, member)}`
+}
+
+function hasNothingToTry({ observed: { specHash }, members, by, options, queueDepth }: Facts): boolean {
+  if (specHash.state !== 'known' || members.some(({ drifted, bucket }) => !drifted && bucket !== 'recycling'))
+    return false
+  return options.warm + queueDepth === 0 || by.leased.length >= options.ceiling
+}
+
+/** If the same template worked before a restart or an upgrade of Kobe, an older template is no remedy. */
+function helpfulUndo({ observed: { specHash, templates }, history }: Facts): number | undefined {
+  const target = undoTarget(history, digestOf(specHash))
+  return target && target === workingRevisions(history)[0] && templates.read(target).state === 'usable'
+    ? target.number
+    : undefined
+}
+
+export function trialStatus(trial: Trial | undefined): TrialStatus | undefined {
+  const { unstartedSince, failure, undoTo } = trial ?? {}
+  return (unstartedSince ?? failure ?? undoTo) === undefined
+    ? undefined
+    : omitUndefined({ unstartedSince, failure, undoTo })
+}

@@ -1,0 +1,132 @@
+/** `POST /v1/pool-diff`. It stores, downloads and runs nothing. */
+import type { FastifyInstance } from 'fastify'
+import { appliedSpec } from '../../../api/last-applied.ts'
+import { parseObject } from '../../../api/parse.ts'
+import type { KubeObject } from '../../../api/resource.ts'
+import type { BootstrapConfig } from '../../../api/v1alpha1/bootstrap-config.ts'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import type { KindTypes } from '../../../api/v1alpha1/kinds.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
+import { isRecord } from '../../../base/is-record.ts'
+import { someOf } from '../../../base/some-of.ts'
+import type { AppliedRule } from '../../../core/access/rule.ts'
+import { isAdministrator, mayUsePool } from '../../../core/access/rule.ts'
+import { previewEdit } from '../../../core/pool/revisions/preview.ts'
+import { refOf } from '../../../kube/client/request-path.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import { mergeDiff } from '../../../kube/merge-diff.ts'
+import type { HttpDeps } from '../../deps.ts'
+import { ApiError } from '../../errors.ts'
+import { routeSchemas } from '../../server/openapi.ts'
+import { OBJECT_NAME } from '../../server/read-object.ts'
+import type { RouteDeps } from '../../server/route-deps.ts'
+import { DiffBody, PoolDiff } from '../upgrade-schema.ts'
+
+type Manifest = Readonly<Record<string, unknown>>
+
+const SCHEMA = routeSchemas({ tags: ['pools'] })('diffPools', {
+  summary: 'Preview whether applying ClusterPools and BootstrapConfigs would replace members',
+  description: 'For administrators. Nothing is changed.',
+  body: DiffBody,
+  response: { 200: PoolDiff },
+  errors: ['diff_forbidden', 'pool_forbidden', 'invalid_manifest', 'rate_limited', 'kubernetes_unavailable'],
+})
+
+export function diffRoute(app: FastifyInstance, { deps, sessions }: RouteDeps): void {
+  app.post<{ Body: { objects: Manifest[] } }>(
+    '/v1/pool-diff',
+    { onRequest: sessions.requireCounted, schema: SCHEMA },
+    async (request): Promise<PoolDiff> => {
+      const { rule } = sessions.principalOf(request)
+      if (!isAdministrator(rule)) {
+        const detail = 'Your AccessPolicy rule needs `create` and `rollout` on all clusters'
+        throw new ApiError('diff_forbidden', { detail, field: 'authorization' })
+      }
+      return { pools: await diff(deps, rule, request.body.objects) }
+    },
+  )
+}
+
+async function diff(deps: HttpDeps, rule: AppliedRule, objects: readonly Manifest[]): Promise<PoolDiff['pools']> {
+  const { client, namespace, clock } = deps
+  const { items: pools } = await client.list(CLUSTER_POOLS, { namespace })
+  const { items: stored } = await client.list(BOOTSTRAP_CONFIGS, { namespace })
+  const configs: BootstrapConfig[] = []
+  const edited = new Map<string, ClusterPool>()
+  for (const object of objects) {
+    const name = nameOf(object, namespace)
+    if (object['kind'] === BOOTSTRAP_CONFIGS.kind)
+      configs.unshift(validated('BootstrapConfig', name, applied(named(stored, name), object)))
+    else if (mayUsePool(rule, name)) edited.set(name, await editedPool(deps, name, named(pools, name), object))
+    else throw new ApiError('pool_forbidden', { error: `Profile '${name}' not allowed for your identity type` })
+  }
+  const affected = pools.filter(
+    ({ metadata, spec }) => !edited.has(metadata.name) && spec.bootstraps.some(({ name }) => named(configs, name)),
+  )
+  if (affected.some(({ metadata }) => !mayUsePool(rule, metadata.name)))
+    throw new ApiError('pool_forbidden', {
+      detail: 'A pool that your rule does not cover uses one of these BootstrapConfigs',
+    })
+  return [...edited.values(), ...affected].map((pool) => {
+    const { name } = pool.metadata
+    const live = named(pools, name)
+    return {
+      name,
+      ...previewEdit(
+        live && deps.observeEdit(live, stored),
+        deps.observeEdit(pool, [...configs, ...stored]),
+        clock.now(),
+      ),
+    }
+  })
+}
+
+const named = <T extends KubeObject>(objects: readonly T[], name: string): T | undefined =>
+  objects.find(({ metadata }) => metadata.name === name)
+
+const invalid = (detail: string): ApiError => new ApiError('invalid_manifest', { detail, field: 'objects' })
+
+function nameOf({ metadata }: Manifest, own: string): string {
+  const { name, namespace = own } = isRecord(metadata) ? metadata : {}
+  if (typeof name !== 'string' || !OBJECT_NAME.test(name)) throw invalid('Each object needs a valid metadata.name')
+  if (namespace !== own) throw invalid(`${name} is not in namespace ${own}, so this Kobe would not see it`)
+  return name
+}
+
+function applied(live: ClusterPool | BootstrapConfig | undefined, { status: _status, ...object }: Manifest): Manifest {
+  return live === undefined ? object : { ...object, spec: appliedSpec(live, object['spec']) }
+}
+
+function validated<K extends 'ClusterPool' | 'BootstrapConfig'>(kind: K, name: string, object: Manifest): KindTypes[K] {
+  const parsed = parseObject(kind, object, { unknownFields: 'reject' })
+  if (parsed.ok) return parsed.value
+  throw invalid(`${kind} ${name}: ${someOf(parsed.errors.map(({ field, message }) => `${field} ${message}`))}`)
+}
+
+/** The API server has the last word on defaults and validation. The operator may not create pools, so it cannot ask about a new one. */
+async function editedPool(
+  { client, namespace }: HttpDeps,
+  name: string,
+  live: ClusterPool | undefined,
+  object: Manifest,
+): Promise<ClusterPool> {
+  const wanted = applied(live, withDefaultsOfPoolFile(live, object))
+  const pool = validated('ClusterPool', name, wanted)
+  if (live === undefined) return { ...pool, metadata: { name, namespace, uid: '' } }
+  const body = mergeDiff({ spec: live.spec }, { spec: wanted['spec'] })
+  if (body === undefined) return live
+  return await client
+    .patch(CLUSTER_POOLS, refOf(live), { type: 'merge', body }, { dryRun: true })
+    .catch((error: unknown) => {
+      throw isKubeError(error, 'Invalid', 'BadRequest') ? invalid(error.details.message ?? error.message) : error
+    })
+}
+
+/** `kobe up --pool-file` adds the backend and its storage to the file. */
+function withDefaultsOfPoolFile(live: ClusterPool | undefined, object: Manifest): Manifest {
+  if (live?.metadata.annotations?.[Annotation.selfContained] !== 'true') return object
+  const { type, embedded: { storage } = {} } = live.spec.backend
+  const defaults = { metadata: { name: '', uid: '' }, spec: { backend: { type, embedded: { storage } } } }
+  return { ...object, spec: appliedSpec(defaults, object['spec']) }
+}

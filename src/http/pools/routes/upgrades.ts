@@ -1,0 +1,113 @@
+/** The routes that show and change a pool's upgrade. None of them writes a template. */
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { UpgradeVerb } from '../../../api/v1alpha1/access-policy.ts'
+import { UPGRADE_VERBS } from '../../../api/v1alpha1/access-policy.ts'
+import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { poolNotFound } from '../../../core/lease/admission/preflight.ts'
+import type { PoolObserved } from '../../../core/pool/observed.ts'
+import type { PoolCommand } from '../../../core/pool/revisions/commands.ts'
+import { planCommand, withHistory } from '../../../core/pool/revisions/commands.ts'
+import { patchStatus } from '../../../kube/write-status.ts'
+import type { HttpDeps } from '../../deps.ts'
+import { ApiError, toApiError } from '../../errors.ts'
+import { isOwn } from '../../leases/own-lease.ts'
+import { auditCall } from '../../server/audit-call.ts'
+import { readObject } from '../../server/read-object.ts'
+import type { RouteDeps } from '../../server/route-deps.ts'
+import { array } from '../../server/schema.ts'
+import { updateWithRetry } from '../../server/update-with-retry.ts'
+import { CommandResult, RevisionView, UndoBody, UpgradeView } from '../upgrade-schema.ts'
+import { historyView, upgradeView } from '../upgrade-view.ts'
+import { observe, poolRoute, usablePool } from './pools.ts'
+
+type Route = { Params: { name: string }; Body: Omit<PoolCommand, 'verb'> | undefined }
+
+const STATUS_SCHEMA = poolRoute('getPoolStatus', {
+  summary: "Get the state of a pool's upgrade",
+  description: 'It takes into account every edit that was applied before the request.',
+  response: { 200: UpgradeView },
+  errors: ['rate_limited'],
+})
+const HISTORY_SCHEMA = poolRoute('getPoolHistory', {
+  summary: 'List the revisions of a pool',
+  response: { 200: array('Oldest first.', RevisionView) },
+  errors: ['rate_limited'],
+})
+const SUMMARIES: Readonly<Record<UpgradeVerb, string>> = {
+  pause: 'Keep a pool on the revision that served before its unfinished upgrade',
+  resume: 'End the pause of a pool',
+  restart: 'Replace the members of a pool with new ones of the same template',
+  undo: 'Pin a pool to an earlier revision, or end the pin',
+}
+
+export function upgradeRoutes(app: FastifyInstance, services: RouteDeps): void {
+  const { deps, sessions } = services
+  const onRequest = sessions.requireCounted
+
+  app.get<Route>('/v1/pools/:name/status', { onRequest, schema: STATUS_SCHEMA }, async (request) => {
+    const principal = sessions.principalOf(request)
+    const pool = await readPool(deps, (await usablePool(services, request)).metadata.name)
+    const mayName = (lease: ClusterLease): boolean =>
+      isOwn(lease, principal) || principal.rule.leases?.includes('view') === true
+    return upgradeView(await observeLive(deps, pool), mayName, deps.clock.now())
+  })
+
+  app.get<Route>('/v1/pools/:name/history', { onRequest, schema: HISTORY_SCHEMA }, async (request) =>
+    historyView(observe(services, await usablePool(services, request))),
+  )
+
+  for (const verb of UPGRADE_VERBS) {
+    const schema = poolRoute(`${verb}Pool`, {
+      summary: SUMMARIES[verb],
+      description: `Needs \`${verb}\` under \`upgrades\` in the caller's rule.`,
+      ...(verb === 'undo' && { body: UndoBody }),
+      response: { 200: CommandResult },
+      errors: ['upgrades_forbidden', 'pool_command_refused', 'conflict_retryable', 'rate_limited'],
+    })
+    app.post<Route>(`/v1/pools/:name/${verb}`, { onRequest, schema }, (request) => command(services, request, verb))
+  }
+}
+
+/** The caches may lack an edit that the caller has just applied, so the pool and its BootstrapConfigs come from the API server. */
+async function readPool({ client, namespace }: HttpDeps, name: string): Promise<ClusterPool> {
+  const pool = await readObject(client, CLUSTER_POOLS, { namespace, name })
+  if (pool === undefined) throw toApiError(poolNotFound(name, [], 'name'))
+  return pool
+}
+
+async function observeLive({ client, namespace, observeEdit }: HttpDeps, pool: ClusterPool): Promise<PoolObserved> {
+  const configs = await Promise.all(
+    pool.spec.bootstraps.map(({ name }) => readObject(client, BOOTSTRAP_CONFIGS, { namespace, name })),
+  )
+  return observeEdit(
+    pool,
+    configs.filter((config) => config !== undefined),
+  )
+}
+
+async function command(services: RouteDeps, request: FastifyRequest<Route>, verb: UpgradeVerb): Promise<CommandResult> {
+  const { deps, sessions } = services
+  const { name } = (await usablePool(services, request)).metadata
+  if (!sessions.principalOf(request).rule.upgrades?.includes(verb)) {
+    const detail = `Your AccessPolicy rule does not list \`${verb}\` under \`upgrades\``
+    throw new ApiError('upgrades_forbidden', { detail, field: 'authorization' })
+  }
+  const { to, clear } = (verb === 'undo' && request.body) || {}
+  if (to !== undefined && clear)
+    throw new ApiError('invalid_request', { detail: 'Give either `to` or `clear`', field: 'to' })
+  const result: CommandResult = { name, message: '', warnings: [] }
+  const read = (): Promise<ClusterPool> => readPool(deps, name)
+  const { status } = await updateWithRetry({ read, notFound: 'pool_not_found' }, await read(), async (pool) => {
+    const decision = planCommand(await observeLive(deps, pool), omitUndefined({ verb, to, clear }), deps.clock.now())
+    if ('refusal' in decision)
+      throw new ApiError('pool_command_refused', { error: `Pool ${name} was not changed`, detail: decision.refusal })
+    result.message = `Pool ${name} ${decision.message}`
+    result.warnings = [...(decision.warnings ?? [])]
+    return await patchStatus(deps.client, deps.caches.pools, pool, withHistory(pool.status, decision.history))
+  })
+  auditCall(services, request, `pool.${verb}`, { pool: name, revision: status?.revision, clear })
+  return result
+}

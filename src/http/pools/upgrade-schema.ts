@@ -1,0 +1,86 @@
+/** Schemas of the routes behind `kobe pool`. */
+import { type Static, Type } from '@sinclair/typebox'
+import { choice, flag, object, optional, text } from '../../api/field.ts'
+import { RevisionSchema } from '../../api/v1alpha1/pool-revisions.ts'
+import { array, count } from '../server/schema.ts'
+import { PoolView } from './pool-schema.ts'
+
+export const RevisionView = object('One change of the spec hash.', {
+  ...RevisionSchema.properties,
+  changes: array('What changed, without values.', text('The path of a field, or the source.')),
+  current: flag('Whether it is the current revision.'),
+  stored: flag('Whether its template is stored, which an undo needs.'),
+})
+export type RevisionView = Static<typeof RevisionView>
+
+export const UpgradeView = object("The state of a pool's upgrade.", {
+  name: text('Name of the pool.'),
+  revision: optional(count('Number of the current revision; absent while the template cannot be read.')),
+  template: optional(RevisionSchema.properties.template),
+  state: choice(['Progressing', 'Paused', 'Untried', 'Complete', 'Failed', 'Stalled'], 'The result so far.'),
+  message: text('The progress, or the cause of a failure.'),
+  changes: RevisionView.properties.changes,
+  ...Type.Pick(PoolView, ['notice', 'undoTo', 'pinned', 'paused']).properties,
+  ready: count('Members that can be leased now.'),
+  floor: count('Ready members that an upgrade must leave.'),
+  members: array(
+    'The members by revision, newest first.',
+    object('The members of one revision.', {
+      revision: optional(count('Its number; absent if it is not in the history.')),
+      ready: count('Members that can be leased now.'),
+      leased: count('Members that are bound to a lease.'),
+      creating: count('Members being created.'),
+      withdrawn: count('Ready members that an undo or a pause keeps from leases.'),
+    }),
+  ),
+  holders: array(
+    'The outdated members that are leased.',
+    object('One member.', {
+      member: text('Its name.'),
+      revision: optional(count('Its revision.')),
+      lease: text('ID of its lease.'),
+      holder: optional(text('Who holds it; only for your own leases, or with `view` under `leases`.')),
+      expiresAt: optional(text('When the lease ends unless it is extended (RFC 3339).')),
+    }),
+  ),
+})
+export type UpgradeView = Static<typeof UpgradeView>
+
+export const UndoBody = Type.Object(
+  {
+    to: optional(count('The revision to pin. Default: the last one that worked and has another template.')),
+    clear: optional(flag('End the pin, so that the pool follows its spec again.')),
+  },
+  { additionalProperties: false },
+)
+
+export const CommandResult = object('What the command has changed.', {
+  name: text('Name of the pool.'),
+  message: text('A sentence.'),
+  warnings: array('What it cannot do, such as bringing back a moved image tag.', text('A sentence.')),
+})
+export type CommandResult = Static<typeof CommandResult>
+
+export const DiffBody = Type.Object({
+  objects: array('ClusterPools and BootstrapConfigs.', Type.Record(Type.String(), Type.Unknown()), {
+    minItems: 1,
+    maxItems: 200,
+  }),
+})
+
+export const PoolDiff = object('What applying the objects would do.', {
+  pools: array(
+    'The given pools, and those that use a given BootstrapConfig.',
+    object('One pool.', {
+      name: text('Name of the pool.'),
+      rolls: flag('Whether its spec hash would change.'),
+      changes: RevisionView.properties.changes,
+      idle: count('Members that would be replaced right away.'),
+      leased: count('Members that would be replaced when their leases end.'),
+      estimateSeconds: optional(count('How long the idle members would take, if new ones start as fast as they did.')),
+      notes: array('What else to know.', text('A sentence.')),
+      problem: optional(text('Why no member could be made from the template.')),
+    }),
+  ),
+})
+export type PoolDiff = Static<typeof PoolDiff>

@@ -1,0 +1,123 @@
+/** Renders a pool's history, and the state of its upgrade. */
+
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { ConditionType } from '../../api/v1alpha1/conditions.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { heldBy } from '../../core/instance/holder.ts'
+import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
+import type { PoolFacts } from '../../core/pool/facts.ts'
+import { gatherFacts } from '../../core/pool/facts.ts'
+import type { Member } from '../../core/pool/member.ts'
+import type { PoolObserved } from '../../core/pool/observed.ts'
+import { currentRevision, hasUnobservedChange, revisionOfHash } from '../../core/pool/revisions/history.ts'
+import { describePause, describePin } from '../../core/pool/revisions/notices.ts'
+import { describeChanges } from '../../core/pool/spec-change.ts'
+import { conditionView, stalledView } from './pool-view.ts'
+import type { RevisionView, UpgradeView } from './upgrade-schema.ts'
+
+export function historyView({ pool: { status }, templates }: PoolObserved): RevisionView[] {
+  return (status?.revisions ?? []).map((revision) => ({
+    ...revision,
+    changes: describeChanges(revision),
+    current: revision.number === status?.revision,
+    stored: templates.digests.includes(revision.template),
+  }))
+}
+
+/** The revision is that of the template as it is now. Its result comes from the status, once the operator has seen that template. */
+export function upgradeView(
+  observed: PoolObserved,
+  mayName: (lease: ClusterLease) => boolean,
+  now: number,
+): UpgradeView {
+  const { pool, specHash } = observed
+  const facts = gatherFacts(observed, now)
+  const { history, by, options } = facts
+  const { name } = pool.metadata
+  const current = specHash.state === 'known' ? currentRevision(history) : undefined
+  const isObserved =
+    pool.status?.conditions !== undefined &&
+    !hasUnobservedChange(pool) &&
+    history.revision === pool.status.revision &&
+    (current === undefined) === (whyTemplateUnknown(pool) !== undefined)
+  return omitUndefined({
+    name,
+    revision: current?.number,
+    template: current?.template,
+    ...(isObserved
+      ? resultOf(facts)
+      : { state: 'Progressing', message: 'the operator has not seen this template yet' }),
+    changes: current ? describeChanges(current) : [],
+    notice: isObserved ? conditionView(pool, ConditionType.Notice) : undefined,
+    undoTo: facts.trial?.undoTo,
+    pinned: describePin(name, history),
+    paused: describePause(name, history),
+    ready: by.ready.length,
+    floor: options.floor,
+    members: membersByRevision(facts),
+    holders: holdersOf(facts, mayName),
+  })
+}
+
+function resultOf(facts: PoolFacts): Pick<UpgradeView, 'state' | 'message'> {
+  const { pool, specHash } = facts.observed
+  const { outcome, number } = currentRevision(pool.status) ?? {}
+  const stalled = stalledView(pool)
+  if (stalled && stalled.reason !== Reason.UpgradeFailed) return { state: 'Stalled', message: stalled.message }
+  if (specHash.state !== 'known') return { state: 'Progressing', message: specHash.message }
+  if (outcome === 'Failed')
+    return { state: outcome, message: pool.status?.trial?.failure ?? `revision ${number} cannot be built` }
+  if (outcome === 'Untried')
+    return { state: outcome, message: 'the pool needs no member or has no place for one, so the next job tries it' }
+  if (outcome === 'Complete') return { state: outcome, message: 'it has worked, and no idle member is outdated' }
+  return {
+    state: pool.status?.upgrade && facts.options.maxRecycling === 0 ? 'Paused' : 'Progressing',
+    message: progressOf(facts),
+  }
+}
+
+function progressOf({ by }: PoolFacts): string {
+  const outdated = by.ready.filter(({ drifted }) => drifted).length
+  return `${by.ready.length - outdated} new and ${outdated} old ready, ${by.creating.length} starting`
+}
+
+const numberOf = ({ history, observed }: PoolFacts, { specHash }: Member): number | undefined =>
+  revisionOfHash({ ...observed.pool.status, ...history }, specHash)?.number
+
+function membersByRevision(facts: PoolFacts): UpgradeView['members'] {
+  const { ready, leased, creating } = facts.by
+  const groups = { ready, leased, creating: creating.filter(({ specHash }) => specHash), withdrawn: facts.withdrawn }
+  const rows = new Map<number | undefined, UpgradeView['members'][number]>()
+  for (const column of ['ready', 'leased', 'creating', 'withdrawn'] as const) {
+    for (const [revision, { length }] of Map.groupBy(groups[column], (member) => numberOf(facts, member)))
+      rows.set(
+        revision,
+        omitUndefined({
+          revision,
+          ready: 0,
+          leased: 0,
+          creating: 0,
+          withdrawn: 0,
+          ...rows.get(revision),
+          [column]: length,
+        }),
+      )
+  }
+  return [...rows.values()].sort((left, right) => (right.revision ?? 0) - (left.revision ?? 0))
+}
+
+function holdersOf(facts: PoolFacts, mayName: (lease: ClusterLease) => boolean): UpgradeView['holders'] {
+  const leases = new Map(facts.observed.leases.map((lease) => [heldBy(lease), lease]))
+  return facts.by.leased.flatMap((member) => {
+    const lease = leases.get(member.uid)
+    if (lease === undefined || !member.drifted) return []
+    return omitUndefined<UpgradeView['holders'][number]>({
+      member: member.name,
+      revision: numberOf(facts, member),
+      lease: lease.metadata.name,
+      holder: mayName(lease) ? lease.spec.requester.identity : undefined,
+      expiresAt: lease.status?.expiresAt,
+    })
+  })
+}
