@@ -50,7 +50,10 @@ export async function followUpgrade(
     timedOut: (last) => ({
       message: `the upgrade of pool ${name} has not ended in time`,
       why: last && describeProgress(last),
-      fix: `it goes on: \`kobe pool status ${name} --wait\` follows it`,
+      fix:
+        last?.state === 'Paused'
+          ? 'resume the upgrade, or undo it'
+          : `it goes on: \`kobe pool status ${name} --wait\` follows it`,
     }),
   })
   const revision = followed?.revision
@@ -69,8 +72,8 @@ export async function followUpgrade(
 const resultOf = ({ state }: PoolUpgrade): UpgradeResult['result'] | undefined =>
   state === 'Progressing' || state === 'Paused' ? undefined : state
 
-export function describeProgress({ revision, message, notice }: PoolUpgrade): string {
+export function describeProgress({ revision, message, notice, paused }: PoolUpgrade): string {
   return revision === undefined
     ? message
-    : [`revision ${revision}: ${message}`, notice?.message].filter(Boolean).join('; ')
+    : [`revision ${revision}: ${message}`, paused ?? notice?.message].filter(Boolean).join('; ')
 }

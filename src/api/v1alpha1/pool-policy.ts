@@ -101,7 +101,12 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
 })
 
 export const UpgradePolicySchema = object('How members are replaced when the template of the pool changes.', {
-  maxRecycling: defaulted(count('Maximum number of outdated members recycled at once; 0 pauses the upgrade.'), 1),
+  maxRecycling: defaulted(
+    count(
+      'Maximum number of outdated members recycled at once; 0 pauses their recycling, but new members still use the new template.',
+    ),
+    1,
+  ),
   maxSurge: defaulted(count('Members above the warm target while an outdated Ready member remains.'), 1),
   minReadyDuringUpgrade: optional(
     count(

@@ -13,6 +13,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
 import type { SpecHashState, Template } from '../../core/pool/observed.ts'
 import { withTemplate } from '../../core/pool/revisions/serving.ts'
+import { withWrittenBackend } from '../../core/pool/spec-change.ts'
 import {
   LOCAL_CHART_HASH_VERSION,
   SPEC_HASH_VERSION,
@@ -146,6 +147,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, r
   const version = charts.size > 0 ? LOCAL_CHART_HASH_VERSION : SPEC_HASH_VERSION
   const inputs = specHashInputs(facts)
   const hash = specHash(inputs, sha256Hex)
+  const described = withWrittenBackend(inputs, backend)
   return omitUndefined({
     state: 'known',
     hash,
@@ -153,8 +155,8 @@ function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, r
     formerHash: charts.size > 0 ? once(formerHash) : undefined,
     sources: { ...specHashSources(inputs, sha256Hex), version },
     digest: templateDigest(inputs, backend, sha256Hex),
-    inputs,
-    previousInputs: compare?.(pool, hash, inputs),
+    inputs: described,
+    previousInputs: compare?.(pool, hash, described),
   })
 }
 

@@ -1,8 +1,9 @@
 /** Reports once which source of the spec hash changed, which explains every rolling upgrade. */
 
-import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { Note } from '../plan.ts'
@@ -52,6 +53,13 @@ function detail({ status }: ClusterPool, history: History): string {
   return changes.length === 0 ? '' : `: ${someOf(changes)}`
 }
 
+/** Adds the fields of the backend that reach the spec hash only through its fingerprint, so that a change can name them. */
+export function withWrittenBackend(inputs: SpecHashInputs, written: PoolSpec['backend']): SpecHashInputs {
+  const { backend } = inputs.spec
+  const blocks = [backend.block, new Map(Object.entries(written)).get(written.type)].filter(isRecord)
+  return { ...inputs, spec: { ...inputs.spec, backend: { ...backend, block: Object.assign({}, ...blocks) } } }
+}
+
 /** The fields that differ, such as `spec.addons[shop].manifest`. Values may be secret, so none is included. */
 export function changedPaths(before: SpecHashInputs, after: SpecHashInputs): string[] {
   const settings = ({
@@ -71,8 +79,6 @@ export function changedPaths(before: SpecHashInputs, after: SpecHashInputs): str
     ...changedItems('spec.bootstraps', before.spec.bootstraps, after.spec.bootstraps),
     ...changedItems('BootstrapConfig', shared(before, after), shared(after, before)),
   ].map((path) => path.slice(0, MAX_PATH_LENGTH))
-  // Some fields of the backend are only part of its fingerprint.
-  if (paths.length === 0) return ['spec.backend']
   return paths.length > MAX_PATHS ? [...paths.slice(0, MAX_PATHS), `${paths.length - MAX_PATHS} more`] : paths
 }
 
@@ -105,4 +111,5 @@ const WITHOUT_PATHS: Readonly<Record<Revision['source'], string>> = {
   Kobe: 'another version or setting of Kobe',
 }
 
-export const describeChanges = ({ changes, source }: Revision): string[] => changes ?? [WITHOUT_PATHS[source]]
+export const describeChanges = ({ changes, source }: Revision): string[] =>
+  changes?.length ? changes : [WITHOUT_PATHS[source]]

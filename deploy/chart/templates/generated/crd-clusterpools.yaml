@@ -1403,7 +1403,7 @@ spec:
                   type: object
                   properties:
                     maxRecycling:
-                      description: Maximum number of outdated members recycled at once; 0 pauses the upgrade.
+                      description: Maximum number of outdated members recycled at once; 0 pauses their recycling, but new members still use the new template.
                       format: int32
                       minimum: 0
                       maximum: 2147483647

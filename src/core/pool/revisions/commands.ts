@@ -10,6 +10,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { PoolObserved, UsableTemplate } from '../observed.ts'
 import { digestOf } from '../observed.ts'
+import { describeChanges } from '../spec-change.ts'
 import type { History } from './history.ts'
 import { currentRevision, findRevision, isSameBuild, nextNumber, undoTarget, workingRevisions } from './history.ts'
 import { advanceHistory } from './record.ts'
@@ -107,25 +108,39 @@ function undo({ observed, history, current, since }: Subject, to: number | undef
   if (stored.state !== 'usable') return { refusal: `revision ${target.number} cannot be built: ${stored.message}` }
   if (target === current && specHash.state === 'known')
     return { history, message: `already uses revision ${target.number}` }
+  const returned = returnTo(markUndone(history, current, target), target)
   const pin =
     history.pin ??
     omitUndefined<NonNullable<History['pin']>>({ since, from: current.number, template: digestOf(specHash) })
   return {
     history: omitUndefined({
-      ...returnTo(markUndone(history, current, target), target),
+      ...returned,
       pin,
       pause: history.pause && { since: history.pause.since, revision: target.number },
     }),
-    message: `is pinned to revision ${target.number}`,
+    message: describeUndo(history, returned),
     warnings: notRestored(target, stored),
   }
+}
+
+function describeUndo(before: History, { revision, revisions = [], pause }: History): string {
+  const undone = revisions
+    .filter(({ number, undone }) => undone && !findRevision(before, number)?.undone)
+    .map((one) => `revision ${one.number} (${someOf(describeChanges(one))})`)
+  const sentences = [
+    `is pinned to revision ${revision}`,
+    undone.length > 0 && `This undoes ${someOf(undone)}`,
+    pause && 'The pool stays paused',
+  ]
+  return sentences.filter(Boolean).join('. ')
 }
 
 /** A restart of a bad template is as bad as the revision that brought it, so both are undone. */
 function markUndone(history: History, current: Revision, target: Revision): History {
   const isUndone = ({ number, template }: Revision): boolean =>
     number > target.number ||
-    (current.number > target.number && template === current.template && template !== target.template)
+    number === current.number ||
+    (template === current.template && template !== target.template)
   return {
     ...history,
     revisions: (history.revisions ?? []).map((one) => (isUndone(one) ? { ...one, undone: true } : one)),
@@ -143,8 +158,10 @@ function returnTo(history: History, target: Revision): History {
 function clearPin({ history, current }: Subject): Accepted {
   if (history.pin === undefined) return { history, message: 'was not pinned' }
   const applied = findRevision(history, history.pin.from) ?? current
+  // The manifest gets a new number if the pin has had revisions of its own, so that the numbers stay in the order of use.
+  const isLast = applied.number + 1 === nextNumber(history)
   return {
-    history: omitUndefined({ ...returnTo(history, applied), pin: undefined }),
+    history: omitUndefined({ ...(isLast ? returnTo(history, applied) : history), pin: undefined }),
     message: `follows its manifest again${history.pause ? ' when it is resumed' : ''}`,
   }
 }

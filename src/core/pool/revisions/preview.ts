@@ -1,10 +1,14 @@
 /** What an edit would do to a running pool. */
 
+import { MAX_REVISIONS } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { holdsForAddons } from '../addon-workloads.ts'
 import type { PoolFacts } from '../facts.ts'
 import { gatherFacts } from '../facts.ts'
 import { ignoredSettings } from '../notice.ts'
 import type { PoolObserved } from '../observed.ts'
+import { digestOf } from '../observed.ts'
+import { resolvePoolOptions } from '../resolve-options.ts'
 import { riskyDefaults } from '../risky-defaults.ts'
 import { changedPaths } from '../spec-change.ts'
 import { whyFloorUnreachable } from '../unreachable-floor.ts'
@@ -12,7 +16,7 @@ import { unsupportedMessage } from '../unsupported.ts'
 import { driftedCount } from '../upgrade.ts'
 import { currentRevision } from './history.ts'
 
-export interface EditPreview {
+interface EditPreview {
   readonly rolls: boolean
   readonly changes: string[]
   /** Members that would be replaced right away. */
@@ -25,7 +29,7 @@ export interface EditPreview {
   readonly problem?: string
 }
 
-export const NO_ROLL: EditPreview = { rolls: false, changes: [], idle: 0, leased: 0, notes: [] }
+const NO_ROLL: EditPreview = { rolls: false, changes: [], idle: 0, leased: 0, notes: [] }
 
 /** `before` is undefined for a pool that does not exist yet. */
 export function previewEdit(before: PoolObserved | undefined, after: PoolObserved, now: number): EditPreview {
@@ -36,15 +40,29 @@ export function previewEdit(before: PoolObserved | undefined, after: PoolObserve
     return { ...NO_ROLL, problem: unsupportedMessage(pool.spec.backend.type, facts.unsupported) }
   if (before === undefined) return { ...NO_ROLL, notes: ['the pool is new', ...riskyDefaults(pool.spec)] }
   const old = before.specHash.state === 'known' ? before.specHash : undefined
-  const pin = pinNotes(before, after)
-  if (specHash.hash === (old?.hash ?? pool.status?.currentSpecHash)) return { ...NO_ROLL, notes: pin }
+  const notes = sideEffects(before, facts)
+  if (specHash.hash === (old?.hash ?? pool.status?.currentSpecHash)) return { ...NO_ROLL, notes }
   const changes =
     old?.inputs && specHash.inputs ? changedPaths(old.inputs, specHash.inputs) : currentRevision(facts.history)?.changes
-  return rollOf(facts, changes ?? [], pin)
+  return rollOf(facts, changes ?? [], notes)
 }
 
-const pinNotes = (before: PoolObserved, { pool, pinned }: PoolObserved): string[] =>
-  before.pinned ? [`the pin of revision ${pool.status?.revision} ${pinned ? 'stays' : 'ends'}`] : []
+/** What else the owner would lose or get back. */
+function sideEffects(before: PoolObserved, { observed: { pool, pinned, specHash }, options }: PoolFacts): string[] {
+  const { revision, revisions = [] } = pool.status ?? {}
+  const { warm } = resolvePoolOptions(before.pool.spec, 1)
+  const kept = pool.spec.upgradePolicy?.keptTemplates ?? MAX_REVISIONS
+  const same = revisions.findLast(({ template }) => template === digestOf(specHash))
+  const fate = same?.outcome === 'Failed' ? 'has failed' : same?.undone && 'was undone'
+  return [
+    before.pinned &&
+      `the pin of revision ${revision} ${pinned ? 'stays' : 'ends, so any undone change that is still in the file comes back'}`,
+    fate && `this is the template of revision ${same?.number}, which ${fate}`,
+    warm !== options.warm && `the number of Ready members changes from ${warm} to ${options.warm}`,
+    kept < (before.pool.spec.upgradePolicy?.keptTemplates ?? MAX_REVISIONS) &&
+      `keptTemplates falls to ${kept}, so older templates are deleted, and no undo can return to them`,
+  ].filter((note) => typeof note === 'string')
+}
 
 function rollOf(facts: PoolFacts, changes: string[], notes: string[]): EditPreview {
   const leased = facts.by.leased.filter(({ drifted }) => drifted).length
@@ -67,8 +85,10 @@ function whyItWaits(facts: PoolFacts): string | undefined {
   return never && `the upgrade would stall: ${never}`
 }
 
+const ADDON_CHECK_SECONDS = 5
+
 /** Assumes that new members start as fast as the present ones did. Those in a batch start side by side. */
-function estimateSeconds({ members, options }: PoolFacts, idle: number): number | undefined {
+function estimateSeconds({ members, options, observed }: PoolFacts, idle: number): number | undefined {
   const starts = members.flatMap(({ createdAt, readySince }) =>
     readySince === undefined ? [] : readySince - createdAt,
   )
@@ -76,5 +96,5 @@ function estimateSeconds({ members, options }: PoolFacts, idle: number): number 
   const seconds = Math.max(1, starts.reduce((sum, ms) => sum + ms) / starts.length / 1000)
   const { warm, floor, maxSurge, ceiling, maxConcurrentCreates } = options
   const batch = Math.max(1, Math.min(Math.min(warm + maxSurge, ceiling) - floor, maxConcurrentCreates))
-  return Math.ceil(Math.ceil(idle / batch) * seconds)
+  return Math.ceil(Math.ceil(idle / batch) * seconds) + (holdsForAddons(observed.pool.spec) ? ADDON_CHECK_SECONDS : 0)
 }
