@@ -1,4 +1,5 @@
 /** The work of a soak. Every round does the same, so that the samples after two rounds can be compared. */
+
 import { randomUUID } from 'node:crypto'
 import { inspect } from 'node:util'
 import { DEPLOYMENTS } from '../../src/api/builtin/apps.ts'
@@ -7,7 +8,8 @@ import { withClusterPoolDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS, MANAGED_CLUSTERS } from '../../src/api/v1alpha1/resources.ts'
 import { EMBEDDED_VERSION } from '../../src/backends/embedded/git-version.ts'
 import { followOperation } from '../../src/client/follow-operation.ts'
-import { type LeaseClusterOptions, type LeasedCluster, leaseWith } from '../../src/client/lease-cluster.ts'
+import { type LeaseClusterOptions, leaseWith } from '../../src/client/lease-cluster.ts'
+import type { LeasedCluster } from '../../src/client/leased-cluster.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'

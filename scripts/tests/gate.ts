@@ -18,6 +18,7 @@ export const LEFT_TO_THE_GATE: readonly string[] = [
   'controllers/kstatus',
   'controllers/leases',
   'controllers/pool',
+  'controllers/revisions',
   'controllers/verified',
   'explore/pool-sequences',
   'explore/samples',
@@ -69,6 +70,7 @@ const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
     'proofs/operator-crash',
   ],
   'released versions keep working': [
+    'e2e/upgrading/fallback',
     'e2e/upgrading/guides',
     'e2e/upgrading/previous-release',
     'e2e/upgrading/replaced-package',

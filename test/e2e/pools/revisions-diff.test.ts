@@ -1,0 +1,92 @@
+/** `kobe pool diff` against what a running pool does once kubectl has applied the same file. */
+import fc from 'fast-check'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
+import {
+  manifestOf,
+  poolManifest,
+  type RevisionsWorld,
+  shop,
+  startRevisionsWorld,
+} from '../../support/harness/revisions-world.ts'
+import { needs } from '../../support/needs.ts'
+
+const embedded = (more: object) => ({ type: 'embedded', embedded: { isolation: 'shared', ...more } })
+const [ADDON] = shop('1').addons
+
+/** The values that each field goes through. Some only spell out a default, and undefined removes the field. */
+const VALUES: Record<string, unknown[]> = {
+  ttl: [undefined, '1h'],
+  cluster: [undefined, { version: 'v1.35.0' }, { servers: 1, version: 'v1.35.0' }],
+  backend: [
+    embedded({}),
+    embedded({ storage: 'sqlite' }),
+    embedded({ nodes: 2 }),
+    embedded({ workloads: 'simulated' }),
+  ],
+  addons: [
+    undefined,
+    [ADDON],
+    [{ ...ADDON, holdUpgrade: false }],
+    [{ ...ADDON, manifest: `# a comment\n${ADDON?.manifest}` }],
+  ],
+  bootstraps: [[{ name: 'team' }], [{ name: 'team', params: {} }], [{ name: 'team', params: { a: 'b' } }], undefined],
+  readinessGates: [undefined, [{ type: 'NodesReady', count: 1 }]],
+  upgradePolicy: [undefined, { maxSurge: 2 }, { keptTemplates: 0 }],
+  config: ['a', 'b'],
+}
+
+function objectsOf({ config, ...spec }: Record<string, unknown>): object[] {
+  const files = { 'team.yaml': `{apiVersion: v1, kind: Namespace, metadata: {name: team-${config}}}` }
+  return [manifestOf('BootstrapConfig', 'team', { files }), poolManifest('ci', spec)]
+}
+
+describe.runIf(needs('kubectl'))('kobe pool diff', { timeout: 900_000 }, () => {
+  let world: RevisionsWorld
+  const diff = (...objects: object[]) => world.kobe.cli('pool', 'diff', '-f', world.file(...objects))
+
+  async function memberAfter(objects: object[]): Promise<string | undefined> {
+    await world.apply(...objects)
+    expect(await world.wait('ci')).toMatchObject({ code: 0 })
+    const { items } = await world.running().host.list(CLUSTER_INSTANCES)
+    return items.find(({ status }) => status?.phase === 'Ready')?.metadata.name
+  }
+
+  beforeAll(async () => {
+    world = await startRevisionsWorld()
+  }, 300_000)
+  afterAll(() => world?.stop())
+
+  test('predicts which of 30 generated edits replace the member', async () => {
+    const fields = Object.fromEntries(Object.entries(VALUES).map(([name, [first]]) => [name, first]))
+    let member = await memberAfter(objectsOf(fields))
+    let rolls = 0
+    for (const name of fc.sample(fc.constantFrom(...Object.keys(VALUES)), { numRuns: 30, seed: 1, unbiased: true })) {
+      const values = VALUES[name]!
+      fields[name] = values[(values.indexOf(fields[name]) + 1) % values.length]
+      const objects = objectsOf(fields).slice(0, name === 'config' ? 1 : 2)
+      const predicted = await diff(...objects)
+      const before = member
+      member = await memberAfter(objects)
+      expect(predicted, `${name}: ${JSON.stringify(fields[name])}`).toMatchObject({ code: Number(member !== before) })
+      rolls += Number(member !== before)
+    }
+    expect(Math.min(rolls, 30 - rolls)).toBeGreaterThan(7)
+  })
+
+  test('names each field of the backend, and what else would be lost', async () => {
+    const { stdout } = await diff(poolManifest('ci', { ...shop('9'), size: 0, backend: embedded({ strict: true }) }))
+    expect(stdout).toMatch(/spec.backend.embedded.strict.*spec.addons.shop.*from 1 to 0/s)
+  })
+
+  test.each([
+    [poolManifest('ci', { adons: [] }), 2, /spec.adons is not a known field/],
+    [poolManifest('ci', { backend: embedded({ workloads: 'containers' }) }), 2, /cannot be changed to or from/],
+    [poolManifest('ci', { bootstraps: [{ name: 'typo' }] }), 11, /BootstrapConfig typo does not exist/],
+    [{ kind: 'ConfigMap' }, 2, /no ClusterPool or BootstrapConfig/],
+    [poolManifest('new', shop('1')), 0, /the pool is new.*fallback is not set/s],
+  ])('never exits with 1 without a roll: %#', async (object, exitCode, text) => {
+    const { code, stdout, stderr } = await diff(object)
+    expect([code, stdout + stderr]).toEqual([exitCode, expect.stringMatching(text)])
+  })
+})
