@@ -111,33 +111,28 @@ export const SMALL_REVISION_WORLDS: readonly WorldConfig[] = [
 ]
 
 export const REVISION_WORLDS: readonly WorldConfig[] = [
-  {
-    name: 'undo-leased',
-    spec: ONE,
-    budget: { edits: 1, commands: 1, claims: 1 },
-    edits: ['v2', 'bad'],
-    commands: ['undo'],
-  },
+  { name: 'undo-leased', spec: TIGHT, budget: { edits: 1, commands: 1, claims: 1 }, edits: ['v2'], commands: ['undo'] },
   {
     name: 'undo-crash',
     spec: ADDON,
-    budget: { edits: 1, commands: 2, crashes: 1 },
+    budget: { edits: 1, commands: 1, crashes: 1 },
     edits: ['stuck'],
-    commands: ['undo', 'clear'],
-  },
-  {
-    name: 'undo-edited',
-    spec: ADDON,
-    budget: { edits: 2, commands: 1 },
-    edits: ['stuck', 'v1', 'v2'],
     commands: ['undo'],
   },
   {
+    name: 'undo-cleared',
+    spec: TIGHT,
+    budget: { edits: 1, commands: 2 },
+    edits: ['v2', 'bad'],
+    commands: ['undo', 'clear'],
+  },
+  { name: 'undo-edited', spec: TIGHT, budget: { edits: 2, commands: 1 }, edits: ['v1', 'v2'], commands: ['undo'] },
+  {
     name: 'pause-leased',
     spec: TIGHT,
-    budget: { edits: 1, commands: 2, claims: 1 },
+    budget: { edits: 1, commands: 1, claims: 1 },
     edits: ['v2'],
-    commands: ['pause', 'resume'],
+    commands: ['pause'],
   },
   {
     name: 'pause-undone',
@@ -146,10 +141,10 @@ export const REVISION_WORLDS: readonly WorldConfig[] = [
     edits: ['v2'],
     commands: ['pause', 'resume', 'undo'],
   },
-  { name: 'restart-crash', spec: ONE, budget: { commands: 1, claims: 1, crashes: 1 }, commands: ['restart'] },
+  { name: 'restart-crash', spec: ONE, budget: { commands: 1, crashes: 1 }, commands: ['restart'] },
   {
     name: 'restart-pinned',
-    spec: ONE,
+    spec: TIGHT,
     budget: { edits: 1, commands: 2 },
     edits: ['v2'],
     commands: ['restart', 'undo', 'pause'],
