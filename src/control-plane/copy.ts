@@ -4,7 +4,6 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { LAST_APPLIED } from '../api/last-applied.ts'
 import { isRecord } from '../base/is-record.ts'
 import { parseJson } from '../base/parse-json.ts'
 import { badRequest, internalError, methodNotAllowed } from './errors.ts'
@@ -61,7 +60,7 @@ function without(entry: Entry, field: string, keys: readonly string[]): string {
   if (isRecord(part)) for (const key of keys) delete part[key]
   // kubectl repeats in this annotation what it has applied, which may be an export of the object.
   const { annotations }: { annotations?: Record<string, string> } = object.metadata
-  delete annotations?.[LAST_APPLIED]
+  delete annotations?.['kubectl.kubernetes.io/last-applied-configuration']
   return objectText(object)
 }
 

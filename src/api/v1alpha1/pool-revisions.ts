@@ -10,7 +10,7 @@ export const MAX_REVISIONS = 10
 export const JOB_RESULTS = ['passed', 'failed'] as const
 export type JobResult = (typeof JOB_RESULTS)[number]
 
-export const REVISION_OUTCOMES = ['Progressing', 'Untried', 'Complete', 'Failed', 'Superseded'] as const
+const REVISION_OUTCOMES = ['Progressing', 'Untried', 'Complete', 'Failed', 'Superseded'] as const
 
 export const RevisionSchema = object('One change of the spec hash.', {
   number: count('Its number, which is never used again.', { minimum: 1 }),

@@ -5,7 +5,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
-import { describePause, describePin } from '../../core/pool/revisions/notices.ts'
+import { describePause, describePin } from '../../core/pool/revisions/history.ts'
 import type { RunningOperator } from '../../operator/operator.ts'
 import type { PoolFile } from './pool-file.ts'
 

@@ -1,4 +1,5 @@
 /** The gauges of a pool, from its status, and the counters of its recycles. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -7,7 +8,7 @@ import { RECEIPT_STATES } from '../../core/cleanup/receipt.ts'
 import { RECYCLE_REASONS } from '../../core/instance/recycle-reason.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import { failingWorkload } from '../../core/pool/addon-notice.ts'
-import { gatherFacts } from '../../core/pool/facts.ts'
+import { gatherFacts } from '../../core/pool/gather-facts.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'

@@ -1,4 +1,5 @@
 /** What a pool needs a person for. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -7,7 +8,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { recentQueueTimeouts } from '../pool/queue-timeouts.ts'
-import { describePause, describePin } from '../pool/revisions/notices.ts'
+import { describePause, describePin } from '../pool/revisions/history.ts'
 import { describeChanges } from '../pool/spec-change.ts'
 import { type Attention, MOST_OBJECTS } from './entry.ts'
 

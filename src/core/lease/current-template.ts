@@ -4,8 +4,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { describeWorkload } from '../pool/addon-workloads.ts'
-import { hasUnobservedChange, revisionOfHash, undoAdvice } from '../pool/revisions/history.ts'
-import { describePause } from '../pool/revisions/notices.ts'
+import { describePause, hasUnobservedChange, revisionOfHash, undoAdvice } from '../pool/revisions/history.ts'
 
 /** While this returns a cause, `status.currentSpecHash` may be that of an earlier template. */
 export function whyTemplateUnknown(pool: ClusterPool): string | undefined {

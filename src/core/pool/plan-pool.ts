@@ -17,13 +17,13 @@ import {
   addOutcome,
   type Draft,
   EMPTY_DRAFT,
-  gatherFacts,
   memberNote,
   type PoolFacts,
   type PoolRule,
   type RuleOutcome,
 } from './facts.ts'
 import type { FailureAccount } from './failures.ts'
+import { gatherFacts } from './gather-facts.ts'
 import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'

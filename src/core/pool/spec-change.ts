@@ -42,7 +42,7 @@ export function specChangedNotes({ pool, specHash }: PoolObserved, history: Hist
   })
   if (driftOf(stamp, specHash) === 'incomparable') return []
   const what = sources.map((source) => `${source} (${MEANING[source]})`).join(' and ')
-  const message = `Spec changed: ${what}${detail(pool, history)}; revision ${history.revision}, spec hash ${pool.status?.currentSpecHash ?? 'unknown'} -> ${specHash.hash}`
+  const message = `Spec changed: ${what}${detail(pool, history)}; spec hash ${pool.status?.currentSpecHash ?? 'unknown'} -> ${specHash.hash}, revision ${history.revision}`
   return [{ reason: Reason.SpecChanged, message, level: 'Info' }]
 }
 

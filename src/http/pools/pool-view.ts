@@ -8,8 +8,12 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import { FAILING_AFTER } from '../../core/pool/phase.ts'
 import { poolCeiling } from '../../core/pool/resolve-options.ts'
-import { hasUnobservedChange, isUpgradeUnproven } from '../../core/pool/revisions/history.ts'
-import { describePause, describePin } from '../../core/pool/revisions/notices.ts'
+import {
+  describePause,
+  describePin,
+  hasUnobservedChange,
+  isUpgradeUnproven,
+} from '../../core/pool/revisions/history.ts'
 import type { PoolView } from './pool-schema.ts'
 
 export function poolView(pool: ClusterPool): PoolView {

@@ -7,11 +7,16 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { heldBy } from '../../core/instance/holder.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
 import type { PoolFacts } from '../../core/pool/facts.ts'
-import { gatherFacts } from '../../core/pool/facts.ts'
+import { gatherFacts } from '../../core/pool/gather-facts.ts'
 import type { Member } from '../../core/pool/member.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
-import { currentRevision, hasUnobservedChange, revisionOfHash } from '../../core/pool/revisions/history.ts'
-import { describePause, describePin } from '../../core/pool/revisions/notices.ts'
+import {
+  currentRevision,
+  describePause,
+  describePin,
+  hasUnobservedChange,
+  revisionOfHash,
+} from '../../core/pool/revisions/history.ts'
 import { describeChanges } from '../../core/pool/spec-change.ts'
 import { conditionView, stalledView } from './pool-view.ts'
 import type { RevisionView, UpgradeView } from './upgrade-schema.ts'

@@ -46,7 +46,7 @@ describe('a source of the spec hash', () => {
     const [line, ...more] = specChanges(world)
     expect(more).toEqual([])
     expect(line).toMatch(
-      /^a: Spec changed: spec \(the spec of the pool\)( and workload \(.*\))?: cluster\.version "v1\.35\.0" -> "v1\.36\.0"/,
+      /^a: Spec changed: spec \(the spec of the pool\)( and workload \(.*\))?: spec\.cluster\.version; spec hash/,
     )
     await world.operator().deps.recorder.flush()
     const { items } = await host.client.list(EVENTS, { namespace: world.namespace })

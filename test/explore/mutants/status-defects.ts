@@ -45,7 +45,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a member that calls itself free counts as free while a lease is bound to it',
     breaks: 'R6',
-    file: 'src/core/pool/facts.ts',
+    file: 'src/core/pool/gather-facts.ts',
     find: '!held.has(member.uid) ? member',
     replace: 'held.size >= 0 ? member',
     worlds: ['small-changed'],
@@ -94,7 +94,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a lost createdWith is not restored',
     breaks: 'Convergence',
-    file: 'src/core/pool/facts.ts',
+    file: 'src/core/pool/gather-facts.ts',
     find: 'isCurrent && !(backend && cluster)',
     replace: 'false',
     worlds: ['small-pruned'],

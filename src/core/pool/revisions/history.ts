@@ -62,3 +62,17 @@ export function hasUnobservedChange({ metadata, status }: ClusterPool): boolean 
 /** Whether the pool, as it last reported, is in an upgrade to a template that has not worked yet. */
 export const isUpgradeUnproven = ({ status }: ClusterPool): boolean =>
   status?.upgrade !== undefined && status.workingSpecHash !== status.currentSpecHash
+
+export function describePause(pool: string, { pause, revision }: History): string | undefined {
+  if (pause === undefined) return undefined
+  const waiting = revision === pause.revision ? 'edits wait' : `revision ${revision} waits`
+  return pause.problem === undefined
+    ? `the pool serves revision ${pause.revision}, and ${waiting} for \`kobe pool resume ${pool}\``
+    : `the pool serves revision ${revision}, because revision ${pause.revision} cannot be built: ${pause.problem}`
+}
+
+export function describePin(pool: string, { pin, revision }: History): string | undefined {
+  return (
+    pin && `the pool uses revision ${revision} until its template changes, or until \`kobe pool undo ${pool} --clear\``
+  )
+}

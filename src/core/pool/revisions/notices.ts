@@ -4,8 +4,7 @@ import { isDeleting } from '../../../api/resource.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Note } from '../../plan.ts'
 import type { PoolFacts } from '../facts.ts'
-import type { History } from './history.ts'
-import { undoAdvice } from './history.ts'
+import { describePause, describePin, undoAdvice } from './history.ts'
 
 /** The undo comes before any other advice. */
 export function withUndo(message: string, { trial, observed }: PoolFacts): string {
@@ -18,20 +17,6 @@ export function failedUpgrade(facts: PoolFacts): Note | undefined {
   if (observed.specHash.state !== 'known' || isDeleting(observed.pool)) return undefined
   const message = withUndo(`revision ${history.revision} has failed: ${trial.failure}`, facts)
   return { reason: Reason.UpgradeFailed, message, level: 'Warning' }
-}
-
-export function describePause(pool: string, { pause, revision }: History): string | undefined {
-  if (pause === undefined) return undefined
-  const waiting = revision === pause.revision ? 'edits wait' : `revision ${revision} waits`
-  return pause.problem === undefined
-    ? `the pool serves revision ${pause.revision}, and ${waiting} for \`kobe pool resume ${pool}\``
-    : `the pool serves revision ${revision}, because revision ${pause.revision} cannot be built: ${pause.problem}`
-}
-
-export function describePin(pool: string, { pin, revision }: History): string | undefined {
-  return (
-    pin && `the pool uses revision ${revision} until its template changes, or until \`kobe pool undo ${pool} --clear\``
-  )
 }
 
 export function pausedPool({ observed, history }: PoolFacts): Note | undefined {

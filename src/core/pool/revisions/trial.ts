@@ -1,24 +1,15 @@
 /** Judges a current template that has not worked yet: it has failed, is untried, or is still being tried. */
+
 import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { TrialStatus } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { awaitedWorkloads, describeWorkload, holdsForAddons } from '../addon-workloads.ts'
-import type { PoolFacts } from '../facts.ts'
+import type { PoolFacts, Trial } from '../facts.ts'
 import type { Member } from '../member.ts'
 import { digestOf } from '../observed.ts'
 import { FAILING_AFTER } from '../phase.ts'
 import { currentRevision, undoTarget, workingRevisions } from './history.ts'
-
-export interface Trial extends TrialStatus {
-  /** The template follows another one. A pool's first template is no upgrade, and never stalls the pool. */
-  readonly isUpgrade: boolean
-  readonly isUntried: boolean
-  /** A member has failed or has not started its addons, so Kobe keeps trying even if no lease needs a member. */
-  readonly isRetried: boolean
-  /** When unstarted addons fail the template, in epoch milliseconds. */
-  readonly deadline?: number
-}
 
 type Facts = Omit<PoolFacts, 'trial'>
 

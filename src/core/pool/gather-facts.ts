@@ -1,0 +1,114 @@
+/** Turns what is observed of a pool into the facts that its rules share. */
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
+import { heldBy, leaseUidOf } from '../instance/holder.ts'
+import { whyUnmanaged } from '../instance/unmanaged.ts'
+import { chosenBy } from '../lease/candidates.ts'
+import { phaseOf } from '../lease/lease-state.ts'
+import type { PoolFacts } from './facts.ts'
+import { accountFailures } from './failures.ts'
+import { gatherFallback, markFallback } from './fallback.ts'
+import { type Bucket, isGolden, type Member, toMember } from './member.ts'
+import type { PoolObserved } from './observed.ts'
+import { proofOf } from './proof.ts'
+import { type PoolOptions, resolvePoolOptions } from './resolve-options.ts'
+import type { History } from './revisions/history.ts'
+import { whyWithdrawn } from './revisions/history.ts'
+import { advanceHistory, withFindingsOfPass } from './revisions/record.ts'
+import type { Substitute } from './revisions/serving.ts'
+import { substituteOf } from './revisions/serving.ts'
+import { trialOf } from './revisions/trial.ts'
+import { gatherSnapshots } from './snapshots/gather.ts'
+import { unsupportedParts } from './unsupported.ts'
+
+export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
+  const { pool, instances, leases, specHash } = observed
+  const held = new Set(leases.flatMap((lease) => heldBy(lease) ?? []))
+  const stored = instances
+    .filter((instance) => !isGolden(instance))
+    .map((instance) => asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held))
+  const proof = proofOf(observed, stored, now)
+  const advanced = advanceHistory(observed, now)
+  const substitute = substituteOf(observed, advanced, proof)
+  const history = withFindingsOfPass(advanced, proof, substitute)
+  const options = optionsOf(observed, history, substitute)
+  const template = substitute?.template.state === 'usable' ? substitute.template : undefined
+  const members = template ? markFallback(stored, observed, template) : stored
+  const current = template ? members.filter(({ fallback }) => !fallback) : members
+  const waiting = leases.filter(isWaiting)
+  const chosen = chosenBy(waiting)
+  const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
+  const { offered = [], withdrawn = [] } = Object.groupBy(members, (member) =>
+    member.bucket === 'ready' && whyWithdrawn(history, member.specHash) ? 'withdrawn' : 'offered',
+  )
+  const by = byBucket(offered)
+  const facts = {
+    observed,
+    now,
+    options,
+    members,
+    snapshots: gatherSnapshots(observed, { members, options, now }),
+    by,
+    withdrawn,
+    claimed: new Set(by.ready.map((member) => member.uid).filter((uid) => chosen.has(uid))),
+    named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
+    queueDepth: waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid)).length,
+    failures: accountFailures({ status: pool.status, members: current, options, specHash, now }),
+    proof,
+    history,
+    substitute,
+    fallback:
+      substitute &&
+      template &&
+      gatherFallback(observed, { revision: substitute.revision.number, template }, { members, options, now }),
+    unsupported: unsupportedParts(observed),
+  }
+  return { ...facts, trial: trialOf(facts) }
+}
+
+/** A pause stops the replacement of members, except for the return to a pinned revision. */
+function optionsOf(
+  { pool, capabilities }: PoolObserved,
+  { pause, pin }: History,
+  substitute: Substitute | undefined,
+): PoolOptions {
+  const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
+  return pause === undefined || (pin !== undefined && substitute === undefined)
+    ? options
+    : { ...options, maxRecycling: 0 }
+}
+
+/** It counts as unhealthy, but is never recycled. A lost `createdWith` is restored if the member has the current template. */
+function asUnmanaged(member: Member, instance: ClusterInstance, { backends, specHash }: PoolObserved): Member {
+  const unmanaged = whyUnmanaged(instance, backends)
+  if (unmanaged === undefined) return member
+  const isCurrent = specHash.state === 'known' && member.specHash === specHash.hash
+  const { backend, cluster } = instance.status?.createdWith ?? {}
+  const bucket = member.bucket === 'ready' || member.bucket === 'creating' ? 'unhealthy' : member.bucket
+  return { ...member, unmanaged, bucket, failed: false, needsStamp: isCurrent && !(backend && cluster) }
+}
+
+/** A member with a bound lease counts as leased even before its edited status is repaired. */
+function asHeld(member: Member, { status }: ClusterInstance, held: ReadonlySet<string>): Member {
+  const isGoing = status?.phase === InstancePhase.Recycling || member.bucket === 'quarantined'
+  return member.bucket === 'leased' || isGoing || !held.has(member.uid) ? member : { ...member, bucket: 'leased' }
+}
+
+const isLeased = ({ status }: ClusterInstance): boolean => status?.phase === InstancePhase.Leased
+
+const isWaiting = (lease: ClusterLease): boolean =>
+  phaseOf(lease) === 'Pending' && lease.metadata.deletionTimestamp === undefined
+
+function byBucket(members: readonly Member[]): Record<Bucket, Member[]> {
+  const by: Record<Bucket, Member[]> = {
+    ready: [],
+    leased: [],
+    creating: [],
+    recycling: [],
+    unhealthy: [],
+    quarantined: [],
+  }
+  for (const member of members) by[member.bucket].push(member)
+  return by
+}
