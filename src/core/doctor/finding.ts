@@ -31,7 +31,8 @@ export const orOk = (problems: readonly Verdict[], message: string): Verdict[] =
 
 export function verdictOf(attention: Attention): Verdict {
   const { severity: result, reason, cause, advice, command } = attention
-  const fix =
-    advice === undefined ? `remove that cause; \`${command}\` has the details` : `${advice}, then run \`${command}\``
+  const isRemedy = /^kobe pool (undo|resume) /.test(command)
+  const alone = isRemedy ? `run \`${command}\`` : `remove that cause; \`${command}\` has the details`
+  const fix = advice === undefined ? alone : `${advice}, then run \`${command}\``
   return { result, message: `${reason}: ${cause}`, fix, attention }
 }
